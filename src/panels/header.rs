@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
+use kvorum_hub_protocol::StoreLocation;
 use kvorum_playground::director::raft_words;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
@@ -52,8 +53,8 @@ pub(crate) struct Props {
     pub(crate) is_own: bool,
     pub(crate) shows_data: bool,
     pub(crate) menu: Menu,
-    /// The folder of the hub's store, and the status of the shown cluster.
-    pub(crate) store: Option<(Rc<str>, StoreStatus)>,
+    /// The location of the hub's store, and the status of the shown cluster.
+    pub(crate) store: Option<(Rc<StoreLocation>, StoreStatus)>,
 }
 
 /// The text after the number of running nodes.
@@ -100,8 +101,8 @@ fn chips(props: &Props) -> Html {
         <ul role="list" class="chips" aria-label="The cluster now">
             if let Some(engine) = &props.engine { { rare_chips::engine(engine) } }
             if props.summary.has_programs && props.is_own { { rare_chips::program() } }
-            if let Some((folder, status)) = &props.store {
-                { rare_chips::store(folder, *status, props.session.on_click(Shortcut::End)) }
+            if let Some((location, status)) = &props.store {
+                { rare_chips::store(location, *status, props.session.on_click(Shortcut::End)) }
             }
             if props.menu.has_paper_chip {
                 <li class="chip chip-engine chip-paper" title={raft_words(true)}>

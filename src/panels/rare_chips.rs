@@ -1,6 +1,7 @@
 //! The chips of the header that a first visit doesn't show. They load later.
 
 use kvorum_determinism::time::Time;
+use kvorum_hub_protocol::StoreLocation;
 use kvorum_playground::view::{RaftDeviation, ViolationSummary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
@@ -77,9 +78,13 @@ pub(super) fn unjudged() -> Html {
 }
 
 #[inline(never)]
-pub(super) fn store(folder: &str, status: StoreStatus, to_present: Callback<MouseEvent>) -> Html {
-    let (title, words) = match status {
-        StoreStatus::Behind => {
+pub(super) fn store(
+    location: &StoreLocation,
+    status: StoreStatus,
+    to_present: Callback<MouseEvent>,
+) -> Html {
+    let (title, words) = match (status, location) {
+        (StoreStatus::Behind, _) => {
             return html! {
                 <li class="chip-folder">
                     <button
@@ -93,20 +98,20 @@ pub(super) fn store(folder: &str, status: StoreStatus, to_present: Callback<Mous
                 </li>
             };
         }
-        StoreStatus::Present if folder.is_empty() => (
+        (StoreStatus::Present, StoreLocation::Memory) => (
             "Clients are using this cluster, and its data will be lost when the server stops"
                 .into(),
             html! { "Kept in memory" },
         ),
-        StoreStatus::Present => (
+        (StoreStatus::Present, StoreLocation::Folder(folder)) => (
             format!("Clients are using this cluster, and its data is saved in the {folder} folder"),
-            html! { <>{ "Kept in " }<b translate="no">{ folder }</b></> },
+            html! { <>{ "Kept in " }<b translate="no">{ folder.as_str() }</b></> },
         ),
-        StoreStatus::Disconnected => (
+        (StoreStatus::Disconnected, _) => (
             "The store's server isn't responding. Trying again…".into(),
             html! { <strong>{ "Not connected" }</strong> },
         ),
-        StoreStatus::Aside => (
+        (StoreStatus::Aside, _) => (
             "Clients are still using the store's own cluster".into(),
             html! { "Only on this page" },
         ),

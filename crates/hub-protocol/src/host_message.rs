@@ -32,11 +32,35 @@ pub enum PageMessage {
 pub enum HubMessage {
     /// Up to version 3, this is the whole message.
     Run(FromHub),
-    /// The name of a store's folder, which is empty if it has none; `None` if the hub is no store.
-    Folder(Option<String>),
+    /// Where the store keeps its data; `None` if the hub isn't a store.
+    Folder(Option<StoreLocation>),
     /// A sentence for the host about a problem of the hub.
     Warning(String),
     Follower(ToFollower),
+}
+
+/// Where a store keeps its data. It's sent as the folder's name, which is empty for memory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum StoreLocation {
+    Memory,
+    /// The last part of the folder's path.
+    Folder(String),
+}
+
+impl From<String> for StoreLocation {
+    fn from(name: String) -> Self {
+        if name.is_empty() { Self::Memory } else { Self::Folder(name) }
+    }
+}
+
+impl From<StoreLocation> for String {
+    fn from(location: StoreLocation) -> Self {
+        match location {
+            StoreLocation::Memory => Self::new(),
+            StoreLocation::Folder(name) => name,
+        }
+    }
 }
 
 impl Message for PageMessage {
@@ -83,4 +107,25 @@ fn read_or_wrap<Old: DeserializeOwned, New: DeserializeOwned>(
         return read(bytes, LIMITS.host_message_bytes).map(wrap);
     }
     read(bytes, LIMITS.host_message_bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::write;
+
+    #[test]
+    fn a_location_is_sent_as_the_name_that_earlier_versions_expect() {
+        let shop = StoreLocation::Folder("shop".into());
+        for (location, body) in [
+            (None, &b"\x01\x00"[..]),
+            (Some(StoreLocation::Memory), b"\x01\x01\x00"),
+            (Some(shop), b"\x01\x01\x04shop"),
+        ] {
+            let message = HubMessage::Folder(location);
+            let bytes = write(&message);
+            assert!(bytes.ends_with(body), "{bytes:?}");
+            assert_eq!(HubMessage::read(&bytes).unwrap(), message);
+        }
+    }
 }

@@ -57,8 +57,8 @@ pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
                 match PageMessage::read(&bytes).map(|message| offers.convert(message)) {
                     Ok(PageMessage::Hello) => {
                         awaits_warning = true;
-                        let folder = live_run.folder.as_deref().map(String::from);
-                        if connection.send(&HubMessage::Folder(folder)).await.is_none() {
+                        let location = live_run.location.clone();
+                        if connection.send(&HubMessage::Folder(location)).await.is_none() {
                             break;
                         }
                     }

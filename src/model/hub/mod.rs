@@ -14,8 +14,8 @@ use std::rc::Rc;
 use kvorum_course::LessonQuestions;
 use kvorum_hub_protocol::{
     ClassQuestion, ClientRequest, Command, Extent, FromHub, FromPage, HostView, LiveRequest,
-    LiveRun, OfferedRun, PageMessage, Position, StorageEntry, ToFollower, UpdateTracker,
-    contains_actions,
+    LiveRun, OfferedRun, PageMessage, Position, StorageEntry, StoreLocation, ToFollower,
+    UpdateTracker, contains_actions,
 };
 use kvorum_playground::{Chain, SavedRun};
 
@@ -36,8 +36,8 @@ const RECONNECT_DELAY_MS: f64 = 3_000.0;
 pub(crate) enum HubEvent {
     Connected,
     Message(FromHub),
-    /// The name of the hub's data folder, if it is a store.
-    Folder(Option<String>),
+    /// Where the hub keeps its data, if it's a store.
+    Folder(Option<StoreLocation>),
     Store(ToFollower),
     /// The connection has ended or could not be opened. With a reason, the hub has refused this
     /// page, and would do so again.
@@ -245,7 +245,7 @@ impl Page {
                 }
             }
             HubEvent::Message(message) => self.on_hub_message(message),
-            HubEvent::Folder(Some(folder)) => self.join_store(folder),
+            HubEvent::Folder(Some(location)) => self.join_store(location),
             HubEvent::Folder(None) => self.hub.store = None,
             HubEvent::Store(message) => self.on_store_message(message),
             HubEvent::Closed(Some(reason)) => {

@@ -4,7 +4,9 @@
 use std::rc::Rc;
 
 use kvorum_determinism::time::RealTime;
-use kvorum_hub_protocol::{Follower, FromFollower, PageMessage, Replacement, ToFollower};
+use kvorum_hub_protocol::{
+    Follower, FromFollower, PageMessage, Replacement, StoreLocation, ToFollower,
+};
 use kvorum_playground::{Input, Problem, RunId};
 use kvorum_render::format::sentences::sentence;
 
@@ -27,8 +29,7 @@ const ON_COPY: &str = "You're working on a copy, so the real store won't be affe
 const NO_SERVER: &str = "Nothing was changed because the Kvorum server didn't respond.";
 
 pub(super) struct Store {
-    /// Empty if the data is only in the server's memory.
-    folder: Rc<str>,
+    location: Rc<StoreLocation>,
     state: State,
     /// The page's run, while it has exactly the store's actions.
     run: Option<RunId>,
@@ -82,7 +83,7 @@ impl Hub {
     }
 
     pub(in crate::model) fn has_folder(&self) -> bool {
-        self.store.as_ref().is_some_and(|store| !store.folder.is_empty())
+        self.store.as_ref().is_some_and(|store| *store.location != StoreLocation::Memory)
     }
 
     /// Whether the server has this run, so that the browser need not save it.
@@ -112,9 +113,9 @@ impl Hub {
 }
 
 impl Page {
-    /// The name of the store's folder, and the status of the shown cluster.
+    /// The store's location, and the status of the shown cluster.
     #[inline(never)]
-    pub(crate) fn store_status(&self) -> Option<(Rc<str>, StoreStatus)> {
+    pub(crate) fn store_status(&self) -> Option<(Rc<StoreLocation>, StoreStatus)> {
         let store = self.hub.store.as_ref()?;
         let status = match &store.state {
             State::Aside => StoreStatus::Aside,
@@ -122,7 +123,7 @@ impl Page {
             State::Following(it) if it.is_behind(&self.playground) => StoreStatus::Behind,
             _ => StoreStatus::Present,
         };
-        Some((Rc::clone(&store.folder), status))
+        Some((Rc::clone(&store.location), status))
     }
 
     fn set_store_state(&mut self, state: State) {
@@ -137,11 +138,11 @@ impl Page {
     }
 
     /// The hub has said that it is a store.
-    pub(super) fn join_store(&mut self, folder: String) {
+    pub(super) fn join_store(&mut self, location: StoreLocation) {
         let earlier = self.hub.store.take().map(|store| store.state);
         let is_chosen = std::mem::take(&mut self.hub.is_run_chosen) || self.activity.owns_run();
         self.hub.store = Some(Store {
-            folder: folder.into(),
+            location: location.into(),
             state: State::Aside,
             run: None,
             rendered: None,

@@ -1,8 +1,8 @@
 //! A store's server for one page: the real [`Feed`], without threads, sockets or a disk.
 
 use kvorum_hub_protocol::{
-    Cursor, Feed, FromFollower, FromHub, FromPage, Gateway, PageMessage, Replacement, StoreRequest,
-    ToFollower,
+    Cursor, Feed, FromFollower, FromHub, FromPage, Gateway, PageMessage, Replacement,
+    StoreLocation, StoreRequest, ToFollower,
 };
 use kvorum_playground::{Chain, Playground, SavedRun};
 use kvorum_script::parse_form;
@@ -53,7 +53,7 @@ impl StoreServer {
         match message {
             PageMessage::Hello => {
                 self.awaited = None;
-                Some(HubEvent::Folder(Some("shop".into())))
+                Some(HubEvent::Folder(Some(StoreLocation::Folder("shop".into()))))
             }
             PageMessage::Run(FromPage::Offer { .. }) => Some(HubEvent::Message(FromHub::Hosted)),
             PageMessage::Follower(message) => self.hear_follower(message).map(HubEvent::Store),

@@ -6,7 +6,7 @@ use std::sync::mpsc::Sender;
 use std::thread::JoinHandle;
 
 use kvorum_hub_protocol::{
-    FromHub, LIMITS, LiveRequest, PageMessage, StoreRequest, ToFollower, WholeRun,
+    FromHub, LIMITS, LiveRequest, PageMessage, StoreLocation, StoreRequest, ToFollower, WholeRun,
 };
 use kvorum_script::CurlAnswer;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -81,8 +81,8 @@ pub(crate) struct Handle {
     pub(super) _thread: Option<Arc<JoinOnDrop>>,
     /// Clone it to follow the class.
     pub(crate) broadcast: watch::Receiver<Broadcast>,
-    /// The content of `HubMessage::Folder`.
-    pub(crate) folder: Option<Arc<str>>,
+    /// `None` if the live run isn't a store.
+    pub(crate) location: Option<StoreLocation>,
     pub(super) last_page: Arc<AtomicU64>,
 }
 

@@ -21,7 +21,7 @@ use anyhow::{Context, Result};
 use classroom::Classroom;
 use demo::DemoRun;
 use handle::{JoinOnDrop, Message};
-use kvorum_hub_protocol::{LiveRequest, PageMessage};
+use kvorum_hub_protocol::{LiveRequest, PageMessage, StoreLocation};
 use kvorum_script::CurlAnswer;
 use kvorum_sim::program::STACK_BYTES;
 use modules::FollowedLab;
@@ -90,13 +90,14 @@ impl Handle {
         class: Option<(Class, Token)>,
         data: Option<DataFolder>,
     ) -> Result<Self> {
-        let folder = data.as_ref().map(DataFolder::name).unwrap_or_default();
-        Self::start(class, Some(folder.into()), |classroom| StoreRun::new(classroom, data))
+        let location =
+            data.as_ref().map_or(StoreLocation::Memory, |data| StoreLocation::Folder(data.name()));
+        Self::start(class, Some(location), |classroom| StoreRun::new(classroom, data))
     }
 
     fn start<R: LiveRun>(
         class: Option<(Class, Token)>,
-        folder: Option<Arc<str>>,
+        location: Option<StoreLocation>,
         begin: impl FnOnce(Option<Classroom>) -> R + Send + 'static,
     ) -> Result<Self> {
         let (messages, receiver) = channel();
@@ -107,8 +108,9 @@ impl Handle {
             .name("live run".to_string())
             .spawn(move || play(&mut begin(classroom), &receiver))
             .context("The cluster's thread can't be started.")?;
-        let _thread = folder.is_some().then(|| Arc::new(JoinOnDrop(Some(thread))));
-        Ok(Self { messages, _thread, broadcast, folder, last_page: Arc::default() })
+        let has_folder = matches!(location, Some(StoreLocation::Folder(_)));
+        let _thread = has_folder.then(|| Arc::new(JoinOnDrop(Some(thread))));
+        Ok(Self { messages, _thread, broadcast, location, last_page: Arc::default() })
     }
 }
 
