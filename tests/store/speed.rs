@@ -1,14 +1,16 @@
 //! Measures the store beside etcd's own JSON API, for `cargo xtask bench`, which sets the size. The
 //! tests have no thresholds.
 
+use std::io::ErrorKind;
 use std::ops::Range;
+use std::process::Command;
 use std::sync::Mutex;
 use std::time::Instant;
 use std::{env, fs};
 
 use test_server::{Client, in_parallel};
 
-use crate::servers::{KINDS, Kind, Server};
+use crate::servers::{KINDS, Kind, Server, TOKEN};
 
 fn size() -> usize {
     env::var("KVORUM_REQUESTS").map_or(40, |text| text.parse().unwrap())
@@ -137,5 +139,33 @@ fn the_stalls_of_a_large_store_are_measured() {
         times.sort_by(f64::total_cmp);
         report(kind, &format!("write_p99_{keys}_keys_ms"), times[times.len() * 99 / 100]);
         report(kind, &format!("write_max_{keys}_keys_ms"), times[times.len() - 1]);
+    }
+    measure_with_wrk(Kind::BuiltIn, &format!("http://{}/set", own.address));
+    measure_with_wrk(Kind::RunningEtcd, &format!("http://{leader}/v3/kv/put"));
+}
+
+/// Our own clients stop sending while they wait, so their p99 hides a pause. `wrk` corrects for
+/// that. If it isn't installed, its figures are left out.
+fn measure_with_wrk(kind: Kind, url: &str) {
+    let keys = size();
+    let mut wrk = Command::new("wrk");
+    wrk.args(["-t1", "-c20", "--latency", "--timeout", "30s", "-s"]);
+    wrk.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/store/writes.lua"));
+    wrk.arg(format!("-d{}s", (keys / 5_000).max(1)));
+    if kind == Kind::BuiltIn {
+        wrk.arg("-H").arg(format!("Authorization: Bearer {TOKEN}"));
+    }
+    let output = match wrk.args([url, "--", &keys.to_string()]).output() {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            return println!("wrk isn't installed");
+        }
+        output => output.unwrap(),
+    };
+    assert!(output.status.success(), "{output:?}");
+    let text = String::from_utf8(output.stdout).unwrap();
+    let figures: serde_json::Value = serde_json::from_str(text.lines().last().unwrap()).unwrap();
+    assert_eq!(figures["errors"], 0, "{text}");
+    for name in ["p99_ms", "max_ms", "writes_per_second"] {
+        report(kind, &format!("wrk_{keys}_keys_{name}"), figures[name].as_f64().unwrap());
     }
 }

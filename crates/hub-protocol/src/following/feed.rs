@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 
-use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Chain, Following, Input, Playground, SavedRun, ServedStore};
 use kvorum_script::recording::{Instant, RunPosition, TimedAction};
@@ -14,6 +13,13 @@ use crate::{Position, capacity};
 
 /// A page that lags by more runs begins again from the latest base.
 const MAX_ENDED_RUNS: usize = 2;
+
+/// Ending a run blocks the clients while its history is freed and its changed keys are written to
+/// the journal. That takes longer the more requests the run has and the more keys the store has,
+/// so a large store has shorter runs, and keeps more of them for the pages.
+const MIN_LARGE_STORE_KEYS: usize = 10_000;
+const MAX_LARGE_STORE_ACTIONS: usize = 300;
+const MAX_LARGE_STORE_ENDED_RUNS: usize = 12;
 
 /// The most events that one message of a page makes the server play, while clients may wait.
 const MAX_PACED_EVENTS: u32 = 2_000;
@@ -105,13 +111,22 @@ impl Feed {
         Ok(place)
     }
 
+    /// Whether the run has grown enough to be finished.
+    pub fn is_run_complete(playground: &Playground) -> bool {
+        playground.is_outgrown()
+            || playground.recording().actions.len() >= MAX_LARGE_STORE_ACTIONS
+                && is_large(playground)
+    }
+
     /// Finishes the run. The caller must begin the next one at this instant.
     pub fn finish_run(&mut self, playground: &mut Playground) {
         self.overtake_pages(playground);
         playground.finish_run();
         let actions = playground.recording().actions.clone();
         let ended = EndedRun { run: self.run, actions, position: Position::of(playground) };
-        push_bounded(&mut self.ended, ended, MAX_ENDED_RUNS);
+        let kept = if is_large(playground) { MAX_LARGE_STORE_ENDED_RUNS } else { MAX_ENDED_RUNS };
+        self.ended.push_back(ended);
+        self.ended.drain(..self.ended.len().saturating_sub(kept));
         self.run += 1;
     }
 
@@ -119,6 +134,12 @@ impl Feed {
     pub fn forget_cluster(&mut self) {
         *self = Self { run: self.run + 1, ..Self::default() };
     }
+}
+
+/// A cluster that runs a program never counts, because it can't drop its history.
+fn is_large(playground: &Playground) -> bool {
+    let store = playground.cluster().latest_store().filter(|_| !playground.has_programs());
+    store.is_some_and(|(_, store)| store.entries().len() >= MIN_LARGE_STORE_KEYS)
 }
 
 fn play_to(playground: &mut Playground, instant: Instant) {

@@ -184,7 +184,14 @@ impl Replacement {
             return Err(changed());
         }
         intercept(Operation::Rename, &self.target)?;
+        // Freeing a large file's blocks takes tens of milliseconds, and happens at its last close.
+        let old =
+            (cfg!(unix) && self.length > MAX_UNSYNCED_BYTES).then(|| File::open(&self.target));
         fs::rename(&self.file.path, &self.target)?;
+        if let Some(Ok(old)) = old {
+            // If no thread can be started, the file is closed here.
+            let _ = std::thread::Builder::new().spawn(move || drop(old));
+        }
         Ok(stamp)
     }
 }

@@ -2,13 +2,14 @@
 //! that have changed.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::ptr;
 
 use kvorum_playground::SavedRun;
-use kvorum_raft::store::{Key, Store, Value};
+use kvorum_raft::store::{Key, Store, Value, with_entries};
 use kvorum_script::recording::RecordingError;
+use kvorum_sim::cluster::{Action, Operation};
 use serde::{Deserialize, Serialize};
 
 /// Begins the changes that lead to a snapshot, from the previous base's snapshot at this place.
@@ -16,7 +17,7 @@ const FROM: &str = "from snapshot ";
 
 /// A line of a dump. A deleted key has no value.
 #[derive(Serialize, Deserialize)]
-struct Line<K, V> {
+pub(super) struct Line<K, V> {
     key: K,
     value: Option<V>,
 }
@@ -89,26 +90,65 @@ pub(super) fn heading(previous: &SavedRun) -> String {
 pub(super) fn changes(previous: &SavedRun, next: &SavedRun) -> String {
     let stores: Vec<Store> = previous.base.iter().flat_map(|base| base.stores()).collect();
     let latest = previous.base.as_ref().and_then(|base| base.latest_store()).unwrap_or_default();
-    let mut text = heading(previous);
+    let (mut text, written) = (heading(previous), written_keys(previous));
     for store in next.base.iter().flat_map(|base| base.stores()) {
         // A node that is down keeps its snapshot.
         let same = stores.iter().position(|known| known.digest() == store.digest());
         let from = same.unwrap_or(latest);
         text += &format!("{FROM}{from}\n");
-        write_differences(&mut text, stores.get(from).unwrap_or(&Store::new()), &store);
+        let old = stores.get(from).cloned().unwrap_or_default();
+        match differences_among(&written, &old, &store) {
+            Some(lines) => lines.iter().for_each(|it| write_line(&mut text, it.key, it.value)),
+            None => write_differences(&mut text, &old, &store),
+        }
     }
     text
+}
+
+/// The keys that the requests of a run have tried to change.
+pub(super) fn written_keys(run: &SavedRun) -> BTreeSet<&Key> {
+    let actions = run.archive.branches.iter().flat_map(|branch| &branch.recording.actions);
+    let keys = actions.filter_map(|timed| match &timed.action {
+        Action::Request { operation: Operation::Write(command), .. } => Some(command.key()),
+        _ => None,
+    });
+    keys.collect()
+}
+
+/// Compares two stores without visiting any other keys than these. Returns `None` if they differ
+/// in other keys too, as they do after a node has caught up on an earlier run.
+pub(super) fn differences_among<'a>(
+    keys: &BTreeSet<&'a Key>,
+    old: &Store,
+    new: &'a Store,
+) -> Option<Vec<Line<&'a Key, &'a Value>>> {
+    let (mut lines, mut removed, mut added) = (Vec::new(), Vec::new(), Vec::new());
+    for &key in keys {
+        let (before, value) = (old.get(key), new.get(key));
+        if before != value {
+            lines.push(Line { key, value });
+            removed.extend(before.map(|value| (key.clone(), value.clone())));
+            added.extend(value.map(|value| (key.clone(), value.clone())));
+        }
+    }
+    // A store's digest is the XOR of one digest for its sessions and one for each entry.
+    let of_others = |store: &Store, entries: &[(Key, Value)]| {
+        store.digest().0 ^ with_entries(store, entries).digest().0
+    };
+    (of_others(old, &removed) == of_others(new, &added)).then_some(lines)
+}
+
+fn write_line(text: &mut String, key: &Key, value: Option<&Value>) {
+    // Can't fail: a line has only texts.
+    text.push_str(&serde_json::to_string(&Line { key, value }).unwrap_or_default());
+    text.push('\n');
 }
 
 /// Visits each entry, but reads no text that both stores share.
 fn write_differences(text: &mut String, old: &Store, new: &Store) {
     let compare =
         |one: &str, other: &str| if ptr::eq(one, other) { Ordering::Equal } else { one.cmp(other) };
-    let mut write = |key: &Key, value: Option<&Value>| {
-        // Can't fail: a line has only texts.
-        text.push_str(&serde_json::to_string(&Line { key, value }).unwrap_or_default());
-        text.push('\n');
-    };
+    let mut write = |key: &Key, value: Option<&Value>| write_line(text, key, value);
     let mut old = old.entries().peekable();
     for (key, value) in new.entries() {
         let order = |other: &Key| compare(other.as_str(), key.as_str());

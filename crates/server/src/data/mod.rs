@@ -6,6 +6,7 @@
 //! There is no embedded store: with keys and actions in one file, one sync covers both.
 #![expect(clippy::disallowed_methods, reason = "a failed sync is repeated in real time")]
 
+mod compaction;
 mod error;
 #[cfg(test)]
 pub(crate) mod faults;

@@ -9,17 +9,15 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::path::Path;
-use std::thread::{self, JoinHandle};
 
 use kvorum_hub_protocol::RunChange;
 use kvorum_playground::SavedRun;
 
-use super::files::{self, Replacement};
+use super::compaction::{Compaction, write_new};
 use super::journal::{self, Journal};
 use super::journal_file::JournalFile;
 use super::record::{self, Label, RunState};
-use super::{DataError, keys};
+use super::{DataError, files, keys};
 use crate::logging::log;
 
 /// No compaction begins before so many bytes were appended.
@@ -37,12 +35,6 @@ pub(super) struct JournalWriter {
     /// Counted since the last compaction began.
     pub(super) appended_bytes: usize,
     compaction: Option<Compaction>,
-}
-
-struct Compaction {
-    thread: JoinHandle<io::Result<Replacement>>,
-    /// The records that were appended since it began.
-    later_records: String,
 }
 
 impl JournalWriter {
@@ -81,7 +73,7 @@ impl JournalWriter {
     /// Whether a sync has more to do than to store a position.
     pub(super) fn is_due(&self) -> bool {
         self.unsynced.iter().any(|change| change.run.is_some() || !change.lines.is_empty())
-            || self.compaction.as_ref().is_some_and(|compaction| compaction.thread.is_finished())
+            || self.compaction.as_ref().is_some_and(Compaction::is_ready)
             || !self.file.is_unchanged()
     }
 
@@ -138,8 +130,8 @@ impl JournalWriter {
                 return Err(DataError::unwritable(self.file.path())(io::Error::other(why)));
             }
             self.appended_bytes += record.len();
-            if let Some(compaction) = &mut self.compaction {
-                compaction.later_records += &record;
+            if let Some(compaction) = &self.compaction {
+                compaction.add(record);
             }
             *state = next_state;
             self.unsynced.pop_front();
@@ -182,32 +174,24 @@ impl JournalWriter {
         if is_due {
             self.appended_bytes = 0;
         }
-        if is_due || self.compaction.as_ref().is_some_and(|it| it.thread.is_finished()) {
+        if is_due || self.compaction.as_ref().is_some_and(Compaction::is_ready) {
             self.finish_compaction()?;
         }
         if is_due && let Some((run, state)) = self.synced.clone() {
             let file = files::resolve(self.file.path()).map_err(io::Error::other)?;
-            let builder = thread::Builder::new().name("compaction".to_string());
-            let thread = builder.spawn(move || write_new(&file, &run, state))?;
-            self.compaction = Some(Compaction { thread, later_records: String::new() });
+            self.compaction = Some(Compaction::begin(file, run, state)?);
         }
         if is_immediate { self.finish_compaction() } else { Ok(()) }
     }
 
     fn finish_compaction(&mut self) -> io::Result<()> {
-        let Some(Compaction { thread, later_records }) = self.compaction.take() else {
-            return Ok(());
-        };
-        let mut new =
-            thread.join().map_err(|_| io::Error::other("its compaction has crashed"))??;
-        new.write(later_records.as_bytes())?;
-        self.file.replace(new)
+        let Some(compaction) = self.compaction.take() else { return Ok(()) };
+        self.file.replace(compaction.finish()?)
     }
 
     fn discard_compaction(&mut self) {
         if let Some(compaction) = self.compaction.take() {
-            // Dropping the result removes its file.
-            drop(compaction.thread.join());
+            compaction.discard();
         }
     }
 }
@@ -240,10 +224,4 @@ fn text_of(change: &RunChange, run: &SavedRun) -> io::Result<String> {
     let mut next = SavedRun::default();
     change.apply_to(&mut next).map_err(io::Error::other)?;
     Ok(keys::changes(run, &next) + &next.without_keys())
-}
-
-fn write_new(file: &Path, run: &SavedRun, state: RunState) -> io::Result<Replacement> {
-    let mut new = Replacement::create(file)?;
-    journal::begin(run, state, |part| new.write(part.as_bytes()))?;
-    Ok(new)
 }

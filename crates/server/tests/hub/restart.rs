@@ -15,7 +15,7 @@ use tempfile::{TempDir, tempdir};
 
 use crate::class::class_with;
 use crate::participant::Participant;
-use crate::support::{Page, get, hub, hub_with};
+use crate::support::{Page, get, hub};
 
 pub(crate) fn value(text: &str) -> (u16, String) {
     (200, format!("{{\"value\":\"{text}\"}}\n"))

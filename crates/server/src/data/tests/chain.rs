@@ -157,3 +157,23 @@ fn a_journal_of_version_1_takes_writes_and_survives_a_kill_during_its_migration(
         }
     }
 }
+
+#[test]
+fn the_changes_of_a_run_are_found_among_the_keys_that_it_wrote() {
+    let folder = tempdir().unwrap();
+    let mut writer = Writer::large(folder.path());
+    for line in ["set a 1", "set b 1", "delete b", "delete large2", "cas large3 1 2", "get large4"]
+    {
+        writer.request(line).unwrap();
+    }
+    let run = writer.data.run().unwrap().clone();
+    writer.next_run();
+    let old = run.base.as_ref().unwrap().stores().next().unwrap();
+    let new = writer.playground.base().unwrap().stores().next().unwrap();
+    let written = keys::written_keys(&run);
+    assert_eq!(keys::differences_among(&written, &old, &new).unwrap().len(), 2);
+    for missing in ["a", "large2"] {
+        let others = written.iter().copied().filter(|key| key.as_str() != missing).collect();
+        assert!(keys::differences_among(&others, &old, &new).is_none(), "{missing}");
+    }
+}

@@ -150,7 +150,7 @@ impl StoreRun {
     /// Drops the history if the run has grown.
     fn make_room(&mut self) {
         play_on(&mut self.playground);
-        if self.playground.is_outgrown() {
+        if Feed::is_run_complete(&self.playground) {
             self.feed.finish_run(&mut self.playground);
             // With all its writes in the journal, the next base can be damaged without a loss.
             self.note_progress(self.parked.is_none());

@@ -168,3 +168,24 @@ fn a_removed_journal_is_restored_while_idle_at_a_health_check_and_at_the_exit() 
         assert_eq!(ask(&mut start(&folder), "get", "key=city"), r#"{"value":"Oslo"}"#);
     }
 }
+
+#[test]
+fn a_store_with_many_keys_has_short_runs() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut live_run = start(&folder);
+    let mut longest = [0, 0];
+    for key in 0..11_000 {
+        let parameters = parse_form(format!("key=k{key}&value=1").as_bytes()).unwrap();
+        let request = StoreRequest { path: "set".into(), parameters, client: None };
+        live_run.ask(request.into(), oneshot::channel().0);
+        if key % 50 == 49 {
+            live_run.finish_batch();
+        }
+        let longest = &mut longest[usize::from(key > 10_100)];
+        *longest = live_run.playground.recording().actions.len().max(*longest);
+    }
+    assert_eq!(longest, [4_000, 300]);
+    let dump = live_run.dump().unwrap();
+    drop(live_run);
+    assert!(start(&folder).dump().unwrap().eq(dump));
+}
