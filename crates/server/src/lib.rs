@@ -9,7 +9,7 @@
 //! With the feature `real-clusters`, the hub can serve a cluster of `kvorum_process` instead of the
 //! live run (`real_cluster.rs`).
 // These macros panic if they can't print, which would stop the server. Use `logging::log` instead.
-#![warn(clippy::print_stdout, clippy::print_stderr)]
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
 mod access;
 pub mod addresses;
