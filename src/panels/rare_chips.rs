@@ -85,27 +85,22 @@ pub(super) fn store(
 ) -> Html {
     let (title, words) = match (status, location) {
         (StoreStatus::Behind, _) => {
-            return html! {
-                <li class="chip-folder">
-                    <button
-                        type="button"
-                        class="chip"
-                        title="The store has moved on. While you're paused or in the past, your actions apply to a copy"
-                        onclick={to_present}
-                    >
-                        { "Behind: catch up" }
-                    </button>
-                </li>
-            };
+            let title = "Your actions affect the live store, which is ahead of what you see";
+            return catch_up("Live: catch up", title, to_present);
+        }
+        (StoreStatus::Past, _) => {
+            let title = "The store has moved on. While you're paused or in the past, your actions \
+                         apply to a copy";
+            return catch_up("Copy: catch up", title, to_present);
         }
         (StoreStatus::Present, StoreLocation::Memory) => (
             "Clients are using this cluster, and its data will be lost when the server stops"
                 .into(),
-            html! { "Kept in memory" },
+            html! { "Live store in memory" },
         ),
         (StoreStatus::Present, StoreLocation::Folder(folder)) => (
             format!("Clients are using this cluster, and its data is saved in the {folder} folder"),
-            html! { <>{ "Kept in " }<b translate="no">{ folder.as_str() }</b></> },
+            html! { <>{ "Live store in " }<b translate="no">{ folder.as_str() }</b></> },
         ),
         (StoreStatus::Disconnected, _) => (
             "The store's server isn't responding. Trying again…".into(),
@@ -117,6 +112,15 @@ pub(super) fn store(
         ),
     };
     html! { <li class="chip chip-folder" {title}>{ words }</li> }
+}
+
+#[inline(never)]
+fn catch_up(label: &'static str, title: &'static str, onclick: Callback<MouseEvent>) -> Html {
+    html! {
+        <li class="chip-folder">
+            <button type="button" class="chip" {title} {onclick}>{ label }</button>
+        </li>
+    }
 }
 
 /// Says that rules of Raft are switched off in this run.

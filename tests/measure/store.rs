@@ -60,8 +60,8 @@ async fn watch(page: &Page, address: &str) -> Outcome {
     clients(address, "paused").await?;
     page.click("slider", "Timeline").await?;
     clients(address, "rewound").await?;
-    page.click("button", "Behind: catch up").await?;
-    page.sees("Kept in").await?;
+    page.click("button", "Copy: catch up").await?;
+    page.sees("Live store in").await?;
     let cdp = page.driver().cdp();
     cdp.send_raw("Emulation.setScriptExecutionDisabled", json!({ "value": true })).await?;
     clients(address, "frozen").await?;

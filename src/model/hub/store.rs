@@ -22,11 +22,16 @@ use crate::model::{Effect, Event, Page};
 /// How long the user's actions wait for the store's run.
 const RUN_TIMEOUT_MS: f64 = 30_000.0;
 
+/// How long an action waits for the server before the page asks for the whole run again.
+const ACTION_TIMEOUT_MS: f64 = 30_000.0;
+
 /// A page that can't keep up asks for whole runs at no more than this rate.
 const WHOLE_RUN_BYTES_PER_MS: f64 = 3_000.0;
 
 const ON_COPY: &str = "You're working on a copy, so the real store won't be affected.";
 const NO_SERVER: &str = "Nothing was changed because the Kvorum server didn't respond.";
+const NO_ACKNOWLEDGMENT: &str =
+    "The Kvorum server didn't respond. Your last action may or may not have taken effect.";
 
 pub(super) struct Store {
     location: Rc<StoreLocation>,
@@ -38,6 +43,8 @@ pub(super) struct Store {
     /// Whether *Undo* brings back the cluster that *Start over* has replaced.
     has_previous: bool,
     next_whole_run_at_ms: f64,
+    /// When the page stops waiting for its pending actions.
+    action_deadline_ms: f64,
 }
 
 enum State {
@@ -59,7 +66,10 @@ enum State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StoreStatus {
     Present,
+    /// The page is still catching up, but actions go to the store.
     Behind,
+    /// The page is paused or rewound at an instant that the store has left, so actions go to a copy.
+    Past,
     Disconnected,
     Aside,
 }
@@ -79,7 +89,10 @@ impl Hub {
     }
 
     pub(in crate::model) fn has_previous_cluster(&self) -> bool {
-        self.shows_store() && matches!(self.store, Some(Store { has_previous: true, .. }))
+        // A page that has lost track of the store may have missed another tab's *Undo*.
+        self.shows_store()
+            && matches!(self.store, Some(Store { has_previous: true, .. }))
+            && !self.follower().is_some_and(Follower::is_lost)
     }
 
     pub(in crate::model) fn has_folder(&self) -> bool {
@@ -120,6 +133,7 @@ impl Page {
         let status = match &store.state {
             State::Aside => StoreStatus::Aside,
             _ if !self.hub.is_connected() => StoreStatus::Disconnected,
+            State::Following(it) if it.shows_past(&self.playground) => StoreStatus::Past,
             State::Following(it) if it.is_behind(&self.playground) => StoreStatus::Behind,
             _ => StoreStatus::Present,
         };
@@ -148,6 +162,7 @@ impl Page {
             rendered: None,
             has_previous: false,
             next_whole_run_at_ms: 0.0,
+            action_deadline_ms: 0.0,
         });
         self.hub.player = Player::Store;
         self.hub.was_player = false;
@@ -227,6 +242,9 @@ impl Page {
                 if let ToFollower::Acted(Err(why)) = &message {
                     self.show_notice(Notice::refusal(sentence(why)));
                 }
+                if let (ToFollower::Acted(_), Some(store)) = (&message, &mut self.hub.store) {
+                    store.action_deadline_ms = self.now_ms + ACTION_TIMEOUT_MS;
+                }
                 if let Some(follower) = self.hub.follower_mut() {
                     follower.hear(message, &mut self.playground);
                 }
@@ -293,9 +311,15 @@ impl Page {
             return;
         };
         let is_due = self.now_ms >= store.next_whole_run_at_ms;
+        let is_late = self.now_ms > store.action_deadline_ms;
         let is_hidden = self.hub.visibility == Visibility::Hidden;
         let Some(follower) = self.hub.follower_mut().filter(|_| !is_hidden) else { return };
-        if !follower.is_lost() {
+        if is_late && follower.has_pending_input() {
+            if follower.disconnect() {
+                self.show_problem(NO_ACKNOWLEDGMENT);
+            }
+            self.ask_for_run(FromFollower::Begin, true);
+        } else if !follower.is_lost() {
             let messages = follower.poll(&self.playground);
             messages.into_iter().for_each(|message| self.tell_hub(message));
         } else if follower.has_pending_input() || is_due && !follower.shows_past(&self.playground) {
@@ -321,6 +345,9 @@ impl Page {
             follower.go_to_present(&mut self.playground);
             store.next_whole_run_at_ms = 0.0;
         } else if is_connected {
+            if !follower.has_pending_input() {
+                store.action_deadline_ms = self.now_ms + ACTION_TIMEOUT_MS;
+            }
             let message = follower.send(input, &self.playground)?;
             store.has_previous = false;
             self.tell_hub(message);

@@ -152,10 +152,7 @@ fn a_page_begins_the_next_run_itself_unless_it_has_missed_too_many() {
             server(&mut world).drop_history();
             play(&mut world, 5);
         }
-        assert_eq!(
-            (status(&world), world.page.playground.instant()),
-            (StoreStatus::Behind, instant)
-        );
+        assert_eq!((status(&world), world.page.playground.instant()), (StoreStatus::Past, instant));
         world.send(Shortcut::End);
         catch_up(&mut world);
         assert_same_cluster(&mut world);
@@ -230,6 +227,38 @@ fn a_page_without_its_server_refuses_a_write_and_follows_again_later() {
     world.hub = hub;
     catch_up(&mut world);
     assert_eq!(server(&mut world).ask("dump"), PAID);
+}
+
+#[test]
+fn the_status_says_whether_an_action_goes_to_the_store_while_the_page_is_behind() {
+    for (is_paused, expected, actions) in
+        [(false, StoreStatus::Behind, 3), (true, StoreStatus::Past, 2)]
+    {
+        let mut world = open_shop();
+        if is_paused {
+            world.send(Input::Pause);
+        }
+        server(&mut world).ask("set?key=a&value=1");
+        play(&mut world, 5);
+        assert_eq!(status(&world), expected);
+        world.send(Input::Act(action("kill n1")));
+        play(&mut world, 5);
+        assert_eq!(server(&mut world).playground.recording().actions.len(), actions);
+    }
+}
+
+#[test]
+fn a_page_stops_waiting_for_an_acknowledgment_that_never_comes() {
+    let mut world = open_shop();
+    world.send(Input::Act(action("kill n1")));
+    let hub = world.hub.take();
+    while world.step(Part::Hub) {}
+    world.hub = hub;
+    world.upkeep(31_000.0);
+    assert!(world.page.notice().is_some_and(|it| it.text.contains("may or may not")));
+    world.settle();
+    assert_eq!(server(&mut world).whole_runs, 2);
+    assert_same_cluster(&mut world);
 }
 
 fn click(world: &mut World, choice: u64, rng: &mut Rng) {

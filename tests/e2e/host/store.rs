@@ -43,15 +43,15 @@ async fn a_write_outlives_a_pause_undo_dropped_history_and_a_lesson() -> Outcome
     let (_hub, address) = start(folder.path()).await;
     let curl = async |line: &str| typed(&line.replace("http://localhost:8080", &address)).await;
     let story = async |page: &Page| {
-        page.sees("Kept in").await?;
+        page.sees("Live store in").await?;
         page.leader(&[]).await?;
         page.press_on(5, "Kill").await?;
         page.find("button", "Restart n5").await?;
         assert!(curl("curl http://localhost:8080/cluster").await.contains("down"));
         page.click("button", "Pause").await?;
         assert_eq!(curl(SET).await, SUCCESS);
-        page.click("button", "Behind: catch up").await?;
-        page.sees("Kept in").await?;
+        page.click("button", "Copy: catch up").await?;
+        page.sees("Live store in").await?;
         page.click("button", "Undo").await?;
         page.sees("You're working on a copy").await?;
         assert_eq!(curl(GET).await, VALUE);
@@ -85,7 +85,7 @@ async fn the_example_spares_a_key_of_the_store_and_returns_on_a_copy() -> Outcom
     Client::at(&address).ok("GET /set?key=city&value=Bergen", "");
     let story = async |page: &Page| {
         let has_key = |key| format!("() => document.getElementById('key').value == '{key}'");
-        page.sees("Kept in").await?;
+        page.sees("Live store in").await?;
         page.awaits("no key", &has_key(""), &[]).await?;
         page.press_on(5, "Kill").await?;
         page.find("button", "Restart n5").await?;

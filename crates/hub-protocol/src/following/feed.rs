@@ -59,6 +59,11 @@ impl Feed {
         WholeRun { run: self.run, saved, has_previous }
     }
 
+    /// A run that isn't the current one. The page is told to begin again at its first update.
+    pub fn detached(saved: SavedRun) -> WholeRun {
+        WholeRun { run: u64::MAX, saved, has_previous: false }
+    }
+
     /// `None` if nothing has happened after this place.
     pub fn update(&self, from: Cursor, playground: &Playground) -> Option<ToFollower> {
         let ended = self.ended.iter().find(|ended| ended.run == from.run);

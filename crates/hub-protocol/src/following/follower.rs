@@ -7,10 +7,10 @@ use std::collections::VecDeque;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::JobProgress;
-use kvorum_playground::{Chain, Following, Input, Playground, Problem, RunId};
+use kvorum_playground::{Chain, Following, Input, Playground, Problem, RunId, ServedStore};
 use kvorum_script::recording::{Instant, RunPosition};
 
-use super::{Cursor, FromFollower, Seen, ToFollower, is_experiment};
+use super::{Cursor, FromFollower, Seen, ToFollower, is_experiment, majority};
 use crate::Position;
 
 /// This many untold requests are a stream. A `set` and its `get` are still told.
@@ -139,6 +139,20 @@ impl Follower {
     /// Whether [`Self::send`] would return a message.
     pub fn is_for_store(&self, input: &Input, playground: &Playground) -> bool {
         self.lines_for_store(input, playground).is_some()
+    }
+
+    /// Whether an input would go to the store and leave it without a majority. The actions that the
+    /// page knows of but hasn't shown yet are taken into account.
+    pub fn costs_majority(&self, input: &Input, playground: &Playground) -> bool {
+        if !self.is_for_store(input, playground) {
+            return false;
+        }
+        let unshown = playground.recording().actions.iter().skip(playground.spot().position.done);
+        let pending = self.pending.iter().filter_map(|(input, _)| playground.actions_of(input));
+        let earlier: Vec<_> =
+            unshown.map(|timed| timed.action.clone()).chain(pending.flatten()).collect();
+        let new = playground.actions_of(input).unwrap_or_default();
+        majority::is_lost_by(playground.cluster(), &earlier, &new)
     }
 
     /// The connection has ended. Returns whether an action of the user is left without an answer.

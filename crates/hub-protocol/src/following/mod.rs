@@ -10,6 +10,7 @@
 
 mod feed;
 mod follower;
+mod majority;
 mod messages;
 
 use kvorum_playground::Playground;

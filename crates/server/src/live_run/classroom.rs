@@ -30,6 +30,8 @@ pub(super) struct Classroom {
 pub(super) enum Leader<'a> {
     Hub(&'a Playground),
     Page(&'a ToPage),
+    /// The hub's cluster has writes that aren't on disk, so the class must not see it for now.
+    Nobody,
 }
 
 impl Classroom {
@@ -106,7 +108,7 @@ impl Classroom {
         // If the host's queue is full, try again next time.
         self.has_changed = match leader {
             Leader::Page(to) => to.try_send(FromHub::Class(self.class.host_view()).into()).is_err(),
-            Leader::Hub(_) => false,
+            Leader::Hub(_) | Leader::Nobody => false,
         };
     }
 }

@@ -17,7 +17,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     Feed, LiveRequest, PageMessage, Replacement, is_untouched, repair_advice,
 };
-use kvorum_playground::{Chain, Input, Playground, SavedRun};
+use kvorum_playground::{Chain, Input, Playground, SavedRun, ServedStore};
 use pages::Pages;
 use presenter::Presenter;
 use requests::Requests;
@@ -32,12 +32,14 @@ use crate::logging::log;
 
 pub use restore::{ReplayError, replay};
 
+const NO_PREVIOUS: &str = "nothing was changed because the previous cluster is no longer available";
+
 pub(super) struct StoreRun {
     playground: Playground,
     /// The run of the data folder and the reason why it can't be replayed. While this is set, the
     /// store serves nothing.
     parked: Option<(SavedRun, ReplayError)>,
-    /// The cluster that *Start over* has replaced, until a page acts on the new one.
+    /// The cluster that *Start over* has replaced, until *Undo* brings it back.
     previous: Option<SavedRun>,
     /// For how long the cluster still plays in real time. Otherwise only pages set its pace.
     awake_for: RealTime,
@@ -103,9 +105,10 @@ impl LiveRun for StoreRun {
             // At the limits of a program's run time stops, and requests get that reason.
             let _ = self.playground.apply(Input::Advance(real));
         }
+        let hub = if self.is_synced() { Leader::Hub(&self.playground) } else { Leader::Nobody };
         if let Some(classroom) = &mut self.classroom {
             let page = self.presenter.as_ref().map(|presenter| Leader::Page(&presenter.to));
-            classroom.update(page.unwrap_or(Leader::Hub(&self.playground)), self.data.as_mut());
+            classroom.update(page.unwrap_or(hub), self.data.as_mut());
         }
     }
 }
@@ -163,15 +166,22 @@ impl StoreRun {
         let next = match (replacement, self.previous.clone()) {
             (Replacement::New { nodes, seed }, _) => Playground::new(nodes, seed).saved_run(),
             (Replacement::Previous, Some(previous)) => previous,
-            (Replacement::Previous, None) => return Ok(()),
+            (Replacement::Previous, None) => return Err(NO_PREVIOUS.to_string()),
         };
         // The file must contain each write that gets an answer.
         self.finish_requests();
         self.feed.overtake_pages(&mut self.playground);
         let replaced = self.saved_run();
+        let store = self.playground.cluster().latest_store();
+        let is_empty =
+            store.is_none_or(|(_, store)| store.bytes() == 0) && !self.playground.has_programs();
         open(&mut self.playground, next).map_err(|why| ReplayError::Rejected(why).to_string())?;
-        let can_undo = replacement != Replacement::Previous && can_play(&replaced.archive);
-        self.previous = can_undo.then(|| replaced.clone());
+        if replacement == Replacement::Previous || !can_play(&replaced.archive) {
+            self.previous = None;
+        } else if !is_empty || self.previous.is_none() {
+            // Starting over twice must not discard the keys that *Undo* has promised.
+            self.previous = Some(replaced.clone());
+        }
         if let Some(data) = self.data.as_mut().filter(|_| !is_untouched(&replaced)) {
             data.set_aside(replaced);
         }

@@ -1,11 +1,15 @@
 //! The pages that follow a store. `kvorum_hub_protocol::Feed` decides what they get and may do.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
-use kvorum_hub_protocol::{Cursor, FromFollower, FromHub, FromPage, PageMessage, Seen, ToFollower};
+use kvorum_hub_protocol::{
+    Cursor, Feed, FromFollower, FromHub, FromPage, PageMessage, Seen, ToFollower, WholeRun,
+};
+use kvorum_playground::Chain;
 
 use super::StoreRun;
 use crate::live_run::handle::tell;
+use crate::live_run::playing::new_cluster;
 use crate::live_run::{Outgoing, PageId, ToPage};
 
 /// The pages that have joined.
@@ -17,6 +21,8 @@ struct Page {
     wish: Option<Wish>,
     /// The results of its actions, which wait for the next sync.
     results: Vec<Result<Cursor, String>>,
+    /// The results that wait for room in its queue. The page can't go on without them.
+    unsent: VecDeque<Result<Cursor, String>>,
     /// Whether it shows another run than the store's.
     is_aside: bool,
     is_hidden: bool,
@@ -72,7 +78,7 @@ impl StoreRun {
                     page.wish = Some(Wish::WholeRun);
                     let checked = self.check_disk().map_err(|why| why.to_string());
                     if let Err(why) = checked.and_then(|()| self.replace(replacement)) {
-                        tell(&to, ToFollower::Acted(Err(why)));
+                        self.pages.0.entry(id).and_modify(|page| page.results.push(Err(why)));
                     }
                 }
             },
@@ -84,7 +90,14 @@ impl StoreRun {
         if self.classroom.as_ref().is_some_and(|classroom| !classroom.is_token(token)) {
             return tell(&to, ToFollower::NotHost);
         }
-        let page = Page { to, wish: None, results: Vec::new(), is_aside: false, is_hidden: false };
+        let page = Page {
+            to,
+            wish: None,
+            results: Vec::new(),
+            unsent: VecDeque::new(),
+            is_aside: false,
+            is_hidden: false,
+        };
         self.pages.0.insert(id, page);
     }
 
@@ -95,9 +108,18 @@ impl StoreRun {
         self.check_disk().map_err(|why| why.to_string())?;
         self.make_room();
         let place = self.feed.act(page.0, seen, lines, &mut self.playground)?;
-        self.previous = None;
         self.durability.note_write();
         Ok(place)
+    }
+
+    /// While the disk fails, a page gets only what is on it, like any other reader.
+    fn whole_run(&self) -> WholeRun {
+        match self.data.as_ref().filter(|_| !self.is_synced()) {
+            Some(data) => {
+                Feed::detached(data.run().cloned().unwrap_or_else(|| new_cluster(None).saved_run()))
+            }
+            None => self.feed.whole(self.saved_run(), self.previous.is_some()),
+        }
     }
 
     /// Sends each page what it waits for. While the disk fails, there are no updates.
@@ -109,13 +131,18 @@ impl StoreRun {
                 let unsynced =
                     "the data folder can't be written: this may or may not have happened";
                 let result = result.and_then(|it| is_synced.then_some(it).ok_or(unsynced.into()));
-                tell(&page.to, ToFollower::Acted(result));
+                page.unsent.push_back(result);
+            }
+            while let Some(result) = page.unsent.front()
+                && page.to.try_send(ToFollower::Acted(result.clone()).into()).is_ok()
+            {
+                page.unsent.pop_front();
+            }
+            if !page.unsent.is_empty() {
+                continue;
             }
             let message = match page.wish {
-                Some(Wish::WholeRun) => {
-                    let whole = self.feed.whole(self.saved_run(), self.previous.is_some());
-                    Some(Outgoing::WholeRun(Box::new(whole)))
-                }
+                Some(Wish::WholeRun) => Some(Outgoing::WholeRun(Box::new(self.whole_run()))),
                 Some(Wish::Update(cursor)) if is_synced && self.parked.is_none() => {
                     self.feed.update(cursor, &self.playground).map(Outgoing::from)
                 }

@@ -75,7 +75,8 @@ impl StoreRun {
 
     fn finish(&mut self, request: LiveRequest, requester: Requester, mut answer: CurlAnswer) {
         let path = if let LiveRequest::Store(request) = &request { &request.path } else { "" };
-        if answer.status == 200 && (path == "repair" || request.write().is_some()) {
+        // A write that has timed out may still take effect, and pages will show it.
+        if matches!(answer.status, 200 | 503) && (path == "repair" || request.write().is_some()) {
             self.durability.note_write();
         }
         if path == "health" || answer.status == 503 {

@@ -1,5 +1,7 @@
 //! The live run on a test's clock.
 
+mod pages;
+
 use std::fs;
 
 use kvorum_hub_protocol::StoreRequest;

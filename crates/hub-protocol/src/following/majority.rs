@@ -1,0 +1,107 @@
+//! Predicts whether a user's actions would leave a store unable to serve its clients.
+
+use kvorum_raft::{Change, NodeId, majority};
+use kvorum_sim::cluster::{Action, Cluster, Operation, Server, Status};
+
+/// Whether the cluster has a majority after the `earlier` actions, but not after the `new` ones.
+pub(super) fn is_lost_by(cluster: &Cluster, earlier: &[Action], new: &[Action]) -> bool {
+    if new.iter().all(is_read_or_write) {
+        return false;
+    }
+    let mut forecast =
+        Forecast { cluster: cluster.clone(), voters: cluster.members().voters().to_vec() };
+    earlier.iter().for_each(|action| forecast.apply(action));
+    let had_majority = forecast.has_majority();
+    new.iter().for_each(|action| forecast.apply(action));
+    had_majority && !forecast.has_majority()
+}
+
+fn is_read_or_write(action: &Action) -> bool {
+    matches!(action, Action::Request { operation, .. } if operation.key().is_some())
+}
+
+/// A copy of the cluster in which no time passes, so membership changes are assumed to succeed.
+struct Forecast {
+    cluster: Cluster,
+    voters: Vec<NodeId>,
+}
+
+impl Forecast {
+    fn apply(&mut self, action: &Action) {
+        if is_read_or_write(action) || self.cluster.apply(action).is_err() {
+            return;
+        }
+        match action {
+            Action::Remove(node)
+            | Action::Demote(node)
+            | Action::Request {
+                operation: Operation::Change(Change::Remove(node) | Change::Demote(node)),
+                ..
+            } => self.voters.retain(|voter| voter != node),
+            Action::Members(voters)
+            | Action::Request { operation: Operation::Change(Change::Members(voters)), .. } => {
+                self.voters.clone_from(voters);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a running voter can exchange messages with a majority.
+    fn has_majority(&self) -> bool {
+        let network = self.cluster.network();
+        let is_running =
+            |node: &NodeId| self.cluster.server(*node).map(Server::status) == Some(Status::Running);
+        let running: Vec<NodeId> = self.voters.iter().copied().filter(is_running).collect();
+        running.iter().any(|&node| {
+            let is_linked =
+                |&&other: &&NodeId| !network.is_cut(node, other) && !network.is_cut(other, node);
+            running.iter().filter(is_linked).count() >= majority(&self.voters)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_playground::{Chain, Input, Playground};
+
+    use crate::Follower;
+
+    fn line(text: &str) -> Input {
+        Input::Console(text.into())
+    }
+
+    #[test]
+    fn only_the_action_that_takes_the_majority_away_counts() {
+        for (before, next, expected) in [
+            (&[][..], "kill n1 n2", false),
+            (&[], "kill n1 n2 n3", true),
+            (&["kill n1 n2"], "kill n3", true),
+            (&["kill n1 n2"], "pause n3", true),
+            (&["kill n1 n2"], "remove n3", true),
+            (&["kill n1 n2"], "remove n1", false),
+            (&["kill n1 n2"], "set city Oslo", false),
+            (&["kill n1 n2"], "wipe n3", false),
+            (&["kill n1 n2 n3"], "kill n4", false),
+            (&[], "partition n1 n2 | n3 n4 n5", false),
+            (&[], "partition n1 n2 | n3 n4 | n5", true),
+            (&["kill n1 n2", "cut n3 -> n4"], "cut n5 -> n3", true),
+        ] {
+            let mut playground = Playground::new(5, 1);
+            for text in ["set a 1"].iter().chain(before) {
+                playground.apply(line(text)).unwrap();
+                playground.finish_run();
+            }
+            let follower = Follower::new(0, &playground);
+            assert_eq!(follower.costs_majority(&line(next), &playground), expected, "{next}");
+        }
+    }
+
+    #[test]
+    fn actions_that_the_server_has_not_confirmed_yet_count() {
+        let playground = Playground::new(3, 1);
+        let mut follower = Follower::new(0, &playground);
+        assert!(!follower.costs_majority(&line("kill n2"), &playground));
+        follower.send(&line("kill n1"), &playground).unwrap();
+        assert!(follower.costs_majority(&line("kill n2"), &playground));
+    }
+}
