@@ -1,4 +1,5 @@
-//! Asks before an event takes back writes that a terminal was told had succeeded.
+//! Asks before an event takes back writes that a terminal was told had succeeded, or leaves a
+//! live store without a majority.
 
 use kvorum_playground::{Input, ServedStore};
 
@@ -14,6 +15,8 @@ pub(crate) enum TakeBack {
     Writes { writes: u64, replaces_cluster: bool },
     /// *Start over* of a store, or its *Undo*. Clients go on writing meanwhile.
     Store { is_undo: bool, has_folder: bool },
+    /// An action that would leave a live store without a majority.
+    Majority,
 }
 
 impl Page {
@@ -22,7 +25,11 @@ impl Page {
         if !self.asks_to_take_back() {
             return None;
         }
-        self.taken_back_by(self.unconfirmed.as_ref()?)
+        match self.unconfirmed.as_ref()? {
+            // The store may change while the question is open, but it still needs an answer.
+            Event::Input(_) | Event::Try(_) if self.hub.is_store() => Some(TakeBack::Majority),
+            event => self.taken_back_by(event),
+        }
     }
 
     pub(crate) fn asks_to_take_back(&self) -> bool {
@@ -66,6 +73,9 @@ impl Page {
             let is_undo = match event {
                 Event::Key(Shortcut::StartOver) => false,
                 Event::Key(Shortcut::Undo) if self.hub.has_previous_cluster() => true,
+                Event::Input(input) | Event::Try(input) => {
+                    return self.costs_store_majority(input).then_some(TakeBack::Majority);
+                }
                 _ => return None,
             };
             return Some(TakeBack::Store { is_undo, has_folder: self.hub.has_folder() });

@@ -1,4 +1,4 @@
-//! The dialog that asks before acknowledged writes are taken back.
+//! The dialog that asks before acknowledged writes are taken back, or a store loses its majority.
 
 use kvorum_sim::counts::counted;
 use yew::{Html, Properties, component, html};
@@ -67,11 +67,29 @@ fn of_store(is_undo: bool, has_folder: bool) -> Words {
     }
 }
 
+fn of_majority() -> Words {
+    Words {
+        title: "Take the store offline?".into(),
+        paragraphs: [
+            "This would leave the live store without a majority, so its clients' reads and writes \
+             would fail."
+                .into(),
+            "No data will be lost. The store will recover once a majority of its nodes are \
+             running and can reach each other again."
+                .into(),
+        ],
+        meanwhile: "The store will keep serving requests while you decide.",
+        keep: "Keep it online".into(),
+        confirm: "Take it offline".into(),
+    }
+}
+
 #[component]
 pub(crate) fn TakeBackDialog(Props { session, question }: &Props) -> Html {
     let Words { title, paragraphs: [first, second], meanwhile, keep, confirm } = match *question {
         TakeBack::Writes { writes, replaces_cluster } => of_writes(writes, replaces_cluster),
         TakeBack::Store { is_undo, has_folder } => of_store(is_undo, has_folder),
+        TakeBack::Majority => of_majority(),
     };
     html! {
         <Dialog class="dialog small take-back" title={title.clone()} on_close={closer(session)}>

@@ -140,6 +140,12 @@ impl Page {
         Some((Rc::clone(&store.location), status))
     }
 
+    #[inline(never)]
+    pub(in crate::model) fn costs_store_majority(&self, input: &Input) -> bool {
+        let follower = self.hub.follower().filter(|_| self.hub.is_connected());
+        follower.is_some_and(|follower| follower.costs_majority(input, &self.playground))
+    }
+
     fn set_store_state(&mut self, state: State) {
         let Some(store) = &mut self.hub.store else { return };
         match state {

@@ -18,6 +18,7 @@ use crate::model::event::Visibility;
 use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::model::hub::store::StoreStatus;
 use crate::model::keys::Shortcut;
+use crate::model::take_back::TakeBack;
 
 const PAID: &str = r#"{"key":"order","value":"paid"}"#;
 const EXPERIMENTS: [&str; 6] = [
@@ -134,6 +135,7 @@ fn the_story_of_an_outage_does_not_hide_its_repair_for_long() {
     let mut world = open_shop();
     world.send(Input::Speed(Speed::new(50)));
     world.send(Input::Console("kill n1 n2".into()));
+    world.send(Event::Confirmed);
     play(&mut world, 5);
     for request in ["get?key=order", "repair"] {
         server(&mut world).ask(request);
@@ -259,6 +261,20 @@ fn a_page_stops_waiting_for_an_acknowledgment_that_never_comes() {
     world.settle();
     assert_eq!(server(&mut world).whole_runs, 2);
     assert_same_cluster(&mut world);
+}
+
+#[test]
+fn an_action_that_costs_the_store_its_majority_waits_for_confirmation() {
+    let mut world = open_shop();
+    for (line, question) in [("kill n1", None), ("kill n2", Some(TakeBack::Majority))] {
+        world.send(Input::Act(action(line)));
+        play(&mut world, 5);
+        assert_eq!(world.page.take_back(), question);
+        assert_eq!(server(&mut world).playground.recording().actions.len(), 2);
+    }
+    world.send(Event::Confirmed);
+    play(&mut world, 5);
+    assert_eq!(server(&mut world).playground.recording().actions.len(), 3);
 }
 
 fn click(world: &mut World, choice: u64, rng: &mut Rng) {
