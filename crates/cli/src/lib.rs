@@ -62,7 +62,7 @@ type CommandResult = Result<ExitCode, String>;
 /// Prints the message of a command that could not be carried out.
 fn exit_code(result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|why| {
-        eprintln!("{why}");
+        output::try_print_error(format_args!("{why}"));
         ExitCode::from(EXIT_ERROR)
     })
 }

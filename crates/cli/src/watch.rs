@@ -15,6 +15,7 @@ use kvorum_server::{MAX_MODULE_NODES, ServedLab, Site};
 use kvorum_sim::program::module::{ModuleRef, Part};
 
 use crate::lab::{LoadedLab, program_of};
+use crate::output::{inform, try_print_error};
 use crate::real::nodes::ProcessArgs;
 use crate::saved_modules;
 use crate::storm::StormArgs;
@@ -69,7 +70,7 @@ impl WatchedLab {
         let LoadedLab { module, survey, .. } = LoadedLab::open(target)?;
         let program = program_of(&survey, part, setup.node_count)?;
         if let Some((next, why)) = survey.missing.filter(|_| part.is_none()) {
-            eprintln!("note: {next} is not begun: {why}");
+            try_print_error(format_args!("note: {next} is not begun: {why}"));
         }
         let last_build = Arc::new(Mutex::new(keep(&module, program)));
         let served = ServedLab::new(program, setup.count())?;
@@ -108,7 +109,9 @@ impl WatchedLab {
             built.clone_from(&last_read);
             self.served.set_building();
             if let Err(why) = lab.and_then(|lab| self.build(&lab)) {
-                eprintln!("error: {why:#}\nThe cluster keeps the last version that was built.");
+                try_print_error(format_args!(
+                    "error: {why:#}\nThe cluster keeps the last version that was built."
+                ));
                 self.served.set_failed(format!("{why:#}"));
             }
         }
@@ -119,11 +122,11 @@ impl WatchedLab {
         // The survey needs machine code, which takes seconds, and it rarely finds a change. So the
         // page does not wait for it.
         self.publish(&module, ModuleRef { digest: module.program().digest, ..self.program });
-        println!("Built again.");
+        inform!("Built again.");
         kvorum_lab::load(&module)?;
         let program = program_of(&Survey::of(&module)?, self.part, self.program.node_count)?;
         if program.part != self.program.part {
-            println!("The lab now runs as {}.", program.part);
+            inform!("The lab now runs as {}.", program.part);
         }
         if program != self.program {
             self.publish(&module, program);

@@ -14,6 +14,7 @@ use tokio::net::TcpListener;
 
 use super::SaveTarget;
 use super::nodes::ProcessArgs;
+use crate::output::inform;
 use crate::storm;
 
 /// The etcd cluster that the command line requests.
@@ -94,8 +95,8 @@ impl EtcdConfig {
 /// Starts the cluster, and prints the address of its page.
 pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(config.options().await?).await?;
-    println!("a real etcd cluster, at http://{}", listener.local_addr()?);
-    println!("its data is in {}; Ctrl-C ends its processes", config.data.display());
+    inform!("a real etcd cluster, at http://{}", listener.local_addr()?);
+    inform!("its data is in {}; Ctrl-C ends its processes", config.data.display());
     Ok(cluster)
 }
 

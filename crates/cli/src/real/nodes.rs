@@ -18,6 +18,7 @@ use kvorum_trace::{Dialect, TraceEventKind, trace};
 
 use super::{SaveTarget, run_scripts};
 use crate::files;
+use crate::output::try_print_error;
 
 /// The delay of messages on the page: long enough to be seen, and short enough for usual election
 /// timeouts.
@@ -113,7 +114,7 @@ pub(crate) async fn started(
     options.latency = setup.latency.map_or(PAGE_LATENCY, Duration::from_millis);
     let cluster = Cluster::start(options).await?;
     if let Some(note) = cluster.options().names().note() {
-        eprintln!("{note}");
+        try_print_error(format_args!("{note}"));
     }
     tokio::spawn(print_problems(Arc::clone(cluster.journal())));
     Ok(cluster)
@@ -128,8 +129,12 @@ async fn print_problems(journal: Arc<Journal>) {
             text.lines().filter(|line| line.contains("\"problem\"") || line.contains("\"ended\""));
         for event in lines.filter_map(|line| trace::read(line).ok()).flatten() {
             match event.what {
-                TraceEventKind::Problem { node, sentence } => eprintln!("n{node}: {sentence}"),
-                TraceEventKind::Ended { node, said } => eprintln!("n{node} has ended: {said}."),
+                TraceEventKind::Problem { node, sentence } => {
+                    try_print_error(format_args!("n{node}: {sentence}"))
+                }
+                TraceEventKind::Ended { node, said } => {
+                    try_print_error(format_args!("n{node} has ended: {said}."))
+                }
                 _ => {}
             }
         }
