@@ -6,7 +6,10 @@
 //!
 //! The text starts with the line `kvorum-practice 1`. Every other line is one result, such as
 //! `12 vote 1 3-81723 right`: its sequence number, the kind, the generator's version, the problem,
-//! and `right` or `wrong`.
+//! and `right` or `wrong`. Once the results have been deleted, a line such as `deletions 2` counts
+//! how often that has happened.
+
+use std::cmp::Ordering;
 
 use crate::words::form;
 use crate::{Error, Kind, Kinds, ProblemId};
@@ -14,12 +17,16 @@ use crate::{Error, Kind, Kinds, ProblemId};
 pub const MAX_PROGRESS_BYTES: usize = 65_536;
 
 const HEADER: &str = "kvorum-practice 1";
+const DELETIONS_PREFIX: &str = "deletions ";
 const MAX_RESULTS_PER_KIND: usize = 100;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// Sorted, which puts the oldest first.
     attempts: Vec<Attempt>,
+    /// How often the results have been deleted. A copy with a lower count is outdated, which keeps
+    /// another open tab from merging the deleted results back in.
+    deletions: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,13 +62,18 @@ impl Progress {
         if text.len() > MAX_PROGRESS_BYTES || lines.next().is_some_and(|first| first != HEADER) {
             return Err(Error::UnreadableProgress);
         }
-        let mut progress = Self::default();
+        let deletions =
+            lines.clone().find_map(|it| it.strip_prefix(DELETIONS_PREFIX)?.parse().ok());
+        let mut progress = Self { deletions: deletions.unwrap_or_default(), ..Self::default() };
         lines.filter_map(Attempt::parse).for_each(|attempt| progress.insert(attempt));
         Ok(progress)
     }
 
     pub fn to_text(&self) -> String {
         let mut text = format!("{HEADER}\n");
+        if self.deletions > 0 {
+            text += &format!("{DELETIONS_PREFIX}{}\n", self.deletions);
+        }
         for Attempt { sequence, id, is_correct } in &self.attempts {
             let result = if *is_correct { "right" } else { "wrong" };
             text += &format!("{sequence} {} {} {} {result}\n", id.kind.id(), id.version, id.code());
@@ -77,11 +89,18 @@ impl Progress {
         }
     }
 
+    /// Deletes all results, including those of any older copy that is merged with this one later.
+    pub fn clear(&mut self) {
+        *self = Self { attempts: Vec::new(), deletions: self.deletions.saturating_add(1) };
+    }
+
     /// Adds the results of another copy. Merging in any order, or repeatedly, gives the same
     /// result.
     pub fn merge(&mut self, other: &Self) {
-        for attempt in &other.attempts {
-            self.insert(*attempt);
+        match other.deletions.cmp(&self.deletions) {
+            Ordering::Less => {}
+            Ordering::Equal => other.attempts.iter().for_each(|attempt| self.insert(*attempt)),
+            Ordering::Greater => self.clone_from(other),
         }
     }
 

@@ -5,9 +5,12 @@ use kvorum_sim::counts::counted;
 use yew::{Callback, Html, component, html, use_state, use_state_eq};
 
 use crate::browser::download::{download, saved_status};
+use crate::browser::page;
 use crate::course::contents::finished_lessons;
 use crate::course::homework::StudentProps;
 use crate::course::storage::StoredProgress;
+use crate::model::practice::PracticeEvent;
+use crate::model::visit::StorageKey;
 use crate::state::practice_responses::PracticeResponses;
 use crate::widgets::dialog::{Dialog, closer};
 use crate::widgets::events::{callback, toggle};
@@ -33,10 +36,13 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
     let forget = {
         let (progress, solutions) = (props.progress.clone(), props.solutions.clone());
         let (responses, asks, status) = (props.responses.clone(), asks.setter(), status.setter());
+        let session = props.session.clone();
         Callback::from(move |_| {
             progress.change(|progress| *progress = Progress::default());
             solutions.change(|solutions| *solutions = Solutions::default());
             responses.change(|responses| *responses = PracticeResponses::default());
+            let practice_results = page::local_get(StorageKey::PracticeProgress.name());
+            session.send(PracticeEvent::DeleteProgress(practice_results));
             asks.set(false);
             status.set("Your progress has been reset.".to_string());
         })
@@ -66,7 +72,9 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             </div>
             if *asks {
                 <div class="homework-question" role="group" aria-label="Start over?">
-                    <p>{ "Delete all your progress in the course? This can't be undone." }</p>
+                    <p>
+                        { "Delete all your course progress and practice results? This can't be undone." }
+                    </p>
                     <div class="row">
                         <button type="button" class="button danger" onclick={forget}>
                             { "Delete progress" }

@@ -87,6 +87,7 @@ impl Page {
                 Request::SaveResponse(set, position, response) => {
                     self.emit(Effect::SavePracticeResponse(set, position, response));
                 }
+                Request::SaveProgress(text) => self.store(StorageKey::PracticeProgress, Some(text)),
                 Request::Watch(watch) => self.start_watching(watch),
                 Request::RunLine(line) => self.deliver_watched_message(line),
                 Request::OpenAssignment => self.panels.open(Dialog::Homework(Homework::Assignment)),

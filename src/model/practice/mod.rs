@@ -37,6 +37,9 @@ pub(crate) enum PracticeEvent {
     BackToAssignment,
     /// Adds results that were saved earlier or by another tab.
     MergeProgress(Progress),
+    /// Deletes all results and the current set. This carries the text that is in the browser's
+    /// storage right now, because another tab may have changed it.
+    DeleteProgress(Option<String>),
 }
 
 /// Something that practice mode needs the rest of the app to do.
@@ -46,6 +49,7 @@ enum Request {
     ShowError(Error),
     /// Saves a response to the problem at this position of an assigned set.
     SaveResponse(ProblemSet, usize, Response),
+    SaveProgress(String),
     Watch(Watch),
     RunLine(String),
     OpenAssignment,
@@ -129,6 +133,7 @@ impl Practice {
                 progress.merge(&saved);
                 Vec::new()
             }
+            (PracticeEvent::DeleteProgress(saved), _) => self.delete_progress(saved.as_deref()),
             (PracticeEvent::Exit, _) => {
                 self.view = PracticeView::Closed;
                 vec![Request::Focus("#lessons")]
@@ -158,6 +163,17 @@ impl Practice {
                 Some(Watch::Board(_)) | None => Vec::new(),
             },
         }
+    }
+
+    /// The focus stays where it is, because a dialog asks for this.
+    fn delete_progress(&mut self, saved: Option<&str>) -> Vec<Request> {
+        self.round = None;
+        self.watched = None;
+        self.view = if self.is_open() { PracticeView::Menu } else { PracticeView::Closed };
+        let progress = self.progress.get_or_insert_default();
+        progress.merge(&saved.and_then(|text| Progress::parse(text).ok()).unwrap_or_default());
+        progress.clear();
+        vec![Request::SaveProgress(progress.to_text())]
     }
 
     /// A set that can't be started doesn't replace the current one.

@@ -104,3 +104,23 @@ fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check()
     world.send(PracticeEvent::BackToAssignment);
     assert_eq!(world.page.panels.dialog, Some(Dialog::Homework(Homework::Assignment)));
 }
+
+#[test]
+fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
+    let results = |world: &World| world.page.practice.progress.clone().expect("loaded results");
+    let mut world = open("?practice=vote");
+    solve(&mut world);
+    let old = results(&world);
+    assert_eq!(old.tally(Kind::Vote).attempted, 1);
+
+    world.send(PracticeEvent::DeleteProgress(Some(old.to_text())));
+    world.send(PracticeEvent::MergeProgress(old.clone()));
+    assert_eq!(results(&world).tally(Kind::Vote).attempted, 0);
+
+    world.reload();
+    world.settle();
+    assert_eq!(world.page.practice.view, PracticeView::Menu);
+    assert!(world.page.practice.round.is_none());
+    world.send(PracticeEvent::MergeProgress(old));
+    assert_eq!(results(&world).tally(Kind::Vote).attempted, 0);
+}

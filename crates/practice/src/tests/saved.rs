@@ -126,3 +126,18 @@ fn damaged_progress_loses_only_the_damaged_lines() {
         assert_eq!(Progress::parse(text), Err(Error::UnreadableProgress));
     }
 }
+
+#[test]
+fn an_older_copy_does_not_bring_deleted_results_back() {
+    let mut other_tab = Progress::default();
+    other_tab.record(id(Kind::Vote, 1), true);
+    let mut cleared = other_tab.clone();
+    cleared.clear();
+    cleared.record(id(Kind::Append, 1), true);
+
+    let mut saved = Progress::parse(&cleared.to_text()).expect("readable progress");
+    saved.merge(&other_tab);
+    other_tab.merge(&saved);
+    assert_eq!((&saved, &other_tab), (&cleared, &cleared));
+    assert_eq!([Kind::Vote, Kind::Append].map(|kind| saved.tally(kind).attempted), [0, 1]);
+}
