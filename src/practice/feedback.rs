@@ -54,10 +54,11 @@ fn step(Step { text, mark }: &Step) -> Html {
         Mark::FirstMissed => ("first-missed", "✕"),
         Mark::Missed => ("missed", "✕"),
     };
+    let label_class = if *mark == Mark::Followed { "hidden" } else { "practice-missed" };
     html! {
         <li data-mark={name}>
             <i aria-hidden="true">{ sign }</i>
-            <span><span class="hidden">{ mark.label() }{ ": " }</span>{ text }</span>
+            <span><span class={label_class}>{ mark.label() }{ ": " }</span>{ text }</span>
         </li>
     }
 }

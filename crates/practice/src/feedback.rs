@@ -43,12 +43,13 @@ pub enum Mark {
 }
 
 impl Mark {
-    /// The text for screen readers.
+    /// The word in front of the step. A step always describes the correct action, so a missed one
+    /// needs this to be visible.
     pub const fn label(self) -> &'static str {
         match self {
             Self::Followed => "Followed",
-            Self::FirstMissed => "First mistake",
-            Self::Missed => "Missed",
+            Self::FirstMissed => "Missed",
+            Self::Missed => "Also missed",
         }
     }
 }

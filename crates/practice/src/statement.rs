@@ -52,8 +52,8 @@ impl Problem {
             Question::Possible(logs) => whole_logs(
                 logs,
                 "Could Raft have produced these logs?",
-                "If not, give the reason. Remember that an election can fail, and that a leader \
-                 doesn't have to add any entries.",
+                "If not, choose the first reason that applies. Remember that an election can \
+                 fail, and that a leader doesn't have to add any entries.",
             ),
         }
     }
@@ -102,8 +102,8 @@ fn append(AppendQuestion { node, request }: &AppendQuestion) -> Statement {
         situation: format!("{}. Your commitIndex is {}.", role_and_term(node), node.commit_index),
         task: MESSAGE_ARRIVES.to_string(),
         messages: vec![request_card(format!("AppendEntries from {}", request.leader_id), request)],
-        instructions: "If your log should change, delete entries or take them from the message. \
-            Then give your reply, currentTerm, and commitIndex.",
+        instructions: "If your log should change, select the entries to delete or to take from the \
+            message. Then give your reply, currentTerm, and commitIndex.",
     }
 }
 
@@ -161,12 +161,12 @@ fn reply_card(reply: &AppendReply) -> MessageCard {
     let sender = reply.from;
     let note = reply.hint.map(|hint| match hint.conflict_term {
         Some(term) => format!(
-            "As a hint, {sender} adds that its entry at prevLogIndex is from term {term}, and that \
-             its entries from that term start at index {}.",
+            "As an optional hint, {sender} adds that its entry at prevLogIndex is from term \
+             {term}, and that its entries from that term start at index {}.",
             hint.conflict_index
         ),
         None => format!(
-            "As a hint, {sender} adds that its log ends at index {}.",
+            "As an optional hint, {sender} adds that its log ends at index {}.",
             hint.conflict_index - 1
         ),
     });

@@ -88,7 +88,8 @@ fn term_rule(question: &LeaderQuestion, key: &LeaderResponse, given: &LeaderResp
         .because(format!(
             "{sender} is acknowledging entries that you sent in term {term}. Your log has changed \
              since then, so the reply says nothing about the entries that you have at those \
-             indexes now."
+             indexes now. Figure 2 doesn't spell out this check, but you need it to keep \
+             matchIndex correct."
         )),
         Ordering::Equal => Rule::new(format!(
             "The reply is from your current term, {own}, so you remain the leader."

@@ -57,9 +57,8 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
 
     if let Some(last) = key.last() {
         let entries = words::entries(1, last.index);
-        let holders = list(logs.nodes_where(|row| row.has(*last)));
         let verb = form(key.len(), "is", "are");
-        walk.answer = format!("Only {entries} {verb} safe, as stored on {holders}.");
+        walk.answer = format!("Only {} {verb} safe.", list(key.iter().copied().map(words::entry)));
         let missed = key.iter().find(|entry| !given.contains(entry));
         let rule = Rule::new(format!(
             "Every node that could win an election ({electable}) has {entries}."
@@ -67,8 +66,8 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
         .require(missed.is_none(), format!("{} is safe", words::entry(*missed.unwrap_or(last))))
         .because(format!(
             "An entry can only be overwritten by a leader that doesn't have it. Only \
-                 {electable} could collect a majority of the votes, and they all have {entries}, \
-                 so every future leader will too."
+                 {electable} could collect a majority of the votes, and each of them has \
+                 {entries}, so every future leader will too."
         ));
         walk.add_point_if(on_majority.is_empty(), rule);
     }
@@ -128,7 +127,11 @@ pub(super) fn possible(
     let mut walk = Walkthrough::default();
     for rule in Violation::ALL {
         if Some(rule) == key {
-            let reason = without_markup(&solution.contradiction()?.reason);
+            let mut reason = without_markup(&solution.contradiction()?.reason);
+            if given == Some(Violation::ElectionRestriction) && given != key {
+                reason += " The reason that you chose is for logs that pass the other three \
+                    checks, but where a leader's log was too far behind to get enough votes.";
+            }
             let correction = if given.is_none() { "these logs can't occur" } else { WRONG_REASON };
             walk.add_point(
                 Rule::new(rule.label()).require(given == key, correction).because(reason),
@@ -164,7 +167,7 @@ fn why_satisfied(logs: &Logs, rule: Violation) -> (&'static str, &'static str) {
              skip terms, because an election can fail and a node can miss a leader's entries.",
         ),
         Violation::LogMatching => (
-            "These logs satisfy Log Matching.",
+            "Logs that share an entry also agree before it (Log Matching).",
             "Log Matching only applies where two logs have an entry with the same index and the \
              same term. Logs may have different terms at the same index, which happens when a \
              leader fails before its entries have spread.",

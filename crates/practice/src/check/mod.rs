@@ -109,9 +109,9 @@ impl Problem {
             misconception: candidates.iter().copied().find(leads_to_answer),
             steps_title: match self.question() {
                 Question::Vote(_) | Question::Append(_) | Question::Leader(_) => {
-                    "Your answer, checked against Figure 2 of the Raft paper"
+                    "The correct steps, based on Figure 2 of the Raft paper"
                 }
-                _ => "Your answer, checked step by step",
+                _ => "The correct reasoning, step by step",
             },
             steps: rules.into_iter().enumerate().map(step).collect(),
             answer,
