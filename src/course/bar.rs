@@ -1,6 +1,6 @@
 //! The bar of the guide: below the stage in the mode for lessons, above it in the others.
 
-use kvorum_course::{ACTS, Score, Tour};
+use kvorum_course::{ACTS, QuizScore, Tour};
 use kvorum_hub_protocol::ClassQuestion;
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
@@ -28,7 +28,7 @@ pub(crate) struct Props {
     pub(crate) tally: Option<ClassQuestion>,
     /// The explanation of the student's wrong answer to the current question.
     pub(crate) feedback: Option<String>,
-    pub(crate) score: Option<Score>,
+    pub(crate) score: Option<QuizScore>,
 }
 
 #[component]

@@ -2,7 +2,7 @@
 //! takeaways.
 
 use kvorum_course::{
-    COUNTEREXAMPLES, Caption, Entry, INCIDENTS, Protocol, Question, Score, Slug, StepProblem,
+    COUNTEREXAMPLES, Caption, Entry, INCIDENTS, Protocol, Question, QuizScore, Slug, StepProblem,
     is_story, remedy_of,
 };
 use kvorum_render::format::glossary::RAFT_ONLY;
@@ -248,7 +248,7 @@ fn trouble(trouble: &StepProblem) -> String {
 pub(super) fn after(
     caption: &Caption,
     onward: NextLinks,
-    score: Option<Score>,
+    score: Option<QuizScore>,
     session: &Session,
     on_ask: &Callback<GuideRequest>,
 ) -> Parts {
@@ -285,7 +285,7 @@ pub(super) fn after(
     }
 }
 
-fn score_line(score: Score, on_ask: &Callback<GuideRequest>) -> Html {
+fn score_line(score: QuizScore, on_ask: &Callback<GuideRequest>) -> Html {
     let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::RetryQuestions);
     let missed = score.missed();
     html! {

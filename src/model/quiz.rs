@@ -2,7 +2,7 @@
 //!
 //! The tab stores the results of its latest lesson, so that they survive a reload or a break.
 
-use kvorum_course::{Lesson, Quiz, Score};
+use kvorum_course::{Lesson, Quiz, QuizScore};
 
 use crate::model::Page;
 use crate::model::activity::Activity;
@@ -13,7 +13,7 @@ use crate::model::visit::StorageKey;
 impl Page {
     /// The student's score in the active lesson. When a teacher answers for a whole room, there's
     /// no score.
-    pub(crate) fn score(&self) -> Option<Score> {
+    pub(crate) fn score(&self) -> Option<QuizScore> {
         let Activity::Lesson(lesson) = &self.activity else { return None };
         lesson.quiz.score().filter(|_| !self.has_audience() && !self.windows.is_open())
     }

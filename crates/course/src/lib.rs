@@ -92,7 +92,7 @@ pub use crate::plans::{LECTURE_PLANS, LecturePart, LecturePlan};
 pub use crate::player::Player;
 pub use crate::progress::{BestResult, LessonProgress, Progress};
 pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service, Weakness};
-pub use crate::quiz::{Quiz, Score};
+pub use crate::quiz::{Quiz, QuizScore};
 pub use crate::rehearsal::{PlayedStep, Rehearsal};
 pub use crate::scene::{Scene, ScenePlayer};
 pub use crate::spreadsheet::cell;

@@ -52,21 +52,21 @@ impl QuestionResult {
 
 /// The numbers that the end of a lesson reports. `Display` puts them into a sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Score {
+pub struct QuizScore {
     pub questions: usize,
     pub right: usize,
     pub right_on_first_try: usize,
     pub skipped: usize,
 }
 
-impl Score {
+impl QuizScore {
     /// The number of questions that a retry would ask.
     pub fn missed(self) -> usize {
         self.questions - self.right
     }
 }
 
-impl fmt::Display for Score {
+impl fmt::Display for QuizScore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { questions, right, right_on_first_try, skipped } = *self;
         let noun = if questions == 1 { "question" } else { "questions" };
@@ -130,11 +130,11 @@ impl Quiz {
     }
 
     /// Returns `None` if the student hasn't answered any question.
-    pub fn score(&self) -> Option<Score> {
+    pub fn score(&self) -> Option<QuizScore> {
         let count = |counts: fn(QuestionResult) -> bool| {
             self.results.values().filter(|it| counts(**it)).count()
         };
-        let score = Score {
+        let score = QuizScore {
             questions: self.results.len(),
             right: count(QuestionResult::is_right),
             right_on_first_try: count(|it| it == QuestionResult::RightFirst),
