@@ -12,6 +12,7 @@ async fn markup(length: usize) -> String {
         target: "x".repeat(length),
         file: "answer.txt".to_string(),
         audience: Audience::Teacher,
+        has_inline_code: false,
     };
     LocalServerRenderer::<Link>::with_props(props).hydratable(false).render().await
 }

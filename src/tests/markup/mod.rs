@@ -18,6 +18,7 @@ use crate::panels::header;
 
 async fn header_markup(summary: Summary) -> String {
     let props = header::Props {
+        heading: None,
         unasked: 0,
         nodes: 0,
         store: None,
