@@ -97,13 +97,6 @@ pub(super) fn deny(toolbox: &Toolbox) -> Result<Command> {
 /// `cargo test` for the page in headless Chrome, with `wasm-bindgen-test`. It shares its libraries
 /// with the page of that profile.
 pub(crate) fn in_browser(toolbox: &Toolbox, profile: &str) -> Result<Command> {
-    let mut command = cargo_for_page(toolbox, "test", profile)?;
-    set_browser(toolbox, &mut command)?;
-    Ok(command)
-}
-
-/// Tells the runner of `wasm-bindgen-test` which browser and driver to use.
-pub(super) fn set_browser(toolbox: &Toolbox, command: &mut Command) -> Result<()> {
     let (browser, folder) = (Browser::found()?, toolbox.target()?);
     fs::create_dir_all(&folder)?;
     let mut capabilities = browser.capabilities(&folder)?;
@@ -111,14 +104,16 @@ pub(super) fn set_browser(toolbox: &Toolbox, command: &mut Command) -> Result<()
     capabilities["timeouts"] = json!({ "script": BROWSER_TIMEOUT_S * 1_000 });
     let file = folder.join("webdriver.json");
     fs::write(&file, capabilities.to_string()).context("webdriver.json can't be written.")?;
+    let mut command = cargo_for_page(toolbox, "test", profile)?;
     // The runner takes the first of these that is set.
     command.env_remove("GECKODRIVER").env_remove("SAFARIDRIVER").env_remove("CHROMEDRIVER");
     command.env(browser.brand.variable(), &browser.driver);
     command.env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", file);
-    Ok(())
+    command.env("WASM_BINDGEN_TEST_TIMEOUT", BROWSER_TIMEOUT_S.to_string());
+    Ok(command)
 }
 
-/// The time for all tests of a target in the browser, as in `.cargo/config.toml`.
+/// The time for all tests of a target in the browser.
 const BROWSER_TIMEOUT_S: u32 = 600;
 
 /// The arguments of `cargo test` that run a measurement of `tests/measure`.

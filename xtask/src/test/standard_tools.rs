@@ -13,12 +13,12 @@ use crate::tools::{Toolbox, prerequisites};
 /// subfolder.
 const RELEASE_TESTS: [&str; 2] = ["cluster::journey::", "course::lessons::"];
 
-/// Runs the command from the README, and returns the number of tests that passed.
+/// Runs the command from the README, and returns the number of tests that passed. The browser gets
+/// its settings from `webdriver.json`, because the tests need a laptop's screen size.
 pub(super) fn test_with_wasm_pack(toolbox: &Toolbox, log: &mut StepLog) -> Result<u64> {
     let mut command = toolbox.command("wasm-pack")?;
     command.args(["test", "--headless", "--chrome", "--chromedriver"]);
     command.arg(Browser::found()?.driver).args(["-p", "kvorum"]);
-    commands::set_browser(toolbox, &mut command)?;
     let passed = tally::run(log, &mut command, [], Extent::Filtered)?;
     ensure!(passed > 0, "wasm-pack didn't run any tests.");
     Ok(passed)
