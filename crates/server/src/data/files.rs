@@ -5,10 +5,10 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use super::DataError;
 use super::error::is_full;
 #[cfg(test)]
 pub(super) use super::faults::intercept;
+use super::{CLASS, DataError, JOURNAL};
 
 /// A large file is synced in parts, since the sync of a request may have to wait for one.
 const MAX_UNSYNCED_BYTES: usize = 1 << 20;
@@ -209,8 +209,18 @@ fn remove(file: &Path) -> io::Result<()> {
 }
 
 fn temporary(file: &Path) -> PathBuf {
-    // The target of a link can have any name.
-    file.with_extension(if file.extension() == Some("new".as_ref()) { "tmp" } else { "new" })
+    if file.ends_with(JOURNAL) || file.ends_with(CLASS) {
+        file.with_extension("new")
+    } else {
+        // The target of a link can have any name, and its neighbors may differ only in the extension.
+        with_suffix(file, ".new")
+    }
+}
+
+pub(super) fn with_suffix(file: &Path, suffix: &str) -> PathBuf {
+    let mut path = file.as_os_str().to_owned();
+    path.push(suffix);
+    path.into()
 }
 
 pub(super) fn changed() -> io::Error {

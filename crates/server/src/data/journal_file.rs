@@ -66,8 +66,7 @@ impl JournalFile {
     /// Takes the lock again if it's gone, and arranges a rewrite if the journal has changed.
     /// `position` is the one in the journal's last record.
     pub(super) fn check(&mut self, position: Option<Position>) -> Result<(), DataError> {
-        let new_lock = (!self.lock.is_held()).then(|| Lock::acquire(&self.lock.folder));
-        let new_lock = new_lock.transpose()?;
+        let new_lock = self.lock.renewed()?;
         let found = Stamp::at(&self.path).map_err(DataError::unwritable(&self.path))?;
         if found != self.stamp {
             if found.is_some_and(|found| self.has_same_content(found, position)) {
@@ -85,7 +84,12 @@ impl JournalFile {
             self.stamp = found;
         }
         if let Some(lock) = new_lock {
-            log!("The lock in {} was removed, so it has been recreated.", lock.folder.display());
+            if !self.lock.is_held() {
+                log!(
+                    "The lock in {} was removed, so it has been recreated.",
+                    lock.folder.display()
+                );
+            }
             self.lock = lock;
         }
         Ok(())

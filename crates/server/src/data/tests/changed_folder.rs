@@ -137,6 +137,46 @@ fn a_linked_journal_is_followed_and_a_dangling_link_is_rejected() {
 
 #[cfg(unix)]
 #[test]
+fn a_journal_serves_one_server_however_many_folders_link_to_it() {
+    for name in ["shop.a", JOURNAL] {
+        let [home, one, other] = [(); 3].map(|()| tempdir().unwrap());
+        let target = home.path().join(name);
+        drop(store_and_backup(home.path()));
+        fs::rename(home.path().join(JOURNAL), &target).unwrap();
+        for folder in [&one, &other] {
+            std::os::unix::fs::symlink(&target, folder.path().join(JOURNAL)).unwrap();
+        }
+        let is_refused =
+            |folder: &TempDir| matches!(DataFolder::open(folder.path()), Err(DataError::InUse(_)));
+        let mut writer = Writer::new(one.path());
+        assert!(is_refused(&other) && is_refused(&home) == (name == JOURNAL), "{name}");
+        let lock = if name == JOURNAL { "lock" } else { "shop.a.lock" };
+        fs::remove_file(home.path().join(lock)).unwrap();
+        writer.set("color", "blue").unwrap();
+        assert!(is_refused(&other) && is_refused(&one), "{name}");
+        drop(writer);
+        let owner = Writer::new(home.path());
+        assert_eq!(is_refused(&other), name == JOURNAL);
+        drop(owner);
+        assert_eq!(Writer::new(other.path()).entries().len(), 3);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_linked_journal_leaves_the_files_beside_its_target_alone() {
+    let (folder, elsewhere) = (tempdir().unwrap(), tempdir().unwrap());
+    let (link, target) = (folder.path().join(JOURNAL), elsewhere.path().join("shop.a"));
+    drop(store_and_backup(folder.path()));
+    fs::rename(&link, &target).unwrap();
+    std::os::unix::fs::symlink(&target, &link).unwrap();
+    fs::write(elsewhere.path().join("shop.new"), "mine").unwrap();
+    Writer::new(folder.path()).rewrite();
+    assert_eq!(fs::read(elsewhere.path().join("shop.new")).unwrap(), b"mine");
+}
+
+#[cfg(unix)]
+#[test]
 fn a_parent_folder_that_cannot_be_listed_is_accepted() {
     use std::os::unix::fs::PermissionsExt;
 

@@ -137,7 +137,7 @@ fn a_zeroed_tail_is_reported_with_its_size_and_its_bytes_are_kept() {
 #[test]
 fn a_tail_stays_in_the_journal_until_it_can_be_copied() {
     let (folder, [_, second, third]) = folder();
-    let (file, obstacle) = (folder.path().join(JOURNAL), folder.path().join("dropped-1.new"));
+    let (file, obstacle) = (folder.path().join(JOURNAL), folder.path().join("dropped-1.bin.new"));
     let cut = fs::read(&file).unwrap()[..third - 5].to_vec();
     fs::write(&file, &cut).unwrap();
     fs::create_dir(&obstacle).unwrap();
