@@ -159,6 +159,24 @@ fn a_journal_of_version_1_takes_writes_and_survives_a_kill_during_its_migration(
 }
 
 #[test]
+fn an_earlier_journal_of_version_2_opens_whole_and_is_appended_to() {
+    let old = include_str!("../../../../../tests/recorded/journals/c54103bf-small.journal");
+    let folder = tempdir().unwrap();
+    fs::write(folder.path().join(JOURNAL), old).unwrap();
+    let mut writer = Writer::new(folder.path());
+    let entries = writer.entries();
+    assert_eq!(entries.len(), 11);
+    for (key, value) in [("city", "Київ"), ("count", "2"), ("ends", "a\rb\r\n"), ("empty", "")]
+    {
+        assert_eq!(entries[&Key::new(key).unwrap()].as_str(), value);
+    }
+    writer.set("new", "1").unwrap();
+    assert_eq!(writer.entries().len(), 12);
+    writer.assert_stored();
+    assert_eq!(writer.journal().strip_prefix(old).unwrap().matches("#= ").count(), 1);
+}
+
+#[test]
 fn the_changes_of_a_run_are_found_among_the_keys_that_it_wrote() {
     let folder = tempdir().unwrap();
     let mut writer = Writer::large(folder.path());
