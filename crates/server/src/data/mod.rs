@@ -157,7 +157,7 @@ impl DataFolder {
         self.is_displaced
     }
 
-    /// The size of the actions that couldn't be appended, if discarding them would let the journal
+    /// The size of the records that couldn't be appended, if discarding them would let the journal
     /// accept smaller ones.
     pub(crate) fn backlog_bytes(&self) -> Option<usize> {
         self.journal.backlog_bytes()

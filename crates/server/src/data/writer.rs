@@ -77,10 +77,10 @@ impl JournalWriter {
             || !self.file.is_unchanged()
     }
 
-    /// The size of the unsynced actions, if they are all that stands in the way of an append.
+    /// About the size of the unsynced records, if they are all that stands in the way of an append.
     pub(super) fn backlog_bytes(&self) -> Option<usize> {
-        let bytes = |change: &RunChange| change.run.is_none().then_some(change.lines.len());
-        self.unsynced.iter().map(bytes).sum::<Option<usize>>().filter(|_| self.file.can_append)
+        let run = self.run().filter(|_| self.file.can_append)?;
+        self.unsynced.iter().map(|change| Some(text_of(change, run).ok()?.len())).sum()
     }
 
     pub(super) fn discard_backlog(&mut self) {

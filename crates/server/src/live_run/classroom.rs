@@ -76,6 +76,11 @@ impl Classroom {
         }
     }
 
+    /// The hub plays another playground, whose run may have the same id as the last one.
+    pub(super) fn forget_cluster(&mut self) {
+        self.tracker.begin_anew();
+    }
+
     /// From now on, the class follows the hub's own cluster.
     pub(super) fn lose_page(&mut self) {
         self.tracker.begin_anew();

@@ -4,7 +4,12 @@
 //! clients were told that they may or may not have happened, and reads get the data that is on
 //! disk. If those writes are too large for the remaining space, they are rolled back in favor of a
 //! smaller one.
+//!
+//! The record that begins a run repeats the keys that the last run has changed, so it may not fit
+//! either. After a rollback, the current run therefore continues until the next one has been synced
+//! on its own.
 
+use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{Extent, LiveRequest, RunChange, UpdateTracker};
 use kvorum_playground::{Chain, Playground, ServedStore};
 use kvorum_raft::Index;
@@ -14,11 +19,14 @@ use kvorum_sim::cluster::{Answer, Operation};
 
 use super::{StoreRun, replay};
 use crate::data::{DataError, DataFolder};
-use crate::live_run::playing::{new_cluster, open};
+use crate::live_run::playing::new_cluster;
 use crate::live_run::{LiveRun, reply};
 
 /// More than a line of the journal adds to its command.
 const LINE_OVERHEAD_BYTES: usize = 100;
+
+/// How long the next run is postponed after a rollback.
+const NEXT_RUN_DELAY: RealTime = RealTime::from_secs(10);
 
 pub(super) struct Durability {
     /// Produces the data folder's updates.
@@ -28,6 +36,8 @@ pub(super) struct Durability {
     has_write: bool,
     /// The cluster that is on disk, once a read has needed it after a failed sync.
     on_disk: Option<Box<Playground>>,
+    /// The time until a postponed next run is tried.
+    next_run_in: Option<RealTime>,
 }
 
 impl Durability {
@@ -37,7 +47,12 @@ impl Durability {
             noted: None,
             has_write: false,
             on_disk: None,
+            next_run_in: None,
         }
+    }
+
+    pub(super) fn postpones_next_run(&self) -> bool {
+        self.next_run_in.is_some()
     }
 
     /// Makes this batch end with a sync.
@@ -131,18 +146,44 @@ impl StoreRun {
         }
         // Nobody may still be waiting for a write that is about to be discarded.
         self.finish_batch();
-        if self.check_disk().is_ok() {
+        self.check_disk().is_err() && self.roll_back()
+    }
+
+    /// Returns whether it has succeeded.
+    fn roll_back(&mut self) -> bool {
+        let stored = self.data.as_ref().and_then(|data| data.backlog_bytes().and(data.run()));
+        let Some(run) = stored.cloned() else { return false };
+        if self.switch_to(run).is_err() {
             return false;
         }
-        let Some(data) = &mut self.data else { return false };
-        let Some(run) = data.backlog_bytes().and(data.run()).cloned() else { return false };
-        if open(&mut self.playground, run).is_err() {
-            return false;
+        if let Some(data) = &mut self.data {
+            data.discard_backlog();
         }
-        data.discard_backlog();
-        self.durability = Durability::new();
-        self.feed.forget_cluster();
+        // A page may have shown the answer to its request, which the journal need not reach.
+        self.playground.finish_run();
+        self.durability.next_run_in = Some(NEXT_RUN_DELAY);
         true
+    }
+
+    /// Begins a postponed run between two batches, so that no request fails if it still doesn't fit.
+    pub(super) fn retry_next_run(&mut self, real: RealTime) {
+        let Some(delay) = &mut self.durability.next_run_in else { return };
+        *delay = delay.saturating_sub(real);
+        if !delay.is_zero() {
+            return;
+        }
+        self.finish_batch();
+        if !self.is_synced() {
+            return;
+        }
+        self.durability.next_run_in = None;
+        self.make_room();
+        self.durability.note_write();
+        self.commit();
+        if !self.is_synced() && self.roll_back() {
+            // This clears the failure, or else the data folder keeps it.
+            let _ = self.sync();
+        }
     }
 
     /// The answer to a request while the folder can't be written. A write tries again first.

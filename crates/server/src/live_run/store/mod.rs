@@ -17,7 +17,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
     Feed, LiveRequest, PageMessage, Replacement, is_untouched, repair_advice,
 };
-use kvorum_playground::{Chain, Input, Playground, SavedRun, ServedStore};
+use kvorum_playground::{Chain, Input, Playground, Problem, SavedRun, ServedStore};
 use pages::Pages;
 use presenter::Presenter;
 use requests::Requests;
@@ -25,7 +25,7 @@ use requests::Requests;
 use super::classroom::{Classroom, Leader};
 use super::modules::can_play;
 use super::playing::{new_cluster, open, play_on};
-use super::{LiveRun, PageId, Requester, ToPage};
+use super::{LiveRun, NODES, PageId, Requester, SEED, ToPage};
 use crate::data::DataFolder;
 use crate::dump::Dump;
 use crate::logging::log;
@@ -98,6 +98,7 @@ impl LiveRun for StoreRun {
     }
 
     fn tick(&mut self, real: RealTime) {
+        self.retry_next_run(real);
         let has_people = self.classroom.as_ref().is_some_and(|it| it.class().has_people());
         if !self.awake_for.is_zero() || has_people && self.presenter.is_none() {
             self.awake_for = self.awake_for.saturating_sub(real);
@@ -153,12 +154,25 @@ impl StoreRun {
     /// Drops the history if the run has grown.
     fn make_room(&mut self) {
         play_on(&mut self.playground);
-        if Feed::is_run_complete(&self.playground) {
+        if !self.durability.postpones_next_run() && Feed::is_run_complete(&self.playground) {
             self.feed.finish_run(&mut self.playground);
             // With all its writes in the journal, the next base can be damaged without a loss.
             self.note_progress(self.parked.is_none());
             self.playground.begin_next_run();
         }
+    }
+
+    /// Serves another run. If it can't be opened, nothing changes.
+    fn switch_to(&mut self, run: SavedRun) -> Result<(), Problem> {
+        let mut playground = Playground::new(NODES, SEED);
+        open(&mut playground, run)?;
+        self.playground = playground;
+        self.durability = Durability::new();
+        self.feed.forget_cluster();
+        if let Some(classroom) = &mut self.classroom {
+            classroom.forget_cluster();
+        }
+        Ok(())
     }
 
     /// *Start over*, and its *Undo*. The replaced cluster gets a file in the data folder.
@@ -175,7 +189,7 @@ impl StoreRun {
         let store = self.playground.cluster().latest_store();
         let is_empty =
             store.is_none_or(|(_, store)| store.bytes() == 0) && !self.playground.has_programs();
-        open(&mut self.playground, next).map_err(|why| ReplayError::Rejected(why).to_string())?;
+        self.switch_to(next).map_err(|why| ReplayError::Rejected(why).to_string())?;
         if replacement == Replacement::Previous || !can_play(&replaced.archive) {
             self.previous = None;
         } else if !is_empty || self.previous.is_none() {
@@ -187,7 +201,6 @@ impl StoreRun {
         }
         self.parked = None;
         self.awake_for = RealTime::ZERO;
-        self.feed.forget_cluster();
         self.durability.note_write();
         Ok(())
     }

@@ -130,6 +130,42 @@ fn a_nearly_full_disk_accepts_small_writes_after_a_restart_and_after_a_large_one
     assert_eq!(ask(&mut start(&folder), "keys", ""), keys);
 }
 
+#[test]
+fn a_nearly_full_disk_accepts_small_writes_even_if_the_next_run_does_not_fit() {
+    let large = "x".repeat(60_000);
+    let mut postponed = 0;
+    for count in 3..=6 {
+        let folder = tempfile::tempdir().unwrap();
+        let mut live_run = start(&folder);
+        for key in 0..count {
+            ask(&mut live_run, "set", &format!("key=k{key}&value={large}"));
+        }
+        let is_complete = Feed::is_run_complete(&live_run.playground);
+        let runs = live_run.saved_run().earlier_runs();
+        let disk = FaultyDisk::at(folder.path());
+        disk.leave_free(20_000);
+        assert!(ask(&mut live_run, "set", &format!("key=large&value={large}")).contains("is full"));
+        for key in ["a", "b", "c"] {
+            let answer = ask(&mut live_run, "set", &format!("key={key}&value=1"));
+            assert!(answer.contains("success"), "{count}, {key}: {answer}");
+            live_run.tick(RealTime::from_secs(10));
+            assert!(ask(&mut live_run, "health", "").contains("healthy"), "{count}, {key}");
+        }
+        if is_complete {
+            postponed += 1;
+            assert_eq!(live_run.saved_run().earlier_runs(), runs);
+            disk.repair();
+            live_run.tick(RealTime::from_secs(10));
+            assert_eq!(live_run.data.as_ref().unwrap().run().unwrap().earlier_runs(), runs + 1);
+        }
+        drop(live_run);
+        let keys = ask(&mut start(&folder), "keys", "");
+        assert!(keys.starts_with(r#"{"keys":["a","b","c","k0""#), "{keys}");
+        assert!(keys.ends_with(&format!(r#""k{}"]}}"#, count - 1)), "{keys}");
+    }
+    assert!(postponed > 0);
+}
+
 #[cfg(unix)]
 #[test]
 fn a_server_whose_lock_was_taken_over_serves_nothing_and_overwrites_nothing() {

@@ -65,6 +65,37 @@ fn undo_brings_the_keys_back_whatever_another_tab_has_done() {
 }
 
 #[test]
+fn undo_restores_the_store_that_was_emptied_last() {
+    let mut live_run = StoreRun::new(None, None);
+    let tabs = [1, 2].map(|id| Tab::join(&mut live_run, id, 9));
+    for (tab, key) in tabs.iter().zip(["city", "size"]) {
+        ask(&mut live_run, "set", &format!("key={key}&value=1"));
+        tab.say(&mut live_run, START_OVER);
+    }
+    tabs[0].say(&mut live_run, UNDO);
+    assert_eq!(ask(&mut live_run, "keys", ""), r#"{"keys":["size"]}"#);
+}
+
+#[test]
+fn a_replacement_is_stored_completely_and_one_that_fails_changes_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut live_run = start(&folder);
+    let tab = Tab::join(&mut live_run, 1, 9);
+    // Both clusters have the same run id and no actions.
+    for nodes in [3, 4] {
+        tab.say(&mut live_run, FromFollower::Replace(Replacement::New { nodes, seed: 1 }));
+        let stored = replay(DataFolder::read(folder.path()).unwrap().unwrap()).unwrap();
+        assert_eq!(stored.recording().cluster_config.nodes, nodes);
+    }
+    ask(&mut live_run, "set", "key=city&value=Oslo");
+    let mut broken = live_run.saved_run();
+    broken.archive.branches.clear();
+    live_run.previous = Some(broken);
+    assert!(live_run.replace(Replacement::Previous).is_err());
+    assert_eq!(ask(&mut live_run, "keys", ""), r#"{"keys":["city"]}"#);
+}
+
+#[test]
 fn a_tab_that_opens_while_the_disk_is_full_sees_only_synced_writes() {
     let folder = tempfile::tempdir().unwrap();
     let mut live_run = start(&folder);
