@@ -44,8 +44,8 @@ fn of_writes(count: u64, replaces_cluster: bool) -> Words {
 
 fn of_store(is_undo: bool, has_folder: bool) -> Words {
     let (title, result, confirm) = if is_undo {
-        let result =
-            "All clients will see the keys that the store had before you clicked Start over.";
+        let result = "All clients will see the keys that the store had when Start over last \
+                      emptied it, whether in this tab or another.";
         ("Restore the previous store?", result, "Restore it")
     } else {
         ("Empty the store?", "All clients will switch to a new cluster with no keys.", "Empty it")
@@ -53,8 +53,8 @@ fn of_store(is_undo: bool, has_folder: bool) -> Words {
     let kept = match (has_folder, is_undo) {
         (true, _) => "The current data will be saved in the store's folder as replaced-N.kvorum.",
         (false, false) => {
-            "You can get the current data back with Undo, as long as you haven't \
-             done anything to the new cluster."
+            "You can get the current data back with Undo, until someone clicks \
+             Start over again or the server stops."
         }
         (false, true) => "The current data will be lost.",
     };

@@ -355,7 +355,6 @@ impl Page {
                 store.action_deadline_ms = self.now_ms + ACTION_TIMEOUT_MS;
             }
             let message = follower.send(input, &self.playground)?;
-            store.has_previous = false;
             self.tell_hub(message);
         } else {
             return follower.is_for_store(input, &self.playground).then(|| Err(NO_SERVER.into()));

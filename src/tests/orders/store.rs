@@ -200,6 +200,23 @@ fn start_over_and_its_undo_ask_also_after_a_reload() {
 }
 
 #[test]
+fn undo_still_restores_the_store_after_an_action_on_the_new_one() {
+    let mut world = open_shop();
+    world.send(Shortcut::StartOver);
+    world.settle();
+    world.send(Event::Confirmed);
+    world.settle();
+    world.send(Input::Act(action("kill n1")));
+    play(&mut world, 10);
+    assert_eq!(server(&mut world).playground.recording().actions.len(), 1);
+    world.send(Shortcut::Undo);
+    world.settle();
+    world.send(Event::Confirmed);
+    world.settle();
+    assert_eq!(server(&mut world).ask("dump"), PAID);
+}
+
+#[test]
 fn a_lesson_plays_aside_and_the_way_back_leads_to_the_store() {
     for query in ["", "?lesson=one-copy"] {
         let mut world = shop(query);
