@@ -12,5 +12,5 @@ fn a_word_that_fits_no_step_and_no_test_lists_the_steps() {
         said.starts_with("error: No step and no test has `no-such-word` in its name."),
         "{said}"
     );
-    assert!(said.contains("\n  e2e        the release page in Chromium, end to end"), "{said}");
+    assert!(said.contains("\n  e2e           the release page in Chromium, end to end"), "{said}");
 }
