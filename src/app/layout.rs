@@ -120,7 +120,7 @@ impl App {
                 <p class="hidden" role="status" aria-live="polite">{ &self.announcer.spoken }</p>
                 { dialogs }
                 if page.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
-                <GlossaryPopovers />
+                if page.has_deferred { <GlossaryPopovers /> }
             </div>
         }
     }

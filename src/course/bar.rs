@@ -16,6 +16,7 @@ use crate::state::session::Session;
 use crate::widgets::bar::{Parts, bar};
 use crate::widgets::question;
 use crate::widgets::text::glossary_term::text_with_words;
+use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -49,7 +50,7 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     let parts = match shown {
         Some(GuideContent::Recording(status)) => return recording_bar(status, on_ask),
         None | Some(GuideContent::Challenge(..)) => Parts::default(),
-        Some(GuideContent::Tour(tour)) => of_tour(*tour, on_ask),
+        Some(GuideContent::Tour(tour)) => of_tour(*tour, session.page().has_deferred, on_ask),
         Some(GuideContent::Lesson(caption, _)) => {
             lesson::step(caption, props.feedback.as_deref(), session, on_ask)
         }
@@ -103,7 +104,7 @@ fn keys(on_ask: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
     })
 }
 
-fn of_tour(tour: Tour, on_ask: &Callback<GuideRequest>) -> Parts {
+fn of_tour(tour: Tour, has_glossary: bool, on_ask: &Callback<GuideRequest>) -> Parts {
     let (act, number) = tour.act();
     let next = match tour {
         _ if tour.is_last() => "First lesson",
@@ -115,7 +116,11 @@ fn of_tour(tour: Tour, on_ask: &Callback<GuideRequest>) -> Parts {
         beside_title: html! {
             <span class="guide-step">{ format!("Step {number} of {}", ACTS.len()) }</span>
         },
-        text: text_with_words(tour.text()),
+        text: if has_glossary {
+            text_with_words(tour.text())
+        } else {
+            text_with_marks(tour.text())
+        },
         buttons: html! {
             <div class="guide-buttons">
                 { back_button(on_ask, number == 1) }

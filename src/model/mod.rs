@@ -113,7 +113,7 @@ pub(crate) struct Page {
     /// The event that the user was last asked about (`take_back.rs`).
     unconfirmed: Option<Event>,
     /// Whether the part of the page's code that loads later is there.
-    has_deferred: bool,
+    pub(crate) has_deferred: bool,
     pub(crate) programs: Programs,
     saving: Saving,
     pub(crate) hub: Hub,

@@ -46,8 +46,10 @@ impl KeyPress {
     /// What the key would type with Caps Lock off.
     pub(crate) fn typed(&self) -> String {
         let letter = self.character().filter(|_| !self.code.is_empty());
-        let letter = letter.and_then(|letter| {
-            if self.shift { letter.to_uppercase().next() } else { letter.to_lowercase().next() }
+        let letter = letter.and_then(|letter| match (letter.is_ascii(), self.shift) {
+            (true, true) => Some(letter.to_ascii_uppercase()),
+            (true, false) => Some(letter.to_ascii_lowercase()),
+            (false, is_upper) => with_unicode_case(letter, is_upper),
         });
         letter.map_or_else(|| self.key.clone(), String::from)
     }
@@ -75,6 +77,12 @@ impl KeyPress {
         let (_, characters) = US_PUNCTUATION.iter().find(|(code, _)| *code == self.code)?;
         characters.chars().nth(usize::from(self.shift))
     }
+}
+
+/// This is a separate function so that Unicode's case tables stay out of the first download.
+#[inline(never)]
+fn with_unicode_case(letter: char, is_upper: bool) -> Option<char> {
+    if is_upper { letter.to_uppercase().next() } else { letter.to_lowercase().next() }
 }
 
 #[cfg(test)]

@@ -4,20 +4,16 @@
 //! elsewhere closes it.
 
 use kvorum_render::format::decimals::Fixed;
-use kvorum_render::format::glossary::{Entry, all_entries, entry_of, words_in};
+use kvorum_render::format::glossary::{Entry, all_entries, words_in};
 use web_sys::{Element, MouseEvent};
 use yew::{Callback, Html, TargetCast, component, html};
 
 use crate::browser::page;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// Renders `text` as a button that opens the definition of `of`, or as plain text if the glossary
-/// lacks that term.
-pub(crate) fn glossary_term(text: &str, of: &str) -> Html {
-    entry_of(of).map_or_else(|| html! { { text.to_string() } }, |entry| button(text, entry))
-}
-
-fn button(text: &str, entry: &'static Entry) -> Html {
+/// Renders `text` as a button that opens the definition of `word`, which must be spelled as in the
+/// glossary. This doesn't look the word up, so that the definitions stay out of the first download.
+pub(crate) fn glossary_term(text: &str, word: &str) -> Html {
     let onclick = Callback::from(|event: MouseEvent| {
         let target = event.target_dyn_into::<Element>();
         let line = target.as_ref().and_then(|target| target.get_attribute("popovertarget"));
@@ -26,17 +22,17 @@ fn button(text: &str, entry: &'static Entry) -> Html {
         }
     });
     html! {
-        <button type="button" class="word" popovertarget={id(entry)} {onclick}>
+        <button type="button" class="word" popovertarget={id(word)} {onclick}>
             { text.to_string() }
         </button>
     }
 }
 
-fn id(entry: &Entry) -> String {
-    format!("word-{}", entry.word.replace(' ', "-"))
+fn id(word: &str) -> String {
+    format!("word-{}", word.replace(' ', "-"))
 }
 
-/// Places the definition below the term, inside the window.
+/// Places the definition next to the term, on whichever side has more room.
 fn place(word: &Element, line: &str) {
     const WIDTH: f64 = 320.0;
     let Some(line) = page::find_html(&format!("#{line}")) else {
@@ -44,16 +40,25 @@ fn place(word: &Element, line: &str) {
     };
     let (at, width) = (word.get_bounding_client_rect(), page::width());
     let left = at.left().min(width - WIDTH - 8.0).max(8.0);
-    for (name, value) in [("left", left), ("top", at.bottom() + 6.0)] {
+    let height = page::window().and_then(|window| window.inner_height().ok()?.as_f64());
+    let is_above = height.is_some_and(|height| at.top() > height - at.bottom());
+    let (top, shift) =
+        if is_above { (at.top() - 6.0, "0 -100%") } else { (at.bottom() + 6.0, "0") };
+    let pixels = |value| format!("{}px", Fixed(value));
+    for (name, value) in [("left", pixels(left)), ("top", pixels(top)), ("translate", shift.into())]
+    {
         // The browser accepts every length.
-        let _ = line.style().set_property(name, &format!("{}px", Fixed(value)));
+        let _ = line.style().set_property(name, &value);
     }
 }
 
 /// Renders a name. If it contains a glossary term, the whole name opens that term's definition.
 pub(crate) fn name_with_word(name: &str) -> Html {
     let found = words_in(name).into_iter().next();
-    found.map_or_else(|| html! { { name.to_string() } }, |(_, entry)| button(name, entry))
+    found.map_or_else(
+        || html! { { name.to_string() } },
+        |(_, entry)| glossary_term(name, entry.word),
+    )
 }
 
 /// Renders a sentence whose glossary terms open their definitions.
@@ -63,6 +68,7 @@ pub(crate) fn text_with_words(text: &str) -> Html {
 
 /// Like [`text_with_words`], for one of several sentences. Terms that an earlier sentence has
 /// linked are in `known`, and stay plain text.
+#[inline(never)]
 pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
     let (mut shown, mut done) = (Vec::new(), 0);
     for (range, entry) in words_in(text) {
@@ -73,7 +79,7 @@ pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> 
         }
         known.push(entry.word);
         shown.push(text_with_marks(&text[done..range.start]));
-        shown.push(button(&text[range.clone()], entry));
+        shown.push(glossary_term(&text[range.clone()], entry.word));
         done = range.end;
     }
     shown.push(text_with_marks(&text[done..]));
@@ -88,7 +94,7 @@ pub(crate) const GLOSSARY_ID: &str = "glossary";
 pub(crate) fn GlossaryPopovers() -> Html {
     let line = |entry: &Entry| {
         html! {
-            <p key={entry.word} id={id(entry)} class="word-line" popover="auto">
+            <p key={entry.word} id={id(entry.word)} class="word-line" popover="auto">
                 <b>{ entry.word }</b>
                 { ": " }
                 { entry.line }
