@@ -71,7 +71,7 @@ async fn the_storage_of_a_browser_opens_whole() -> Outcome {
         page.shows("dialog", "Lessons and challenges", "1 of 12 challenges").await?;
         page.click("button", "My assignment").await?;
         page.shows("dialog", "Week 3: elections", "1 of 4").await?;
-        page.shows("dialog", "Week 3: elections", "step 5 of 9").await?;
+        page.shows("dialog", "Week 3: elections", "step 5 of 10").await?;
         page.click("button", "Close").await?;
 
         page.click("button", "Lessons").await?;
