@@ -18,8 +18,8 @@ const MAX_ENDED_RUNS: usize = 2;
 /// the journal. That takes longer the more requests the run has and the more keys the store has,
 /// so a large store has shorter runs, and keeps more of them for the pages.
 const MIN_LARGE_STORE_KEYS: usize = 10_000;
-const MAX_LARGE_STORE_ACTIONS: usize = 300;
-const MAX_LARGE_STORE_ENDED_RUNS: usize = 12;
+const MAX_LARGE_STORE_ACTIONS: usize = 100;
+const MAX_LARGE_STORE_ENDED_RUNS: usize = 36;
 
 /// The most events that one message of a page makes the server play, while clients may wait.
 const MAX_PACED_EVENTS: u32 = 2_000;

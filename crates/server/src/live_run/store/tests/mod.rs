@@ -222,7 +222,7 @@ fn a_store_with_many_keys_has_short_runs() {
         let longest = &mut longest[usize::from(key > 10_100)];
         *longest = live_run.playground.recording().actions.len().max(*longest);
     }
-    assert_eq!(longest, [4_000, 300]);
+    assert_eq!(longest, [4_000, 100]);
     let dump = live_run.dump().unwrap();
     drop(live_run);
     assert!(start(&folder).dump().unwrap().eq(dump));
