@@ -8,6 +8,7 @@ use kvorum_course::{
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Spot};
 use kvorum_script::recording::RunPosition;
+use kvorum_sim::cluster::Action;
 
 use crate::model::visit::StorageKey;
 use crate::model::{Effect, Page};
@@ -255,6 +256,13 @@ impl Page {
         }
     }
 
+    /// Whether the cluster runs the paper's Raft because the user wants it to, and not just because a
+    /// built-in lesson does.
+    pub(crate) fn has_chosen_paper(&self) -> bool {
+        let is_in_course = matches!(&self.activity, Activity::Lesson(lesson) if lesson.is_built_in);
+        self.playground.is_paper() && !is_in_course
+    }
+
     /// Leaves the activity. The cluster stays, and all actions are permitted again. The faults that
     /// a lesson has injected and the rules that it has switched off are restored.
     pub(super) fn leave_activity(&mut self) {
@@ -267,10 +275,15 @@ impl Page {
         let Activity::Lesson(lesson) = left else { return };
         // If the user has disturbed the lesson, keep the faults: the user may want to continue from
         // there.
-        let restored = match lesson.player.trouble() {
+        let mut restored = match lesson.player.trouble() {
             Some(StepProblem::Disturbed) => self.playground.default_rules(),
             _ => self.playground.restorations(),
         };
+        // The user didn't choose the paper's Raft, in which a read after an election has to wait for
+        // a write.
+        if lesson.is_built_in && self.playground.is_paper() {
+            restored.extend(Action::choose_raft(false));
+        }
         if !restored.is_empty() {
             // If a past instant is shown, this starts a new branch.
             let _ = self.playground.apply(Input::Together(restored));

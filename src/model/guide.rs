@@ -353,7 +353,7 @@ impl Page {
         let result = match request {
             TalkRequest::RecordNew => {
                 let talk = Talk::new(id, ClusterConfig { seed: self.random_seed(), ..config });
-                let is_paper = self.playground.is_paper();
+                let is_paper = self.has_chosen_paper();
                 self.record(|playground| {
                     let recorder = Recorder::after(talk, 0, playground)?;
                     if is_paper {

@@ -185,7 +185,7 @@ impl Page {
         let start = self.visit.start_options(seed);
         let module = self.playground.program().filter(|program| program.source.module().is_some());
         let own_size = module.as_ref().map(|_| self.playground.recording().cluster_config.nodes);
-        let paper = self.playground.is_paper().then(|| Input::Together(Action::choose_raft(true)));
+        let paper = self.has_chosen_paper().then(|| Input::Together(Action::choose_raft(true)));
         let restart = Input::Restart { nodes: own_size.unwrap_or(start.nodes), seed: start.seed };
         if let Err(why) = self.apply_for_user(restart) {
             return self.show_problem(why);

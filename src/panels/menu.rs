@@ -7,7 +7,6 @@ use yew::{Callback, Html, html};
 
 use crate::browser::focus;
 use crate::model::Page;
-use crate::model::activity::Activity;
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;
 
@@ -32,7 +31,6 @@ impl Menu {
         let is_in_control = is_simulated && !page.follows();
         let is_projector = page.appearance.screen.projector;
         let is_paper = is_simulated && page.playground.is_paper();
-        let is_in_course = matches!(&page.activity, Activity::Lesson(lesson) if lesson.is_built_in);
         Self {
             offers_runs: is_in_control && page.lists_runs(),
             offers_new_cluster: is_in_control,
@@ -40,7 +38,7 @@ impl Menu {
             offers_switches: page.can_code() && !page.playground.has_programs(),
             is_projector,
             is_paper,
-            has_paper_chip: is_paper && !is_in_course,
+            has_paper_chip: is_simulated && page.has_chosen_paper(),
             is_by_hand: is_in_control && page.playground.is_by_hand(),
         }
     }

@@ -1,8 +1,10 @@
 //! A lesson's score and retry, across reloads and breaks.
 
 use super::world::World;
+use crate::model::Event;
 use crate::model::activity::Activity;
 use crate::model::guide_request::GuideRequest;
+use crate::model::keys::Shortcut;
 
 const LESSON: &str = "one-copy";
 
@@ -61,4 +63,19 @@ fn resuming_a_lesson_keeps_the_score_and_restarting_it_does_not() {
 #[test]
 fn a_projector_shows_no_score() {
     assert_eq!(after_lesson("?projector").page.score(), None);
+}
+
+#[test]
+fn the_default_raft_returns_after_a_lesson() {
+    for exit in [Event::from(GuideRequest::Leave), Shortcut::StartOver.into()] {
+        let mut world = World::open("", false, 1);
+        world.settle();
+        press(&mut world, GuideRequest::Begin("one-write"));
+        finish(&mut world, None);
+        assert!(world.page.playground.is_paper());
+        world.send(exit);
+        world.settle();
+        assert!(!world.page.playground.is_paper());
+        assert_eq!(world.page.playground.default_rules(), []);
+    }
 }
