@@ -1,10 +1,16 @@
-//! The sources of time, chance and order from which every run is made.
+//! Deterministic time, random numbers, and collections for the simulator.
 //!
-//! A run of Kvorum must repeat bit for bit, natively and in a browser, so that a link or a seed can
-//! reproduce it. Therefore no simulated code reads the system's clock, asks it for random numbers,
-//! or iterates over a hash map; clippy refuses all three. It uses [`time`], [`rng`] and [`sorted`]
-//! instead. [`digest`] reduces a state to one number, by which two runs are compared. [`bounded`]
-//! limits the memory of a long run by counts, so every machine forgets the same items.
+//! A link or a seed can reproduce a run only if the simulation comes out exactly the same every
+//! time, both natively and in a browser. Simulated code must therefore never read the system clock,
+//! ask the system for random numbers, or iterate over a hash map. Clippy is configured to reject
+//! the system clock and hash maps. Use these modules instead:
+//!
+//! * [`time`] defines simulated instants and durations.
+//! * [`rng`] generates random numbers from a seed.
+//! * [`sorted`] provides maps and sets that iterate in sorted order.
+//! * [`digest`] hashes a state down to a single number so that two runs can be compared.
+//! * [`bounded`] limits how much memory a long run uses. The limits are item counts, so every
+//!   machine discards the same items.
 
 pub mod bounded;
 pub mod digest;
