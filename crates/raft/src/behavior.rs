@@ -1,16 +1,18 @@
-//! Behavior versions. A run replays identically in every release, because it uses the version that
-//! it was recorded with.
+//! Simulation versions, which keep old recordings reproducible.
 //!
-//! Any change to the protocol, the simulation or the judges that alters a recorded run gets the
-//! next number, and the old code path stays. Each difference is a method of [`Behavior`]: other
-//! code calls it on `settings.behavior` and never compares numbers.
+//! A run is always replayed with the simulation version that it was recorded with, so it comes out
+//! the same in later releases. The code calls this version a [`Behavior`].
 //!
-//! | number | since | difference |
+//! If you change the protocol, the simulator, or the checkers in a way that would alter a recorded
+//! run, add a new version and keep the old code path. Express the difference as a method on
+//! [`Behavior`], and call it through `settings.behavior` instead of comparing version numbers.
+//!
+//! | Version | First release | Description |
 //! |---|---|---|
-//! | 1 | 0.2.0 | the first version; recordings omit its number |
-//! | 2 | 0.3.0 | a leader keeps entries for a follower that installs snapshots slowly |
+//! | 1 | 0.2.0 | This is the original version, so recordings omit its number. |
+//! | 2 | 0.3.0 | The leader retains entries for a follower that's slow to install snapshots. |
 //!
-//! Changes that only speed up a run, or report more about it, need no new number.
+//! You don't need a new version for a change that only makes a run faster or reports more about it.
 
 use std::fmt;
 

@@ -1,6 +1,7 @@
-//! The result of a step: tasks for the host, answers, and notes for the event log.
+//! The output of a step, including work for the host, request results, and notes for the event log.
 //!
-//! The caller keeps one `Effects` and `Node::step` fills it, so that a step allocates no new one.
+//! `Node::step` fills in an [`Effects`] value that the caller provides. This lets the host reuse
+//! the same buffers instead of allocating new ones for every step.
 
 use kvorum_determinism::time::Duration;
 
@@ -13,7 +14,7 @@ use super::input::ReadId;
 use super::message::Envelope;
 use super::quorum::Agreement;
 
-/// The host's tasks after a step. `raft/mod.rs` documents their order.
+/// The work that the host must do after a step. See the [crate documentation](crate) for the order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
     /// Messages to send.

@@ -1,4 +1,7 @@
-//! The inputs of a node, which come from its host.
+//! The inputs that a host can pass to a node.
+//!
+//! Each call to `Node::step` handles one [`Input`], such as an incoming message, an expired timer,
+//! a completed disk write, or a client's command.
 
 use super::change::Change;
 use super::data::Data;

@@ -1,58 +1,72 @@
-//! The consensus of one node: Raft, as in "In Search of an Understandable Consensus Algorithm"
-//! (extended version; "the paper") and Diego Ongaro's dissertation ("the thesis").
+//! An implementation of the Raft consensus algorithm that does no I/O.
 //!
-//! A [`Node`] does no I/O and knows no store. It gets an [`Input`] and the time by its own clock,
-//! and returns [`Effects`]. Its host applies the committed entries to a state machine, such as the
-//! key-value [`store`]. The files beside this one define the types; `node/` has the logic. This
-//! table maps the paper's Figure 2 to the files:
+//! This crate follows the extended version of "In Search of an Understandable Consensus Algorithm"
+//! ("the paper") and Diego Ongaro's dissertation ("the thesis").
 //!
-//! | Figure 2 | here |
+//! You drive a [`Node`] by passing it an [`Input`] and the current time on its clock. The node
+//! updates its state and produces [`Effects`], such as messages to send. The code that calls the
+//! node and carries out those effects is called its *host*. This design gives a simulator or a test
+//! full control over the order of events. Commands are just bytes to the node, so the host is also
+//! responsible for applying committed entries to a state machine, such as the key-value [`store`].
+//!
+//! The top-level modules define the types, and the protocol logic is in `node/`. Start reading at
+//! [`Node::step`], or use this table to find the code for Figure 2 and other parts of the paper:
+//!
+//! | Topic | Where to find it |
 //! |---|---|
 //! | State: `current_term`, `voted_for`, `log`, `commit_index`, `last_applied` | `node/mod.rs`, in [`Node`] |
 //! | State: `next_index`, `match_index` | `node/leader.rs`, in the leader's variant of [`Role`] |
 //! | RequestVote RPC; Rules for Servers: Candidates | `node/election.rs` |
 //! | AppendEntries RPC; Rules for Servers: Leaders | `node/replication.rs` |
 //! | Rules for Servers: All Servers | `node/mod.rs` |
-//! | section 6, membership changes (and thesis 4: learners, one voter at a time) | `node/membership.rs`, `change.rs`, `config.rs` |
-//! | section 7, snapshots; Figure 13, InstallSnapshot RPC | `node/compaction.rs` |
-//! | section 8, reads (ReadIndex and leases, thesis 6.4) | `node/reads.rs` |
-//! | thesis 3.10, leadership transfer | `node/transfer.rs` |
-//! | majorities, joint ones too | `quorum.rs` |
-//! | rules as switches | `rules.rs` |
-//! | assertions, and the rules that they rely on | `invariants.rs` |
-//! | durability: messages that wait for the disk | `node/disk_promises.rs`, `durable.rs` |
+//! | Membership changes (section 6), including learners and single-voter changes (thesis 4) | `node/membership.rs`, `change.rs`, `config.rs` |
+//! | Snapshots (section 7) and the InstallSnapshot RPC (Figure 13) | `node/compaction.rs` |
+//! | Reads (section 8), including ReadIndex and leases (thesis 6.4) | `node/reads.rs` |
+//! | Leadership transfer (thesis 3.10) | `node/transfer.rs` |
+//! | Simple and joint majorities | `quorum.rs` |
+//! | Turning individual rules on and off | `rules.rs` |
+//! | Assertions and the rules they depend on | `invariants.rs` |
+//! | Holding messages until a write is on disk | `node/disk_promises.rs`, `durable.rs` |
 //!
-//! Each claim of the paper and the thesis has a test in `tests/library/raft_paper`;
-//! `tests/raft_scripts` shows the protocol at work, message by message.
+//! The tests in `tests/library/raft_paper` check the claims made in the paper and the thesis. To
+//! follow the protocol one message at a time, read the scripts in `tests/raft_scripts`.
 //!
 //! # The host's duties
 //!
-//! The host owns the clock, the disk, the network and the state machine. It calls [`Node::step`]
-//! for each input, and carries out the [`Effects`] before that node's next step:
+//! The host owns the clock, the disk, the network, and the state machine. It calls [`Node::step`]
+//! for each input and must carry out the resulting [`Effects`] before stepping that node again:
 //!
-//! 1. Start [`Effects::write`], without waiting for it. Writes must become durable atomically, in
-//!    the order of their tickets. Report each durable write with [`Input::Durable`].
-//! 2. Send [`Effects::messages`] at once. The node itself holds back messages that promise durable
-//!    state (a vote, appended entries, an installed snapshot) until the write is reported. The
-//!    network may lose, reorder and duplicate messages.
-//! 3. Replace the state machine's contents with [`Effects::restore`].
-//! 4. Call [`Node::apply_next`] until it returns `None`, and apply each entry to the state machine.
-//! 5. Answer [`Effects::reads`]. A ready read must wait until the state machine has reached its
-//!    index.
-//! 6. `proposed`, `change` and `transfer` hold the result of an input of that kind. An accepted
-//!    proposal is not committed yet: answer the client when an entry with the returned index and
-//!    term is applied. [`ChangeProgress::CatchingUp`] is not a refusal: the change waits for a
-//!    learner to catch up. If [`Change::Add`] of an unknown node returns
-//!    [`ChangeProgress::Proposed`], that entry adds the node as a learner, and the leader later
-//!    promotes it by itself.
+//! 1. Start the disk write in [`Effects::write`], but don't wait for it to finish. Each write has a
+//!    numbered ticket, and writes must become durable atomically and in ticket order. When a write
+//!    is durable, notify the node with [`Input::Durable`].
+//! 2. Send [`Effects::messages`] immediately. If a message depends on a vote, entry, or snapshot
+//!    being on disk, the node holds it back until you've reported that write. The network is
+//!    allowed to lose, reorder, and duplicate messages.
+//! 3. If [`Effects::restore`] contains a snapshot, replace the state machine's contents with it.
+//! 4. Call [`Node::apply_next`] until it returns `None`, applying each entry to the state machine.
+//! 5. Respond to the reads in [`Effects::reads`]. Even if a read is marked as ready, you must wait
+//!    until the state machine has reached its read index.
+//! 6. Check `proposed`, `change`, or `transfer` for the result of the corresponding input. An
+//!    accepted proposal isn't committed yet, so don't respond to the client until an entry with the
+//!    returned index and term is applied. [`ChangeProgress::CatchingUp`] means that a membership
+//!    change was accepted but is waiting for a learner to catch up. If you add a new node with
+//!    [`Change::Add`] and get [`ChangeProgress::Proposed`], the proposed entry only makes it a
+//!    learner. The leader automatically promotes it to a voter later.
 //!
-//! Steps 1 to 3 may run in any order, and so may 5 and 6; 4 must follow 3.
+//! You can do steps 1 through 3 in any order, and the same goes for steps 5 and 6. Step 4 must come
+//! after step 3.
 //!
-//! Read [`Node::deadline`] after every step, and step with [`Input::Tick`] when the node's clock
-//! reaches it. [`Node::expire_election_timer`] also takes effect only with the next tick.
+//! The host also runs the node's timer. Read [`Node::deadline`] after every step, and send
+//! [`Input::Tick`] when the node's clock reaches that time. If you call
+//! [`Node::expire_election_timer`], it won't take effect until the next tick.
 //!
-//! After a restart, call [`Node::start`] with the state on disk, and restore the state machine from
-//! the snapshot there. The node hands out the later entries once it learns that they are committed.
+//! To restart a node, pass the state from its disk to [`Node::start`] and restore the state machine
+//! from the saved snapshot. The node returns the entries that follow the snapshot once it learns
+//! that they're committed.
+//!
+//! # Example
+//!
+//! This minimal host elects a leader, commits a command, serves a read, and adds two nodes.
 //!
 //! ```
 //! use std::collections::{BTreeMap, VecDeque};
@@ -69,7 +83,7 @@
 //!     disk: DurableState,
 //!     /// The writes that the disk has not finished yet.
 //!     writes: VecDeque<Write>,
-//!     /// The state machine: all commands, one after the other.
+//!     /// A trivial state machine that concatenates the commands.
 //!     applied: Vec<u8>,
 //! }
 //!
@@ -89,10 +103,10 @@
 //!         self.machines.insert(id, Machine { node, disk, writes, applied });
 //!     }
 //!
-//!     /// One step of a node, and all that it asks for.
+//!     /// Steps a node and carries out its effects.
 //!     fn step(&mut self, id: NodeId, input: Input) -> Effects {
 //!         let mut effects = Effects::default();
-//!         // The network loses what is sent to a machine that is not there.
+//!         // Messages sent to a machine that doesn't exist are lost.
 //!         let Some(machine) = self.machines.get_mut(&id) else { return effects };
 //!         machine.node.step(self.now, input, &mut effects);
 //!         machine.writes.extend(effects.write.take());
@@ -114,7 +128,7 @@
 //!         effects
 //!     }
 //!
-//!     /// The disk finishes a write: only then the node is told.
+//!     /// Finishes the oldest pending write and then notifies the node.
 //!     fn finish_write(&mut self, id: NodeId) -> bool {
 //!         let Some(machine) = self.machines.get_mut(&id) else { return false };
 //!         let Some(write) = machine.writes.pop_front() else { return false };
@@ -124,7 +138,7 @@
 //!         true
 //!     }
 //!
-//!     /// Goes on until nothing is on its way.
+//!     /// Runs until there are no pending messages or writes.
 //!     fn run(&mut self) {
 //!         loop {
 //!             let ids: Vec<NodeId> = self.machines.keys().copied().collect();
@@ -143,7 +157,7 @@
 //!     host.start(id, Config::new([n1, n2, n3]));
 //! }
 //!
-//! // An expired timer does nothing by itself: the node needs the tick.
+//! // An expired timer has no effect until the node receives a tick.
 //! let now = host.now;
 //! assert!(host.machines.get_mut(&n1).unwrap().node.expire_election_timer(now));
 //! host.run();
@@ -152,7 +166,7 @@
 //! host.run();
 //! assert!(host.machines[&n1].node.is_leader());
 //!
-//! // A follower that appends an entry promises to keep it: its answer waits for its disk.
+//! // A follower doesn't acknowledge an entry until it's on disk.
 //! let taken = host.step(n1, Input::Propose(Data::new(*b"a"))).proposed;
 //! assert!(taken.is_some_and(|proposed| proposed.is_ok()));
 //! while let Some(envelope) = host.network.pop_front() {
@@ -163,13 +177,13 @@
 //! host.run();
 //! assert_eq!(host.machines[&n1].applied, b"a");
 //!
-//! // A read is answered when the node is sure that it leads.
+//! // The node serves a read only after confirming that it's still the leader.
 //! host.step(n1, Input::Read(ReadId(7), ReadMode::ReadIndex));
 //! assert_eq!(host.answered, []);
 //! host.run();
 //! assert_eq!(host.answered, [ReadId(7)]);
 //!
-//! // A new node: the change is answered with the entry that makes it a learner. The vote follows.
+//! // A new node joins as a learner and is then promoted to a voter automatically.
 //! host.start(n4, Config::default());
 //! let change = host.step(n1, Input::Change(Change::Add(n4))).change;
 //! assert!(matches!(change, Some(Ok(ChangeProgress::Proposed(_)))));
@@ -177,7 +191,7 @@
 //! host.run();
 //! assert!(host.machines[&n1].node.config().is_voter(n4));
 //!
-//! // A learner that is not there yet: its vote waits, and that is no refusal.
+//! // If a learner isn't running yet, its promotion is delayed until it has caught up.
 //! host.step(n1, Input::Change(Change::Learn(n5)));
 //! host.run();
 //! let change = host.step(n1, Input::Change(Change::Add(n5))).change;

@@ -1,13 +1,14 @@
-//! Every rule that guards safety or liveness, as a named switch.
+//! Raft's safety and liveness rules, each of which can be turned off by name.
 //!
-//! Raft's rules are on by default. Switching one off shows a user, or the swarm, why it is needed;
-//! such a run is permanently marked as modified. One rule, `first-node-leads`, is not part of Raft
-//! and is off by default. Switching off exactly [`Rules::BEYOND_PAPER`] is no modification: it
-//! gives Raft as in the paper.
+//! Turning off a rule lets a user or a randomized test find out what goes wrong without it. All
+//! rules are on by default except `first-node-leads`, which isn't part of Raft. Changing a rule
+//! from its default permanently marks the run as modified. The exception is turning off exactly the
+//! rules in [`Rules::BEYOND_PAPER`], which gives you the basic protocol from the paper.
 //!
-//! A table lists each rule's purpose, its section in the paper or thesis, and the property that
-//! breaks without it. A node asserts only the invariants whose rules were always on
-//! (`invariants.rs`); the judges always check everything.
+//! [`Rule::TABLE`] lists each rule's purpose, its section in the paper or thesis, and the property
+//! that can be violated without it. A node asserts an invariant only if the rules it depends on
+//! have never been turned off (see `invariants.rs`). The simulator's checkers run no matter which
+//! rules are on.
 
 use std::fmt;
 

@@ -1,9 +1,13 @@
-//! Durability: holds back each message until the state that it promises is on disk.
+//! Holds outgoing messages until the state they depend on is on disk.
 //!
-//! Figure 2: "Updated on stable storage before responding to RPCs". A step changes the state in
-//! memory at once and asks for one [`Write`]; granted votes, appended entries and the request for
-//! votes (it implies the candidate's own) are held back until the ticket of the last write asked
-//! for comes back. Refusals promise nothing and leave at once.
+//! Figure 2 of the paper requires persistent state to be "updated on stable storage before
+//! responding to RPCs," but a node can't block while it waits for the disk. Instead, each step
+//! updates the state in memory and requests at most one [`Write`], identified by a ticket.
+//!
+//! A message that grants a vote or acknowledges entries is a promise that must survive a crash. So
+//! is a vote request, because it implies that the candidate has voted for itself. Each of these
+//! messages is held until the host confirms all the writes requested up to that point. Rejections
+//! don't promise anything, so they're sent immediately.
 
 use std::collections::VecDeque;
 

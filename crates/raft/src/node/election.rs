@@ -1,16 +1,20 @@
-//! Leader election (paper, section 5.2, with the restriction of section 5.4.1).
+//! Leader election, as described in sections 5.2 and 5.4.1 of the paper.
+//!
+//! Start at `on_election_timeout` for the candidate's side of an election, or at `on_request_vote`
+//! for the voter's side.
 //!
 //! # Design
 //!
-//! A node refuses its vote while it has heard from a leader lately (thesis 4.2.3), because leases
-//! rely on it:
+//! After hearing from a leader, a node denies vote requests for the minimum election timeout
+//! (thesis, section 4.2.3). Leases depend on this waiting period, so it also covers some less
+//! obvious cases:
 //!
-//! * It refuses in its current term too, and not only in a higher one: it may have learned of the
-//!   term from another node.
-//! * It refuses for the same time after a restart, because it does not remember when it last heard
-//!   from a leader.
-//! * A candidate does not count its own vote during that time.
-//! * It refuses a PreVote too, without adopting the candidate's term.
+//! * The node denies requests for its current term as well as for higher terms, because it may have
+//!   learned about the current term from another node.
+//! * A node waits for the same period after a restart, because it doesn't remember when it last
+//!   heard from a leader.
+//! * A candidate doesn't count its own vote until the period is over.
+//! * The node also denies PreVote requests, and it doesn't adopt the candidate's term.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Time;

@@ -1,5 +1,8 @@
-//! One node's state (paper, Figure 2), the dispatch of its inputs, and the rules for all roles. The
-//! other files in this folder handle the messages.
+//! A Raft node's state and the rules that apply in every role.
+//!
+//! The fields of [`Node`] use the names from Figure 2 of the paper. Start reading at
+//! [`Node::step`], which dispatches each input to its handler. The handlers for elections,
+//! replication, and the rest of the protocol are in the other files in this folder.
 
 mod compaction;
 mod disk_promises;

@@ -1,9 +1,13 @@
-//! Log replication (paper, section 5.3) and the commit rule (section 5.4.2).
+//! Log replication and the commit rule, as described in sections 5.3 and 5.4.2 of the paper.
 //!
-//! Each follower is in one of two states. While the leader does not know where the logs agree it
-//! *probes*: one AppendEntries at a time. Once it knows, it *pipelines*: it sends on without
-//! waiting for answers, up to a bound. A lost message shows as a failed consistency check, which
-//! leads back to probing.
+//! The leader replicates to each follower in one of two modes. Until it knows where their logs
+//! match, it *probes* by sending one AppendEntries message at a time. Once it finds a match, it
+//! switches to *pipelining* and sends entries, up to a limit, without waiting for responses. If a
+//! message is lost, a later one fails the follower's consistency check, and the leader goes back to
+//! probing.
+//!
+//! To follow an entry through the code, read `propose`, `on_append_entries`, and
+//! `advance_commit_index`, in that order.
 
 use kvorum_determinism::time::{Duration, Time};
 

@@ -1,8 +1,9 @@
-//! The replicated state machine: a key-value store.
+//! The key-value store that Kvorum uses as its replicated state machine.
 //!
-//! [`Store::apply`] is deterministic: the same requests in the same order give the same outcomes
-//! and the same [`Store::digest`] on every server. The store knows nothing of logs, terms or
-//! servers. Reads do not go through the log; the servers decide who may read when.
+//! [`Store::apply`] is deterministic, so nodes that apply the same requests in the same order get
+//! the same results and the same [`Store::digest`]. The store itself knows nothing about logs,
+//! terms, or nodes. Reads don't go through the log, so it's up to each node to decide when it can
+//! serve one.
 
 mod clients;
 mod quoted;
