@@ -1,21 +1,27 @@
-//! Programs: user code that a node runs instead of the built-in Raft.
+//! The interface between the simulator and custom programs, which replace a node's built-in Raft.
 //!
-//! A program handles one [`Event`] at a time. It gets the node's memory, and returns the new memory
-//! and an ordered list of [`Effect`]s, which the cluster carries out
-//! (`sim/src/cluster/machine/hosted.rs`). `docs/reference/programs.md` describes the rules for
-//! authors of programs. This is a crate of its own so that an engine compiles without the simulator.
+//! A program handles one [`Event`] at a time. It receives the node's current state, called its
+//! *memory*, and returns the updated memory along with a list of [`Effect`]s. The simulator then
+//! carries out those effects in order (see `sim/src/cluster/machine/hosted.rs`). If you want to
+//! write a program, read `docs/reference/programs.md`.
+//!
+//! Programs are executed by an [`Engine`], and that trait is the best place to start reading. It
+//! lives in this separate crate so that engines can be compiled without the simulator.
 //!
 //! # Design
 //!
-//! A node's memory is [`ProgramValue`] data, so that it can be copied, compared, shown and judged
-//! without the engine. An [`Engine`] runs programs. Engines are large and most runs need none, so
-//! this package only defines the trait, and the application [installs](install) the default one,
-//! for JavaScript. A compiled program names its [`module`], and a process
-//! [carries](Source::with_engine) its engine. An engine may cache, but a step must depend only on
-//! the source, the memory, the context and the event, so that judges can try it aside from the run.
+//! A node's memory is stored as a plain [`ProgramValue`], so Kvorum can copy, compare, display, and
+//! check it without involving the engine. An engine may keep a cache, but the result of a step must
+//! depend only on the source, memory, context, and event. This lets checkers try out a step without
+//! affecting the run.
 //!
-//! A default engine is needed because a source from a script, a link or a saved run is only text,
-//! and because the library has released [`install`].
+//! Engines are large and most runs don't need one, so this crate only defines the trait. The
+//! application [installs](install) a default engine, which runs JavaScript. A compiled program
+//! refers to its [`module`] by name, and a program that runs as a separate process [supplies its
+//! own engine](Source::with_engine).
+//!
+//! The default engine is needed because scripts, links, and saved runs contain only a program's
+//! text and can't specify an engine. In addition, [`install`] is part of the library's stable API.
 
 mod evaluation;
 pub mod layout;
