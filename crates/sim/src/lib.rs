@@ -1,12 +1,16 @@
-//! A simulated cluster: the world around the Raft nodes, and the judges of what happens there.
+//! A deterministic simulator for Raft clusters, with checkers that verify each run.
 //!
-//! [`cluster`] has the network, disks, clocks and clients. It keeps one queue of events, and each
-//! `step` handles the next one, so a run is a pure function of its configuration and its timed
-//! actions. A node runs `kvorum_raft`, or a user's [`program`]. The judges in [`check`] look at the
-//! cluster after every event, and report the properties that broke.
+//! The [`cluster`] module simulates everything around the nodes, including the network, disks,
+//! clocks, and clients. Each node runs either `kvorum_raft` or a user's [`program`]. Events are
+//! handled one at a time on a simulated clock, so a run depends only on its configuration, the
+//! actions applied to it, and their timing.
 //!
-//! `#[inline(never)]` marks functions that the page loads later than the rest
-//! (`xtask/release/src/split/later.txt`).
+//! The checkers in [`check`] inspect the cluster after every event and report any properties that
+//! have been violated. Start reading at [`cluster::Cluster::step`], and then look at
+//! [`check::Run`], which pairs a cluster with its checkers.
+//!
+//! Some functions are marked `#[inline(never)]` so that the browser app can leave them out of its
+//! initial download and load them later. See `xtask/release/src/split/later.txt` for details.
 
 pub mod check;
 pub mod cluster;

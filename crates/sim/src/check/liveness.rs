@@ -1,9 +1,9 @@
-//! Liveness: a bounded time to a leader, and to the next commit, once a majority is connected.
+//! Checks that a connected majority elects a leader and commits entries within a time limit.
 //!
-//! Raft promises no more than that: it is live as long as messages arrive faster than election
-//! timers expire (paper, section 5.6). So the judge checks periodically whether conditions are good
-//! enough. If they have been for a while without interruption, there must have been progress in
-//! that time.
+//! Raft guarantees progress only as long as messages arrive faster than election timers expire
+//! (paper, section 5.6), so a stalled cluster doesn't always indicate a bug. This checker
+//! periodically tests whether the cluster is healthy enough to make progress. It reports a
+//! violation only if the cluster has stayed healthy for long enough and is still stalled.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_program::module::Part;

@@ -1,12 +1,16 @@
-//! Judges of a run: they observe it from outside and share no logic with the servers.
+//! The checkers that verify a run, which the code calls *judges*.
 //!
-//! [`Run`] is a cluster with its judges: after every event and every action they observe what it
-//! touched, and the first violation of each property is kept (`dispatch.rs`).
+//! Checkers observe the cluster from the outside and share no logic with the nodes, so a bug in
+//! Raft isn't simply repeated in the code that checks it.
 //!
-//! Judges can't see votes and executed requests in the state of a cluster, so they get them as
-//! `ServerEvent`s. Liveness and catching up are checked at intervals. A search for one property
-//! leaves out the judge of linearizability, whose searches can be long, unless the search is for
-//! that property ([`Run::about`]).
+//! Start with [`Run`], which pairs a cluster with its checkers. After every event or action, it
+//! shows them what changed and records the first violation of each property (see `dispatch.rs`).
+//! Some things, such as votes and executed requests, can't be read from the cluster's state, so the
+//! cluster reports them as `ServerEvent`s. The liveness and catch-up checks run periodically
+//! instead of after every event.
+//!
+//! Checking linearizability can be slow. If you're searching for violations of a different
+//! property, create the run with [`Run::about`] to skip that check.
 
 mod bounded_map;
 mod catch_up;

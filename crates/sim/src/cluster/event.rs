@@ -1,9 +1,13 @@
-//! The event queue.
+//! The simulator's queue of future events, ordered by time.
 //!
-//! A scheduled event names the state that it belongs to: the message, the start of the machine, or
-//! the attempt of a request. If that state has gone, the event is skipped. The nodes' own timers
-//! are not in the queue, because each node knows its deadline. At the same instant they come after
-//! all other events, in the order of the nodes' ids.
+//! An event can become obsolete while it's in the queue. For example, a node might crash before its
+//! fsync finishes. Each event therefore identifies what it belongs to, such as a particular
+//! message, boot of a machine, or request attempt, so that the simulator can skip it if it no
+//! longer applies.
+//!
+//! Node timers aren't queued, because each node keeps track of its own deadline. When several
+//! things are due at the same instant, queued events come first, followed by timers in node ID
+//! order.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BinaryHeap, VecDeque};

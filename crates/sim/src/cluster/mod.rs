@@ -1,16 +1,19 @@
-//! The simulated world that hosts the servers: machines, network and clients under one clock.
+//! A discrete-event simulation of a cluster's machines, network, and clients.
 //!
-//! A run is a pure function of the configuration (size and seed) and the timed actions.
-//! [`Cluster::step`] handles exactly one event. Events are ordered by time, then by when they were
-//! scheduled; the nodes' own timers come last at each instant, in the order of the nodes' ids.
-//! Nothing here reads a real clock.
+//! Start reading at [`Cluster::step`], which handles exactly one event. Events are handled in time
+//! order, with ties going to the one that was scheduled first. Node timers come last within each
+//! instant and fire in node ID order. Nothing here reads a real clock, so a run depends only on the
+//! cluster's size and seed, the actions applied to it, and their timing.
 //!
-//! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the
-//! messages between them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is
-//! the queue of scheduled events, `timers.rs` finds the earliest timer of a node, and
-//! `membership.rs` decides which machines come and go. All parts send, schedule and report through
-//! `environment.rs`. `hold.rs` leaves timers and messages to the user. A `checkpoint` lets another
-//! run continue the cluster.
+//! The rest of the simulator is organized as follows:
+//!
+//! * `actions` defines what you can do to a cluster, and `facts` defines what it reports back.
+//! * `machine`, `network.rs`, and `clients` simulate the parts of the cluster. They all use
+//!   `environment.rs` to send messages, schedule events, and report what happened.
+//! * `event.rs` implements the event queue, and `timers.rs` finds the next node timer to expire.
+//! * `membership.rs` decides which machines can be added and which should be shut down.
+//! * `hold.rs` suspends timers and messages so that the user can choose what happens next.
+//! * `checkpoint` captures a cluster so that a new run can continue from it.
 
 mod actions;
 mod checkpoint;

@@ -1,8 +1,8 @@
-//! The network: messages in flight, and what can happen to them.
+//! The simulated network, which tracks messages in flight and can delay or lose them.
 //!
-//! Each message draws its own latency, so messages can be reordered. A message that will be lost,
-//! by chance or on a cut link, vanishes halfway. Links between clients and nodes have the network's
-//! latency and loss but are never cut.
+//! Each message gets its own random latency, so messages can arrive out of order. A message that's
+//! lost, either at random or because its link is cut, disappears halfway to its destination. Links
+//! between clients and nodes are also subject to latency and random loss, but they're never cut.
 
 use std::fmt;
 

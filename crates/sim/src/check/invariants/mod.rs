@@ -1,11 +1,12 @@
-//! The five properties of the paper's Figure 3, checked after every event. Other properties have
-//! their own judges in the files beside.
+//! Checks the five safety properties from Figure 3 of the Raft paper after every event.
 //!
-//! Every log is mirrored as a chain of digests, so that two logs are equal up to an index if and
-//! only if their chains are equal there. Observing a server is cheap when its log has not changed:
-//! then only the length and the last entry are compared. [`Invariants::audit`] compares everything.
+//! To compare logs quickly, this checker mirrors each one as a chain of digests. Two logs are
+//! identical up to an index if and only if their digests match at that index. As long as a node's
+//! log hasn't changed, the checker only needs to look at its length and last entry. Call
+//! [`Invariants::audit`] for a full comparison.
 //!
-//! Entries that all servers have compacted on disk are forgotten here too.
+//! The checker discards an entry once every node has compacted it on disk. Properties that aren't
+//! in Figure 3 have their own checkers in the neighboring modules.
 
 mod inherited;
 

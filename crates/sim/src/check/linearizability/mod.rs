@@ -1,18 +1,21 @@
-//! Linearizability of the clients' history: whether a single store that executes one operation at a
-//! time could have given it.
+//! Checks that the clients' history of requests and responses is linearizable.
 //!
-//! Every operation takes effect at some instant between its invocation and its end (Herlihy and
-//! Wing, 1990). The judge follows the history event by event, and keeps for each key one order that
-//! explains all answers so far ([`history`]). Most answers fit into that order. For the others, it
-//! searches for another one ([`search`]). If there is none, the history is not linearizable.
+//! A history is linearizable if it could have come from a single store that executes one operation
+//! at a time. Each operation must appear to take effect at some instant between its start and its
+//! end (Herlihy and Wing, 1990). If a client gives up on a write, that write may take effect at any
+//! later time, or not at all. Reads that ask for weaker consistency are ignored.
 //!
-//! A write whose client gave up may take effect at any later time, or never. Reads with weaker
-//! consistency are ignored. The problem is NP-complete, so a search has a limit. If that is
-//! reached, the key counts as undecided, and the judge goes on with the operations that begin
-//! afterwards.
+//! The checker works incrementally. For each key, [`history`] maintains one ordering of the
+//! operations that explains all the responses so far. Most new responses fit that ordering. When
+//! one doesn't, [`search`] looks for a different ordering, and if none exists, the history isn't
+//! linearizable.
 //!
-//! The orders can be recorded ([`order`]). To find out why there is none, operations are removed as
-//! long as there still is none ([`conflict`]).
+//! Because the problem is NP-complete, each search has a limit. If the checker reaches that limit,
+//! it reports the key as undecided and continues with the operations that start afterward.
+//!
+//! Two more modules help explain the result. [`order`] can record the orderings that were found,
+//! and [`conflict`] narrows down a violation by removing operations that aren't needed to reproduce
+//! it.
 
 mod call;
 mod conflict;

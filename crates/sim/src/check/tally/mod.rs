@@ -18,24 +18,25 @@ use crate::cluster::{Answer, Operation, RequestId};
 /// Something that can be counted in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Metric {
-    /// The nodes that now believe that they lead.
+    /// Nodes that currently believe they're the leader.
     Leaders,
-    /// The terms in which a node became leader.
+    /// Terms in which a node became the leader.
     TermsWithLeader,
-    /// The terms that ended without a leader.
+    /// Terms that ended without a leader.
     TermsWithoutLeader,
-    /// The entries that nodes replaced with those of a leader.
+    /// Log entries that were overwritten by a leader's entries.
     OverwrittenEntries,
-    /// The writes whose clients know that they were executed.
+    /// Writes that were executed and acknowledged to the client.
     AcknowledgedWrites,
-    /// The writes that were acknowledged since the last election was won.
+    /// Writes that have been acknowledged since the most recent leader was elected.
     WritesSinceElection,
-    /// The writes that had no answer for [`SLOW_WRITE_THRESHOLD`], whether one came later or not.
+    /// Writes that waited at least [`SLOW_WRITE_THRESHOLD`] for a response, whether or not one
+    /// eventually arrived.
     SlowWrites,
-    /// The writes that were refused, or whose clients gave up.
+    /// Writes that were rejected or that the client gave up on.
     FailedWrites,
-    /// The reads that were answered with a value that an acknowledged write had replaced before
-    /// they began.
+    /// Reads that returned an old value even though a newer write was acknowledged before the read
+    /// began.
     StaleReads,
 }
 

@@ -1,8 +1,9 @@
-//! Everything that a person or a script can do to a cluster, in the words of the script language.
+//! The actions that a user or script can apply to a cluster, such as killing a node.
 //!
-//! The library has released [`Action`], so it can't grow. Newer commands use its existing variants:
-//! a hold is an action on a reserved message number (`hold.rs`), a write without retries has a
-//! client of its own, and `raft paper` switches four rules.
+//! Each action corresponds to a command in the script language. Because [`Action`] is part of the
+//! library's stable API, it can't gain new variants, and newer commands have to reuse the existing
+//! ones. For example, `hold` is encoded as an action on a reserved message ID (see `hold.rs`), a
+//! write without retries uses a dedicated client, and `raft paper` turns off four rules.
 
 use std::fmt;
 

@@ -9,16 +9,19 @@ use kvorum_raft::{Change, Index, NodeId, Position, Refusal};
 /// The consistency level of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Consistency {
-    /// Sees every write that was answered before it began (ReadIndex; thesis, section 6.4).
+    /// The read sees every write that was acknowledged before it began. It uses the ReadIndex
+    /// protocol (thesis, section 6.4).
     #[default]
     Linearizable,
-    /// The same, but the leader relies on its lease instead of asking a majority (thesis, section
-    /// 6.4.1). Safe while no clock drifts more than the cluster allows for.
+    /// This works like a linearizable read, but the leader relies on its lease instead of checking
+    /// with a majority (thesis, section 6.4.1). It's safe as long as clock drift stays within the
+    /// configured limit.
     Lease,
-    /// Sees what the leader has applied. An old leader answers, too, while it believes that it
-    /// leads.
+    /// The read sees whatever the leader has applied. It may be served by an old leader that
+    /// doesn't yet know it has been replaced.
     Leader,
-    /// Sees what the asked node has applied so far, however old.
+    /// The read sees whatever the node you ask has applied so far, no matter how far behind that
+    /// node is.
     Stale,
 }
 

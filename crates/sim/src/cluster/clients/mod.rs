@@ -1,13 +1,16 @@
 //! Simulated clients, which use the same network as the nodes.
 //!
-//! A client sends a request to the node that it believes to be the leader, follows redirects, and
-//! retries after a timeout. Retries keep the sequence number, so that no write is executed twice
-//! (thesis, section 6.3). A request sent through a given node stays with that node until it
-//! redirects. After [`CLIENT_TIMEOUT`] the client gives up, and the outcome is unknown.
-//! [`ClientId::ONCE`] follows redirects too, but gives up after one timeout, so its write gets at
-//! most one entry.
+//! A client sends each request to the node that it believes is the leader, following redirects and
+//! retrying after timeouts. Retries reuse the original sequence number so that no write is executed
+//! twice (thesis, section 6.3). If a request is addressed to a specific node, the client keeps
+//! trying that node unless it's redirected. After [`CLIENT_TIMEOUT`], the client gives up without
+//! knowing whether the request took effect.
 //!
-//! `client.rs` has the requests and their answers, and `workload.rs` the background workload.
+//! The special client [`ClientId::ONCE`] also follows redirects, but it gives up after the first
+//! timeout. As a result, each of its writes creates at most one log entry.
+//!
+//! Requests and responses are defined in `client.rs`, and `workload.rs` generates background
+//! traffic.
 
 pub(super) mod client;
 pub(super) mod workload;

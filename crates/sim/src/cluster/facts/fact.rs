@@ -1,6 +1,8 @@
-//! The facts that a cluster reports, each with its sentence (`Display`). The page, the console,
-//! scripts and golden files all use these sentences. `sentences.rs` writes those about the
-//! decisions of nodes.
+//! The reports that a cluster produces as it runs, which the code calls *facts*.
+//!
+//! A [`Fact`] records what happened and when. The `Display` implementation for [`FactKind`]
+//! describes it in a sentence, and the app, the console, scripts, and golden files all use that
+//! same wording. The sentences that explain a node's decisions are in `sentences.rs`.
 
 use std::fmt;
 use std::sync::Arc;

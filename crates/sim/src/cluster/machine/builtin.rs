@@ -1,5 +1,8 @@
-//! Hosts the built-in Raft on a node: steps it, carries out its effects, applies its entries and
-//! hands it clients' requests.
+//! Connects the built-in Raft implementation to a simulated machine.
+//!
+//! This module plays the role of the *host* described in the `kvorum_raft` documentation. It passes
+//! client requests and other inputs to `Node::step`, carries out the resulting effects, and applies
+//! committed entries to the store.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::sorted::SortedMap;

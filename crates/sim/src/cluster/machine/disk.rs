@@ -1,13 +1,13 @@
-//! A node's disk: a write is durable only after its fsync.
+//! A simulated disk, on which a write becomes durable only when its fsync finishes.
 //!
-//! One fsync runs at a time; writes that arrive meanwhile are batched into the next one. A crash
-//! loses everything that is not durable. It may also leave a prefix of the bytes that were being
-//! synced: on restart, complete records count, and the torn one after them is detected by its
-//! checksum and discarded (`wal.rs`).
+//! The disk runs one fsync at a time, and any writes that arrive in the meantime are batched into
+//! the next one. A crash normally loses everything that isn't durable, but it can also leave behind
+//! the first part of the data that was being synced. When the node restarts, it keeps the complete
+//! records and uses a checksum to detect and discard the torn one at the end (see `wal.rs`).
 //!
-//! A disk can be full or failing. It refuses writes then, and the server stops (`Fault::Stopped`).
-//! A disk can also lie: it reports writes as durable that a crash will lose. Raft promises nothing
-//! on such a disk.
+//! A disk that's full or failing rejects writes, which stops the node (`Fault::Stopped`). A disk
+//! can also *lie* by confirming writes that would still be lost in a crash. Raft's guarantees don't
+//! hold on such a disk.
 
 use std::collections::VecDeque;
 use std::fmt;
