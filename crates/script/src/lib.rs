@@ -1,16 +1,29 @@
-//! One small language for the console, scenarios, lessons, tests and recordings.
+//! The script language that Kvorum uses for its console, scenarios, lessons, tests, and recordings.
 //!
-//! A line is a command; `#` starts a comment. `grammar.rs` is the table of all commands, with their
-//! help texts and parsers. `parse.rs` splits a line into words and finds its row. `complete.rs`
-//! offers the words that can follow. `aliases.rs` handles `leader` and `all`, which are resolved
-//! when a line runs. `mistake.rs` describes syntax errors. `interpreter.rs` turns a script into
-//! steps for a host; `runner.rs` is the host that runs at full speed. `wait.rs` and `expect.rs`
-//! check a script's conditions and expectations; `claim.rs` has the expectations of lessons.
-//! `answers.rs` remembers answers for `expect answer`. `trace.rs` writes every event as JSON.
-//! `question.rs` lists the questions of `why`. `curl/` parses the store's HTTP interface.
+//! A script has one command per line, and `#` starts a comment. A single command, such as
+//! `kill n1 n2`, can expand to several simulator actions. Formatting an action with `Display` turns
+//! it back into a command, which is why every [`recording`] is also a valid script. For a
+//! description of the language itself, see `docs/reference/language.md`.
 //!
-//! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the
-//! same, so recordings are scripts.
+//! # Parsing
+//!
+//! Start with `grammar.rs`, which lists every command along with its help text and parser.
+//!
+//! * `parse.rs` splits a line into words and looks up the command in the grammar.
+//! * `mistake.rs` explains syntax errors, and `complete.rs` suggests completions.
+//! * `aliases.rs` handles `leader` and `all`, which aren't resolved to nodes until the line runs.
+//! * `question.rs` defines the questions that you can ask with `why`.
+//! * `curl/` parses requests to the store's HTTP API.
+//!
+//! # Running a script
+//!
+//! The [`Interpreter`] has no cluster or clock of its own. It turns a script into steps, and its
+//! caller decides when to execute them. Use a [`Runner`] to execute them at full speed.
+//!
+//! * `wait.rs` and `expect.rs` check the conditions in `wait` and `expect` commands.
+//! * `claim.rs` handles the expectations used in lessons.
+//! * `answers.rs` keeps track of responses so that `expect answer` can check them.
+//! * `trace.rs` writes every event as JSON.
 
 mod aliases;
 mod answers;
@@ -121,51 +134,54 @@ impl Repeat {
 /// An assertion about the cluster's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expect {
-    /// This node leads, in the highest term of all leaders.
+    /// The node is the leader. If several nodes claim to be, the one with the highest term counts.
     Leader(NodeId),
-    /// This node is not the leader of the highest term.
+    /// Either the node isn't a leader, or another leader has a higher term.
     NotLeader(NodeId),
-    /// No running node leads.
+    /// None of the running nodes is a leader.
     NoLeader,
-    /// The role that a node believes it has, or the state of its process.
+    /// The node believes it has the given role, or its process is in the given state.
     Standing { node: NodeId, standing: NodeCondition },
-    /// The term of a node, or of all running nodes. Without "on", the highest term of any running
-    /// node.
+    /// The node is in the given term. Use `on all` to check every running node, or omit `on` to
+    /// check the highest term among them.
     Term { term: Term, on: Option<Scope> },
-    /// The candidate that a node, or every running one, voted for in its term.
+    /// The node named after `on` (or every running node) voted for the given candidate in its
+    /// current term.
     Vote { candidate: NodeId, on: Scope },
-    /// The node has not voted in its term.
+    /// The node hasn't voted in its current term.
     NoVote { on: Scope },
-    /// The value in the store of a node, or of all running nodes; or that the key has none.
+    /// The key has the given value on the node (or on every running node). With `no value`, the key
+    /// must not exist.
     Value { key: Key, value: Option<Value>, on: Scope },
-    /// The commit index of a node, or of all running ones.
+    /// The node (or every running node) has a commit index that matches the given number or bound.
     Commit { index: Index, bound: Bound, on: Scope },
-    /// The terms of the entries in a node's log, without those that a snapshot replaced. Of a node
-    /// that is down, those on its disk.
+    /// The entries in the node's log have the given terms, not counting entries replaced by a
+    /// snapshot. If the node is down, the log on its disk is checked.
     Log { terms: Vec<Term>, on: NodeId },
-    /// The voters in the configuration of a node, or of all running nodes, while no change is under
-    /// way. Without "on", those of the last committed configuration.
+    /// The listed nodes are the voters, and the configuration isn't in joint consensus. By default,
+    /// this checks the last committed configuration. Use `on` to check the configuration seen by
+    /// one node or by all running nodes.
     Members { voters: Vec<NodeId>, on: Option<Scope> },
-    /// The learners in the same configurations.
+    /// The listed nodes are the learners. You can use `on` in the same way as with `members`.
     Learners { learners: Vec<NodeId>, on: Option<Scope> },
-    /// Whether the node holds a lease now.
+    /// The node currently holds a lease. With `no lease`, it must not hold one.
     Lease { on: NodeId, held: bool },
-    /// The last entry in a node's latest snapshot, or in those of all running ones.
+    /// The latest snapshot on the node (or on every running node) ends at the given index.
     Snapshot { index: Index, on: Scope },
-    /// A field in the memory of a node's program, or of all running ones. A field that is missing
-    /// is `null`.
+    /// The field has the given value in the program's memory on the node (or on every running
+    /// node). A missing field counts as `null`.
     Memory { field: String, value: String, on: Scope },
-    /// These nodes have the same data. Without names, all running nodes.
+    /// The listed nodes have the same data. If you don't list any, all running nodes are compared.
     Agree(Vec<NodeId>),
-    /// The last answer to the client that sent the latest request.
+    /// The client that sent the latest request received this as its most recent response.
     Answer(ExpectedAnswer),
-    /// No property is broken.
+    /// No property has been violated.
     Holds,
-    /// A single store could have given all answers.
+    /// All the responses could have come from a single copy of the store.
     Linearizable,
-    /// This property is broken.
+    /// The given property has been violated.
     Violates(Property),
-    /// The count of something, from the table below.
+    /// The counter matches the given number or bound.
     Count { counted: Metric, bound: Bound, number: u64 },
 }
 

@@ -11,21 +11,21 @@ use super::parse::words::{In, bare, expected, skip_space};
 /// A fact whose causes can be explained.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Question {
-    /// Why the node is in its term.
+    /// How the node reached its current term.
     Term(u32),
-    /// Why it voted as it did.
+    /// Why the node voted the way it did.
     Vote(u32),
-    /// Why it is leader, follower, candidate or down.
+    /// Why the node is a leader, follower, or candidate, or why it's down.
     Role(u32),
-    /// Why it has this commit index.
+    /// How the node reached its current commit index.
     Commit(u32),
-    /// Why this entry is in its log.
+    /// How the entry got into the node's log.
     Entry(u32, u64),
-    /// Why the key has this value in its store.
+    /// How the key got its current value on the node.
     Key(u32, String),
-    /// Why this field of its program's memory has its value.
+    /// How a field in the program's memory got its current value.
     Field(u32, String),
-    /// Why this property is broken.
+    /// Why the property was violated.
     Broken(&'static str),
 }
 

@@ -18,7 +18,7 @@ use super::expect::{
 /// A condition or an answer that a script waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wait {
-    /// This much cluster time passes.
+    /// The given amount of cluster time has passed.
     For(Duration),
     /// Waits until a condition is met, for at most [`Wait::LIMIT`] of cluster time unless
     /// `for at most` is given.
@@ -38,13 +38,14 @@ impl Wait {
 /// Something that a script waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Condition {
-    /// A running node leads.
+    /// One of the running nodes is a leader.
     Leader,
-    /// Every request has its answer.
+    /// No requests are waiting for a response.
     Idle,
-    /// A running member knows that the entry is committed; with "on all", all running members do.
+    /// At least one running member knows that the entry is committed. With `on all`, every running
+    /// member must know.
     Commit { index: Index, on_all: bool },
-    /// All running members have applied their whole logs and have the same data.
+    /// All running members have applied every entry in their logs and have the same data.
     Agree,
     /// The expectation is met.
     Met(Expect),

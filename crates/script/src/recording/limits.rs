@@ -6,25 +6,25 @@ use kvorum_determinism::time::{Duration, Time};
 /// The limits of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The length of a branch in cluster time.
+    /// The maximum duration of a branch, in cluster time.
     pub time: Time,
-    /// The number of events of a branch.
+    /// The maximum number of events in a branch.
     pub events: u64,
-    /// The number of actions of a branch.
+    /// The maximum number of actions in a branch.
     pub actions: usize,
-    /// The number of branches of a run.
+    /// The maximum number of branches in a run.
     pub branches: usize,
-    /// The length of the text of a run, in bytes.
+    /// The maximum size of a run in text form, in bytes.
     pub bytes: usize,
-    /// The length of the text of a branch and of an unpacked link, in bytes.
+    /// The maximum size of a branch's text or a decompressed link, in bytes.
     pub branch_bytes: usize,
-    /// The length of a link, in characters.
+    /// The maximum number of characters in a link.
     pub link: usize,
-    /// The length of the name of a branch, in characters.
+    /// The maximum number of characters in a branch name.
     pub name: usize,
-    /// The length of the title of a run, in characters.
+    /// The maximum number of characters in a run's title.
     pub title: usize,
-    /// The length of the note of a shared run, in characters.
+    /// The maximum number of characters in the note attached to a shared run.
     pub note: usize,
 }
 

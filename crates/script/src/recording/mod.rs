@@ -1,11 +1,13 @@
-//! A recording: the configuration of a run and its timed actions. A run is a function of these, so
-//! a recording reproduces the run exactly.
+//! Recordings, which contain everything needed to reproduce a run exactly.
 //!
-//! Its text is a script that `kvorum run` executes. A line `at 1.5s 120 kill n1` lets time pass
-//! up to 1.5 s, over 120 events since the beginning, and then performs the action.
+//! Because the simulator is deterministic, a [`Recording`] only needs the cluster's configuration,
+//! the actions that were applied, and when each one happened. Links, saved files, and live classes
+//! all rely on this to transmit actions instead of the cluster's state. If the nodes run a custom
+//! program from the start, the first action loads that program.
 //!
-//! Links, files and classes therefore transmit actions instead of states. If the nodes run a
-//! program from the start, that program is the first action.
+//! In text form, a recording is a script that `kvorum run` can execute. For example, the line
+//! `at 1.5s 120 kill n1` kills n1 at 1.5 seconds of simulated time, after the run's first 120
+//! events. The count is needed because several events can happen at the same instant.
 
 mod limits;
 pub mod replay;
