@@ -1,71 +1,77 @@
-//! The messages between pages and the hub: their types, their limits, and the answers to a
-//! terminal's requests. This crate does no I/O. The server is `kvorum_server`, the page's side in
-//! `src/class`.
+//! The protocol between the browser app and the Kvorum server.
 //!
-//! The hub holds one *live run*. A page that plays it is its *host*. Without a host, the hub plays
-//! the run itself. The player answers requests to the cluster ([`LiveRequest`]) and reports changes
-//! of the run ([`RunUpdate`]).
+//! This crate defines the messages and their limits. It also builds the responses to HTTP requests,
+//! since either side may be running the cluster when a request arrives. It does no I/O, which is
+//! left to `kvorum_server` on the server and to `src/class` in the app.
 //!
-//! A *class* is a live run with participants. They follow the host's page, send requests to its
-//! cluster, and answer its questions.
+//! In the code, the server is called the *hub* and a browser tab is a *page*. The server has one
+//! shared simulation, the *live run*. A tab that runs this simulation is the *host*, and if there's
+//! no host, the server runs it instead. Whichever side is running it responds to each
+//! [`LiveRequest`] and reports changes in a [`RunUpdate`].
+//!
+//! In a *class*, other people join the live run as *participants*. They follow what the host is
+//! showing, send requests to the cluster, and answer the host's questions.
 //!
 //! # Connections
 //!
-//! A page opens a WebSocket to the hub that served it:
+//! A tab opens a WebSocket to the server that it was loaded from, using one of these paths:
 //!
-//! | address | who connects |
+//! | Path | Used by |
 //! |---|---|
-//! | `/hub/page` | a page that can play the live run |
-//! | `/hub/class` | a participant of a class |
-//! | `/hub/etcd` | a page that shows a real cluster of any kind |
+//! | `/hub/page` | A tab that can host the live run |
+//! | `/hub/class` | A participant in a class |
+//! | `/hub/etcd` | A tab that shows a real cluster, whether or not it runs etcd |
 //!
-//! Each binary frame holds one message; `message.rs` explains its bytes. If the hub ends a
-//! connection because of a message from the page, the closing frame gives the reason as a sentence.
-//! Where a network blocks WebSockets, pages of the first two kinds poll over HTTP instead
-//! (`crates/server/src/polling.rs`).
+//! Each binary frame contains one message, encoded as described in `message.rs`. If the server
+//! closes a connection because of a message it received, the close frame explains why. On networks
+//! that block WebSockets, the first two kinds of connection fall back to HTTP polling (see
+//! `crates/server/src/polling.rs`).
 //!
-//! # A page that can play the run
+//! # Hosting the live run
 //!
-//! 1. The page sends [`FromPage::Offer`]. In a class, it needs the host's token.
-//! 2. The hub answers [`FromHub::Host`], with a run if the page has to continue one. If another
-//!    page plays already, it answers [`FromHub::Hosted`]. A run that nobody has used yet comes at
-//!    its beginning, before the first election.
-//! 3. The host sends [`FromPage::Shows`] whenever something is new: another run, more actions,
-//!    another position.
-//! 4. The hub passes requests on as [`FromHub::Ask`] or [`FromHub::Request`]. The host replies with
-//!    [`FromPage::Answer`], or with [`FromPage::Declined`] if it has left the run.
-//! 5. [`FromPage::Leave`], or the end of the connection, gives the run back to the hub.
+//! 1. The tab offers to be the host by sending [`FromPage::Offer`]. In a class, the offer must
+//!    include the host's token.
+//! 2. The server replies with [`FromHub::Host`], which includes a run if the tab needs to continue
+//!    one. If nobody has used that run yet, it starts from the beginning, before the first
+//!    election. If there's already a host, the server replies with [`FromHub::Hosted`] instead.
+//! 3. The host sends [`FromPage::Shows`] whenever it switches runs, adds actions, or moves to a
+//!    different point in the run.
+//! 4. The server forwards client requests as [`FromHub::Ask`] or [`FromHub::Request`]. The host
+//!    replies with [`FromPage::Answer`], or with [`FromPage::Declined`] if it has left the run.
+//! 5. When the host sends [`FromPage::Leave`] or disconnects, the server takes the run back.
 //!
-//! With [`PageMessage::TakeOver`] in place of its offer, a page makes the host leave.
+//! To replace the current host, a tab sends [`PageMessage::TakeOver`] instead of an offer.
 //!
-//! # A page that follows a store
+//! # Following a store
 //!
-//! Before its offer, a page sends [`PageMessage::Hello`]. A *store*, which is a hub with `--data`
-//! or `--listen`, answers with the name of its folder, and turns every offer away. The page then
-//! follows it with [`FromFollower`] and [`ToFollower`], which `following/` explains.
+//! A server that was started with `--data` or `--listen` is called a *store*. It always runs the
+//! cluster itself, so it rejects every offer. A tab sends [`PageMessage::Hello`] before making its
+//! offer, and a store replies with the name of its data folder. The tab then follows the store
+//! using the [`FromFollower`] and [`ToFollower`] messages, as described in `following/mod.rs`.
 //!
-//! # A participant of a class
+//! # Joining a class
 //!
-//! 1. The page sends [`FromParticipant::Join`]. The hub answers [`ToParticipant::Welcome`], and
-//!    sends nothing before.
-//! 2. The hub sends [`ToParticipant::Shows`], [`ToParticipant::Look`] and [`ToParticipant::Class`]:
-//!    first the present state, then each change. A slow page misses outdated positions, but never
-//!    an action.
-//! 3. The page sends requests as [`FromParticipant::Request`], and the hub passes them to the
-//!    player of the run. Each is a line of the script language: `set`, `get`, `delete` or `cas`.
-//!    Anything else is refused. The answer has a status as over HTTP, and 412 where `cas` found
-//!    another value.
-//! 4. [`ToParticipant::Ended`] is the last message.
+//! 1. The tab sends [`FromParticipant::Join`]. The server's first message is the reply,
+//!    [`ToParticipant::Welcome`].
+//! 2. The server uses [`ToParticipant::Shows`], [`ToParticipant::Look`], and
+//!    [`ToParticipant::Class`] to send the current state and then each change. A slow tab may skip
+//!    outdated playback positions, but it never misses an action.
+//! 3. The tab sends requests as [`FromParticipant::Request`], and the server forwards them to
+//!    whichever side is running the cluster. Each request must be a `set`, `get`, `delete`, or
+//!    `cas` command in the script language. Responses carry an HTTP status code, which is 412 if
+//!    `cas` found a different value than it expected.
+//! 4. When the class ends, the server sends [`ToParticipant::Ended`] as its last message.
 //!
-//! Apart from the base of a run, no message contains the state of the cluster. The participant's
-//! page plays the same recording to the same position, and compares the digest.
+//! Apart from the checkpoint that a run starts from, the cluster's state is never sent. Instead,
+//! each participant replays the same recording to the same position and compares digests to confirm
+//! that it has reached the same state.
 //!
-//! # A page that shows a real etcd
+//! # Watching a real cluster
 //!
-//! The hub sends everything that it observes as lines of a trace. The page sends lines of the
-//! script language. The types are in `crates/trace/src/trace.rs`.
+//! The server sends everything it observes as lines of a trace, and the tab sends commands in the
+//! script language. These messages are defined in `crates/trace/src/trace.rs`.
 //!
-//! `docs/reference/hub-messages.md` has example messages with their bytes, and the limits.
+//! See `docs/reference/hub-messages.md` for the limits and for examples of encoded messages.
 
 mod batch;
 mod capacity;

@@ -5,27 +5,27 @@ use kvorum_determinism::time::RealTime;
 /// Limits on the traffic between pages, terminals and the hub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The length of a request's body, in bytes.
+    /// The size of a request body, in bytes.
     pub request_bytes: usize,
-    /// The number of requests that wait for an answer at once.
+    /// The number of requests that can be waiting for a response at once.
     pub waiting: usize,
-    /// How long a request waits for an answer.
+    /// How long a request can wait for a response.
     pub patience: RealTime,
-    /// The length of a message from the teacher's page, in bytes. It can contain a whole run.
+    /// The size of a message from the host's tab, in bytes. One message can contain an entire run.
     pub host_message_bytes: usize,
-    /// The length of a message of a participant, in bytes.
+    /// The size of a message from a participant, in bytes.
     pub participant_message_bytes: usize,
-    /// The number of messages that a participant can send in a second.
+    /// The number of messages that a participant can send per second.
     pub participant_messages: u32,
-    /// The number of participants.
+    /// The number of participants in a class.
     pub participants: usize,
     /// The length of a participant's name, in characters.
     pub name_letters: usize,
-    /// The length of a question, and of each answer to choose from, in characters.
+    /// The length of a question or an answer choice, in characters.
     pub question_letters: usize,
-    /// The number of answers to choose from.
+    /// The number of answer choices per question.
     pub choices: usize,
-    /// The length of a "Look" message, in bytes.
+    /// The size of a `Look` message, which describes the host's view, in bytes.
     pub look_bytes: usize,
 }
 

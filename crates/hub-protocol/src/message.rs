@@ -1,20 +1,21 @@
-//! The messages between a page and the hub, and their bytes.
+//! The messages that browser tabs exchange with the server, and their binary encoding.
 //!
-//! A message begins with two bytes: the version that introduced it, least significant byte first.
-//! The rest is in the [format of postcard](https://postcard.jamesmunns.com/wire-format). In short:
+//! The first two bytes of a message give the protocol version that introduced it, in little-endian
+//! order. The rest uses the [postcard format](https://postcard.jamesmunns.com/wire-format):
 //!
-//! - Fields follow each other in the order of their declaration.
-//! - An enum begins with the number of its variant, from 0.
-//! - Numbers are varints, except `u8` and `bool`, which take one byte.
-//! - Texts and lists begin with their length.
-//! - An `Option` is 0, or 1 and the value.
+//! - Fields are written in the order in which they're declared.
+//! - An enum starts with the zero-based index of its variant.
+//! - Numbers are varints, except for `u8` and `bool`, which take one byte.
+//! - Strings and lists are prefixed with their length.
+//! - An `Option` is written as 0 for `None`, or as 1 followed by the value.
 //!
-//! A reader accepts its own version and earlier ones, from version 2 on. So a page and a hub of
-//! different versions understand each other, except for new messages.
-//! `docs/reference/hub-messages.md` has examples.
+//! The receiver accepts every version from 2 up to its own. A tab and a server with different
+//! versions can therefore communicate as long as they use messages that both of them know. See
+//! `docs/reference/hub-messages.md` for examples.
 //!
-//! Neither side trusts the other: a message that is damaged, too long or of a later version is
-//! refused with a reason. A length in a message reserves no memory before its bytes have arrived.
+//! Neither side trusts the other. If a message is malformed, too long, or from a newer version, the
+//! receiver rejects it and says why. It never allocates memory based on a length prefix before the
+//! data has arrived.
 
 use std::fmt;
 

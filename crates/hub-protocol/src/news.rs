@@ -152,17 +152,17 @@ impl UpdateTracker {
 /// The instant of the live run that its host shows, and how it plays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
-    /// The number of events.
+    /// The number of events simulated so far.
     pub events: u64,
-    /// Microseconds of cluster time.
+    /// The simulated time, in microseconds.
     pub at: u64,
-    /// The number of actions performed so far, if more actions of the same instant follow.
+    /// The number of actions performed so far. It's set only if more follow at the same instant.
     pub done: Option<u64>,
     /// The cluster's digest at this instant.
     pub digest: u64,
-    /// Whether time passes.
+    /// Whether the simulation is running rather than paused.
     pub playing: bool,
-    /// Microseconds of cluster time per millisecond; 0 is the automatic speed.
+    /// The playback speed in simulated microseconds per real millisecond, or 0 for automatic speed.
     pub speed: u32,
 }
 

@@ -1,8 +1,10 @@
-//! The JavaScript engine as a WebAssembly module. `src/browser/engine.rs` calls it.
+//! Packages the JavaScript engine as a separate WebAssembly module, which the browser app calls
+//! from `src/browser/engine.rs`.
 //!
-//! The module imports nothing, so a program can't reach the page, its storage or the network, even
-//! through a bug in the engine. The page writes a call into a buffer, calls [`answer`], and reads
-//! the answer from the buffer.
+//! The module has no imports, so even a bug in the engine can't give a user's program access to the
+//! app, its storage, or the network. All data passes through a single buffer. The app gets its
+//! address from [`buffer`], writes a request there, calls [`answer`], and then reads the response
+//! from the buffer.
 
 #![expect(unsafe_code, reason = "exported functions need fixed names")]
 

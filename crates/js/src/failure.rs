@@ -39,16 +39,16 @@ impl Limit {
             Self::Rounds => {
                 let (thousands, rest) = (MAX_LOOP_ITERATIONS / 1_000, MAX_LOOP_ITERATIONS % 1_000);
                 &format!(
-                    "the loops of a function have gone around {thousands},{rest:03} times in one \
+                    "a function reached the limit of {thousands},{rest:03} loop iterations in one \
                      step"
                 )
             }
             Self::Depth => &format!(
-                "functions have called each other {MAX_CALL_DEPTH} levels deep: the recursion has \
-                 no end"
+                "function calls are nested {MAX_CALL_DEPTH} levels deep: check for infinite \
+                 recursion"
             ),
-            Self::Text => "a text grows without end, or is larger than 5 MB",
-            Self::Long => "this step has no end, or does far too much",
+            Self::Text => "a string has grown larger than 5 MB",
+            Self::Long => "this step never ends or does too much work",
         };
         at(place, why)
     }
@@ -139,7 +139,7 @@ fn thrown(error: &JsError, engine: &mut Engine) -> String {
     match error.as_opaque() {
         Some(value) if let Some(text) = value.as_string() => text.to_std_string_lossy(),
         Some(value) if !value.is_object() => format!("{} was thrown", value.display()),
-        _ => "an object was thrown: throw new Error(\"…\") says more".to_owned(),
+        _ => "an object was thrown: use new Error(\"…\") to give it a message".to_owned(),
     }
 }
 
@@ -216,7 +216,7 @@ fn destructured(text: &str, place: Option<Place>, value: &str) -> String {
     {
         Some((_, expression)) => format!("`{}` is undefined or null here", expression.trim()),
         None => {
-            format!("a pattern such as `{{ a, b }}` or `[a, b]` gets {value}, which has no parts")
+            format!("can't destructure {value} with a pattern such as `{{ a, b }}` or `[a, b]`")
         }
     }
 }
@@ -225,7 +225,7 @@ fn destructured(text: &str, place: Option<Place>, value: &str) -> String {
 fn words(message: &str, around: &Surroundings) -> String {
     let quoted = |start: &str, end: &str| message.strip_prefix(start)?.strip_suffix(end);
     if message.contains("not iterable") && !around.before.is_empty() {
-        return format!("`{}` is no list here", around.before);
+        return format!("`{}` is not iterable", around.before);
     }
     if message == "not a callable function" && !around.before.is_empty() {
         return format!("`{}` is not a function", around.before);
@@ -236,7 +236,8 @@ fn words(message: &str, around: &Surroundings) -> String {
         return match object {
             "" => "something here is undefined or null".to_owned(),
             "this" => {
-                "`this` is undefined here: write the inner function as (x) => …, which keeps it"
+                "`this` is undefined here: use an arrow function, (x) => …, to keep the outer \
+                 `this`"
                     .to_owned()
             }
             _ => format!("`{object}` is undefined or null here"),
@@ -244,8 +245,8 @@ fn words(message: &str, around: &Surroundings) -> String {
     }
     if let Some(name) = quoted("cannot assign to uninitialized global property `", "`") {
         return format!(
-            "`{name}` is not declared: write `let {name}`, or `this.{name}` for what the node \
-             remembers"
+            "`{name}` is not declared: write `let {name}`, or use `this.{name}` to keep it \
+             between steps"
         );
     }
     if let Some(name) = quoted("cannot mutate an immutable binding '", "'") {
@@ -254,10 +255,7 @@ fn words(message: &str, around: &Surroundings) -> String {
     let unchanged =
         ["cannot set non-writable property: ", "cannot delete non-configurable property: "];
     if let Some(name) = unchanged.iter().find_map(|start| message.strip_prefix(start)) {
-        return format!(
-            "`{name}` can't be changed: it belongs to the program, and a node remembers what is \
-             in `this`"
-        );
+        return format!("`{name}` is read-only: keep data that changes in a field of `this`");
     }
     message.to_owned()
 }
@@ -266,17 +264,15 @@ fn words(message: &str, around: &Surroundings) -> String {
 /// Node.js.
 fn unknown(name: &str) -> String {
     let instead = match name {
-        "Date" | "performance" => "the node's clock is `node.now`",
-        "setTimeout" | "setInterval" | "setImmediate" => {
-            "a node sets a timer with `node.setTimer(name, ms)`"
-        }
-        "clearTimeout" | "clearInterval" => "a node stops a timer with `node.stopTimer(name)`",
+        "Date" | "performance" => "use `node.now` to get the time",
+        "setTimeout" | "setInterval" | "setImmediate" => "use `node.setTimer(name, ms)` instead",
+        "clearTimeout" | "clearInterval" => "use `node.stopTimer(name)` instead",
         "fetch" | "require" | "process" | "window" | "document" | "localStorage" => {
-            "a program has only its node, and messages"
+            "programs can only do I/O through `node`"
         }
-        "Promise" => "a program goes on when a message or a timer comes",
-        "RegExp" => "texts have `includes`, `indexOf` and `split`",
+        "Promise" => "continue in a message or timer handler instead",
+        "RegExp" => "use `includes`, `indexOf`, or `split`",
         _ => return format!("`{name}` is not declared"),
     };
-    format!("there is no `{name}` here: {instead}")
+    format!("`{name}` isn't available: {instead}")
 }

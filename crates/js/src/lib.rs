@@ -1,18 +1,22 @@
-//! Runs the programs of nodes, written in JavaScript, natively and in WebAssembly alike.
+//! The JavaScript engine, which lets simulated nodes run a user's program instead of the built-in
+//! Raft. It works the same way in native builds and in WebAssembly.
 //!
-//! [`JavaScript`] implements the [`Engine`] of `kvorum_program`. `docs/reference/programs.md`
-//! has the rules for authors of programs.
+//! Start with [`JavaScript`], which implements the [`Engine`] trait from `kvorum_program`. The
+//! rules that programs must follow are described in `docs/reference/programs.md`.
 //!
 //! # Design
 //!
-//! `boa_engine` runs the source. A *machine* (`machine.rs`) is a Boa context with the program
-//! loaded, stripped of everything that is nondeterministic or could hold state (`sandbox`). After
-//! each step, the node's state, its *memory*, is read out of the context (`memory`). A machine
-//! caches the objects of that memory, because recreating them would take most of a step's time. The
-//! results are the same with and without the cache.
+//! Programs run on the Boa interpreter (`boa_engine`). A *machine*, defined in `machine.rs`, is a
+//! Boa context with a program loaded into it. To keep runs reproducible, the `sandbox` module
+//! removes everything from the context that is nondeterministic or could hold hidden state.
 //!
-//! A failed step is repeated on a fresh machine, whose result counts (`program.rs`). So a failure,
-//! too, depends only on the source, the memory, the context and the event.
+//! A node handles one event in each *step*. Afterward, the `memory` module copies the node's state
+//! (its *memory*) out of the context. Rebuilding the JavaScript objects for that state would take
+//! up most of the next step, so the machine caches them. The cache never affects the results.
+//!
+//! If a step fails, `program.rs` retries it on a fresh machine and uses that result. This ensures
+//! that even a failure depends only on the source code, the node's memory, the [`Context`], and the
+//! event. Runaway steps, such as infinite loops, aren't retried, since they'd fail on any machine.
 
 mod analysis;
 mod evaluations;

@@ -22,7 +22,7 @@ pub(crate) struct EmbeddedPage(BTreeMap<String, Bytes>);
 impl EmbeddedPage {
     /// Fails if the archive is damaged.
     pub(crate) fn read(archive: &[u8]) -> Result<Self> {
-        const DAMAGED: &str = "The page in this program is damaged: install the program again.";
+        const DAMAGED: &str = "The app embedded in this binary is damaged. Reinstall Kvorum.";
         let mut archive = ZipArchive::new(Cursor::new(archive)).context(DAMAGED)?;
         let mut files = BTreeMap::new();
         for place in 0..archive.len() {
@@ -39,7 +39,11 @@ impl EmbeddedPage {
     }
 
     pub(crate) fn file(&self, name: &str) -> Result<Vec<u8>> {
-        unpacked(self.0.get(name).with_context(|| format!("There is no {name}."))?)
+        unpacked(
+            self.0
+                .get(name)
+                .with_context(|| format!("The embedded app has no file named {name}."))?,
+        )
     }
 
     /// Answers with the file that the path names.

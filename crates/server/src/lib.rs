@@ -1,13 +1,20 @@
-//! The hub: a small native server that shares one live run with terminals, pages and a class.
+//! The Kvorum server, which serves the browser app and lets HTTP clients, browser tabs, and
+//! students in a class share one simulated cluster. In the code, the server is called the *hub*, a
+//! tab is a *page*, and the shared simulation is the *live run*.
 //!
-//! [`routes`] is the HTTP server. A separate thread plays the run, or hands it to a page
-//! ([`live_run`]). The server's tasks reach this thread through a channel: [`store_api`] answers
-//! HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`] to those
-//! that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Only a [`DataFolder`]
-//! is written to disk.
+//! Start with [`routes`], which sets up the HTTP server. Then read [`live_run`], where a dedicated
+//! thread either runs the cluster itself or hands it over to a tab. The tasks that handle
+//! connections talk to that thread through a channel:
 //!
-//! With the feature `real-clusters`, the hub can serve a cluster of `kvorum_process` instead of the
-//! live run (`real_cluster.rs`).
+//! - [`store_api`] handles HTTP requests to the key-value store.
+//! - [`pages`] talks to tabs that can run or control the cluster.
+//! - [`participants`] talks to tabs that have joined a class.
+//!
+//! The messages that the server exchanges with tabs are documented in [`kvorum_hub_protocol`]. The
+//! server writes nothing to disk unless you give it a [`DataFolder`].
+//!
+//! If the `real-clusters` feature is enabled, the server can serve a cluster of real processes,
+//! managed by `kvorum_process`, instead of a simulation. See `real_cluster.rs` for details.
 // These macros panic if they can't print, which would stop the server. Use `logging::log` instead.
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 

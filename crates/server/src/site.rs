@@ -61,7 +61,7 @@ impl Site {
     /// Fails if the folder contains no Kvorum page.
     pub fn of_folder(folder: &Path) -> Result<Self> {
         let index = fs::read_to_string(folder.join("index.html"))
-            .with_context(|| format!("{} contains no page", folder.display()))?;
+            .with_context(|| format!("Can't read the app's index.html in {}", folder.display()))?;
         Self::new(index, Files::Folder(folder.into())).with_context(|| folder.display().to_string())
     }
 
@@ -72,7 +72,7 @@ impl Site {
     }
 
     fn new(index: String, files: Files) -> Result<Self> {
-        ensure!(index.matches(NO_HUB).count() == 1, "This is not a Kvorum page");
+        ensure!(index.matches(NO_HUB).count() == 1, "This isn't a build of the Kvorum app");
         let others = match &files {
             Files::Folder(folder) => Router::new().fallback_service(ServeDir::new(folder)),
             Files::Embedded(page) => page.clone().into_router(),
@@ -83,7 +83,7 @@ impl Site {
     pub fn file(&self, name: &str) -> Result<Vec<u8>> {
         match &self.files {
             Files::Folder(folder) => fs::read(folder.join(name))
-                .with_context(|| format!("{name} can't be read in {}", folder.display())),
+                .with_context(|| format!("Can't read {name} in {}", folder.display())),
             Files::Embedded(page) => page.file(name),
         }
     }

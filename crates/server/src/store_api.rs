@@ -1,4 +1,7 @@
-//! The store's HTTP interface: `/set`, `/get` and the other routes for terminals.
+//! The key-value store's HTTP API, including `/set` and `/get`.
+//!
+//! The handlers parse each request, pass it on to the cluster, and wait for the response. The
+//! routes are documented in `docs/reference/http.md`.
 
 use axum::Router;
 use axum::body::{Body, HttpBody};

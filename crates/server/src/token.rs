@@ -13,7 +13,7 @@ impl Token {
     pub fn generate() -> Result<Self> {
         let mut bits = [0; 16];
         getrandom::fill(&mut bits).map_err(|error| {
-            anyhow!("This machine can't provide random numbers for the host's address: {error}")
+            anyhow!("Couldn't generate a random token for the host's link: {error}")
         })?;
         Ok(Self(format!("{:032x}", u128::from_be_bytes(bits))))
     }

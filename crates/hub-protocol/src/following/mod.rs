@@ -1,12 +1,15 @@
-//! Pages that follow a store: the server plays the cluster ([`Feed`]), and each page plays the same
-//! actions by a clock of its own ([`Follower`]).
+//! Keeps browser tabs in sync with a server that was started with `--data` or `--listen`. The
+//! server runs the cluster and publishes its actions through a [`Feed`]. Each tab uses a
+//! [`Follower`] to replay those actions at its own pace.
 //!
-//! A page asks for each update, so a frozen one costs the server nothing. Between two actions a run
-//! is determined, so a page plays on without asking, and reports how far it may get. The server
-//! passes that instant before another client acts. A page that has overshot it rewinds.
+//! Tabs have to request each update, so a frozen tab costs the server nothing. Because the
+//! simulation is deterministic, a tab can keep running between actions without waiting for the
+//! server. It just reports how far ahead it might get, and the server advances past that point
+//! before it performs another client's action. If the tab has gone further than that, it rewinds.
 //!
-//! The user's own action goes to the server first, and the page performs it once it is synced.
-//! Whatever else changes the page's run makes that run a copy, of which the server never learns.
+//! When the user performs an action, the tab sends it to the server first and applies it only after
+//! the server has synced it. Any other change turns the tab's run into a local copy that the server
+//! never sees.
 
 mod feed;
 mod follower;

@@ -15,10 +15,10 @@ use kvorum_program::Failure;
 use super::forbidden::{ASYNC, is_async};
 use super::{CheckResult, at_span, refuse};
 
-const MEMBERS: &str = "a program's class has only a constructor, fields and methods with plain \
-    names: no `extends`, `static` or `#`";
+const MEMBERS: &str = "the class can only have a constructor, fields, and methods, without \
+     `extends`, `static`, `#`, or computed names";
 const NAME: &str =
-    "Kvorum makes an object of the class for each node: leave out its name outside of the class";
+    "don't refer to the class outside its body: Kvorum creates an instance for each node";
 
 pub(super) fn check(class: &ClassDeclaration, script: &Script) -> Result<(), Failure> {
     let unsupported = || Err(at_span(class.name().span(), MEMBERS));

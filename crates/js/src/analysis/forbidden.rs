@@ -21,10 +21,10 @@ use kvorum_program::Failure;
 use super::{CheckResult, Place, class, place, refuse};
 
 pub(super) const ASYNC: &str =
-    "a step can't wait: leave out `async`, and go on when a message or a timer comes";
+    "`async` isn't supported: continue in a message or timer handler instead";
 pub(super) const CLASS: &str =
-    "only the whole program can be a class: write its data as plain objects";
-const POWER: &str = "write Math.pow(a, b): a ** b can differ from machine to machine";
+    "only the program itself can be a class: use plain objects for its data";
+const POWER: &str = "use Math.pow(a, b), because the result of a ** b can vary between machines";
 
 /// Visits the whole program.
 #[derive(Default)]
@@ -57,13 +57,13 @@ impl<'ast> Visitor<'ast> for Rules {
     }
 
     fn visit_reg_exp_literal(&mut self, node: &'ast RegExpLiteral) -> CheckResult {
-        let why = "regular expressions may have no end: use `includes`, `indexOf` or `split`";
+        let why = "regular expressions can run too long: use `includes`, `indexOf`, or `split`";
         refuse(node.span(), why)
     }
 
     fn visit_literal(&mut self, node: &'ast Literal) -> CheckResult {
         match node.kind() {
-            LiteralKind::BigInt(_) => refuse(node.span(), "write the number without `n`"),
+            LiteralKind::BigInt(_) => refuse(node.span(), "can't use BigInt: remove the `n`"),
             _ => ControlFlow::Continue(()),
         }
     }
@@ -136,7 +136,7 @@ impl<'ast> Visitor<'ast> for Rules {
     }
 
     fn visit_import_call(&mut self, node: &'ast ImportCall) -> CheckResult {
-        refuse(node.span(), "a program can't load anything: it is one text")
+        refuse(node.span(), "a program must be a single file with no imports")
     }
 
     fn visit_try(&mut self, node: &'ast Try) -> CheckResult {

@@ -69,7 +69,7 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
         return Err(at(None, "the program is longer than 200 KB"));
     }
     if let Some(place) = syntax::too_deep(text) {
-        return Err(at(Some(place), "the brackets go more than 100 levels deep"));
+        return Err(at(Some(place), "brackets are nested more than 100 levels deep"));
     }
     let mut interner = Interner::default();
     let script = parse(text, &mut interner).map_err(|error| syntax::explain(text, &error))?;

@@ -35,7 +35,8 @@ impl<'ast> Visitor<'ast> for Blocks<'_> {
                 if let Some(first) = lines.insert(name.sym(), here.0) {
                     let name = self.0.resolve_expect(name.sym());
                     let why = format!(
-                        "`{name}` is already declared in line {first}: keep one of the two"
+                        "`{name}` is already declared on line {first}: remove or rename one of \
+                         them"
                     );
                     return ControlFlow::Break(at(Some(here), why));
                 }

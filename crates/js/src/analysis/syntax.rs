@@ -38,7 +38,7 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
             Some((bracket, start)) => {
                 (Some(position(text, *start)), format!("this `{bracket}` is never closed"))
             }
-            None => (None, "the text ends too early".to_owned()),
+            None => (None, "the program is incomplete".to_owned()),
         },
         Error::Lex { err: LexError::Syntax(why, position) } => {
             (Some(place(*position)), why.to_string())
@@ -71,8 +71,8 @@ fn exported(text: &str) -> Option<Failure> {
     let start =
         text.lines().position(|line| line.starts_with("export ") || line.starts_with("import "))?;
     let line = u32::try_from(start + 1).ok()?;
-    let why = "a program loads and exports nothing: it is one text with an object in parentheses, \
-        ({ … })";
+    let why = "`import` and `export` aren't supported: write one file with an object in \
+         parentheses, ({ … })";
     Some(at(Some((line, 1)), why))
 }
 

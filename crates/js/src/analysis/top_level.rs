@@ -22,10 +22,10 @@ use super::{CheckResult, at_span, class, place, refuse};
 use crate::failure::{at, no_object};
 
 const OUTSIDE: &str =
-    "outside of the object in parentheses, ({ … }), there can only be constants and functions";
+    "only constants and functions are allowed outside the program's object, ({ … })";
 
-const RUNS: &str = "nothing of a program runs before its node starts: call this in `start`, or \
-    write the result here";
+const RUNS: &str = "this call can't run before the node starts: move it into `start`, or replace \
+     it with its result";
 
 /// Checks the top-level statements. Returns the names of the constants.
 pub(super) fn check(script: &Script, interner: &Interner) -> Result<Vec<String>, Failure> {
@@ -67,7 +67,9 @@ pub(super) fn check(script: &Script, interner: &Interner) -> Result<Vec<String>,
         (Some(_), 0) | (None, 1) => Ok(constants),
         (Some(class), _) => Err(at_span(class.name().span(), CLASS)),
         (None, 0) => Err(no_object()),
-        _ => Err(at(None, "a program has one object in parentheses, and this text has several")),
+        _ => {
+            Err(at(None, "a program must have one object in parentheses, but this one has several"))
+        }
     }
 }
 
@@ -80,7 +82,7 @@ fn variable(variables: &VariableList, interner: &Interner) -> Failure {
         _ => ("name".to_owned(), None),
     };
     let why = format!(
-        "`{name}` would change for all nodes at once: use `const`, or a field of the object, \
+        "`{name}` would be shared by all nodes: make it a `const`, or use a field such as \
          `this.{name}`"
     );
     at(place, why)
@@ -144,7 +146,10 @@ impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
         let calculates =
             matches!(node.kind(), MethodDefinitionKind::Get | MethodDefinitionKind::Set);
         if calculates && !self.in_program {
-            return refuse(node.body().span(), "a constant can't be calculated: write a function");
+            return refuse(
+                node.body().span(),
+                "a constant can't have getters or setters: use a function",
+            );
         }
         self.visit_property_name(node.name())
     }
@@ -152,15 +157,16 @@ impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
     fn visit_property_name(&mut self, node: &'ast PropertyName) -> CheckResult {
         let name = match node {
             PropertyName::Computed(name) => {
-                return refuse(name.span(), "write the name of the field itself");
+                return refuse(name.span(), "computed field names aren't allowed here");
             }
             PropertyName::Literal(name) => name,
         };
         match &*self.interner.resolve_expect(name.sym()).to_string() {
             // JavaScript would call these implicitly.
-            "toJSON" | "toString" | "valueOf" => {
-                refuse(name.span(), "this name has a meaning in JavaScript: take another one")
-            }
+            "toJSON" | "toString" | "valueOf" => refuse(
+                name.span(),
+                "this name has a special meaning in JavaScript: choose another one",
+            ),
             _ => ControlFlow::Continue(()),
         }
     }

@@ -1,5 +1,6 @@
-//! The JavaScript engine as a process, for the hub of `cargo xtask serve`. It answers calls until
-//! its standard input ends.
+//! Runs the JavaScript engine as a separate process for the server that `cargo xtask serve` starts.
+//! It reads calls from standard input and writes the results to standard output until its input is
+//! closed.
 
 use std::{io, thread};
 

@@ -47,7 +47,7 @@ impl Compaction {
 
     /// Waits for the thread, and returns the new journal with all records.
     pub(super) fn finish(self) -> io::Result<Replacement> {
-        let crashed = |_| io::Error::other("its compaction has crashed");
+        let crashed = |_| io::Error::other("the compaction thread crashed");
         let (mut new, records) = self.thread.join().map_err(crashed)??;
         copy(&records, &mut new)?;
         Ok(new)

@@ -70,7 +70,8 @@ impl fmt::Display for DataError {
             ),
             Self::Newer(file) => write!(
                 f,
-                "A newer Kvorum has written {}. Use that version, or name another folder.",
+                "{} was written by a newer version of Kvorum. Use that version, or choose another \
+                 folder.",
                 file.display()
             ),
             Self::Damaged { file, line, bytes } => write!(
@@ -88,8 +89,8 @@ impl fmt::Display for DataError {
             ),
             Self::Differs(file) => write!(
                 f,
-                "The replay of {} differs from the cluster that was stored, and the file was left \
-                 as it is. Use the version of Kvorum that wrote it.{}",
+                "Replaying {} produced a cluster that differs from the stored one. The file \
+                 wasn't changed. Use the version of Kvorum that wrote it.{}",
                 file.display(),
                 salvage_advice(file)
             ),
@@ -116,7 +117,7 @@ fn salvage_advice(file: &Path) -> String {
     if !file.ends_with(super::JOURNAL) {
         return String::new();
     }
-    format!(" `kvorum dump --salvage {}` prints the keys that are intact.", file.display())
+    format!(" Run `kvorum dump --salvage {}` to print the intact keys.", file.display())
 }
 
 impl std::error::Error for DataError {}

@@ -1,8 +1,11 @@
-//! The content of a journal: the keys of a base, its run, and the actions that were added since.
-//! The next runs of the cluster follow, each with the keys that have changed.
+//! Encodes and decodes the contents of the journal.
 //!
-//! The first keys and actions have many records, so that they are written in little memory, and
-//! damage costs only a few of them.
+//! A journal starts with the keys from a checkpoint (the *base*), followed by the run that starts
+//! from that checkpoint and any actions added since. Later runs are appended to the same file, and
+//! each one includes only the keys that have changed.
+//!
+//! The initial keys and actions are split across many records. This keeps memory use low while
+//! they're being written, and it limits how much data is lost if a record is damaged.
 
 use std::fmt::Display;
 use std::io;

@@ -173,7 +173,7 @@ impl JournalFile {
         }
         let target = new.target.clone();
         if self.is_foreign {
-            log!("The journal that was found is kept as {}.", files::preserve(&target)?.display());
+            log!("The modified journal was saved as {}.", files::preserve(&target)?.display());
             self.is_foreign = false;
         }
         let stamp = new.rename()?;

@@ -1,9 +1,13 @@
-//! The folder of `--data`, which keeps the live run and the class across restarts.
-//! `docs/reference/formats.md` describes its files.
+//! The data folder (`--data`), which preserves the cluster and the state of a class across
+//! restarts. Start with [`DataFolder`], and see `docs/reference/formats.md` for the file formats.
 //!
-//! A run is a function of its base and its actions, so the [`journal`] stores these. A start
-//! replays the actions of the last run. [`salvage`] reads a journal that a start refuses.
-//! There is no embedded store: with keys and actions in one file, one sync covers both.
+//! Because the simulation is deterministic, a run can be rebuilt from its starting checkpoint (its
+//! *base*) and the actions performed since then. The [`journal`] stores both, and the server
+//! replays the latest run at startup. If the server rejects a journal, [`salvage`] can recover the
+//! keys that are still intact.
+//!
+//! The keys are stored in the same file as the actions, rather than in an embedded database, so
+//! that a single sync covers both.
 #![expect(clippy::disallowed_methods, reason = "a failed sync is repeated in real time")]
 
 mod compaction;
@@ -87,7 +91,7 @@ impl DataFolder {
         files::check_replaceable(&target).map_err(DataError::unwritable(folder))?;
         let mut journal = JournalWriter::new(JournalFile::new(lock, stamp, found.as_mut()), found);
         // A full disk still serves reads, and the first sync tries again.
-        report(&journal.file.drop_tail(), false, "Writes are refused until it can be written.");
+        report(&journal.file.drop_tail(), false, "Writes will fail until this is fixed.");
         Ok(Self {
             path: path.to_path_buf(),
             journal,
@@ -179,7 +183,7 @@ impl DataFolder {
         let result = checked
             .and_then(|()| self.write_replaced())
             .and_then(|()| self.journal.sync(has_writes));
-        report(&result, self.failure.is_some(), "Writes are refused until it can be written.");
+        report(&result, self.failure.is_some(), "Writes will fail until this is fixed.");
         self.failure = result.as_ref().err().map(|why| (Instant::now(), why.to_string()));
         result
     }
@@ -188,7 +192,10 @@ impl DataFolder {
         while let Some(run) = self.replaced.first() {
             let file = files::unused_name(&self.path, "replaced", "kvorum");
             files::replace(&file, run.to_string().as_bytes())?;
-            log!("A page has replaced the cluster. The previous one is in {}.", file.display());
+            log!(
+                "The cluster was replaced from the app. The previous one is saved in {}.",
+                file.display()
+            );
             self.replaced.remove(0);
         }
         Ok(())
@@ -206,7 +213,11 @@ impl DataFolder {
                 .map_err(DataError::unwritable(&self.path))
                 .and_then(|()| files::resolve(&self.path.join(CLASS)))
                 .and_then(|file| files::replace(&file, &bytes));
-            report(&result, self.has_class_failed, "A restart may lose votes.");
+            report(
+                &result,
+                self.has_class_failed,
+                "Students' votes may be lost if the server restarts.",
+            );
             self.has_class_failed = result.is_err();
             if result.is_ok() {
                 self.class = bytes;

@@ -1,7 +1,8 @@
-//! The records of a journal.
+//! The framing and checksums for journal records.
 //!
-//! Each has a header with its length and two checksums. The header's own checksum tells a record
-//! that a crash has cut from one whose length is damaged.
+//! Each record starts with a header that contains the length of the body, a checksum of the body,
+//! and a checksum of the header itself. Without the second checksum, a corrupted length could be
+//! mistaken for a record that was cut short by a crash.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_hub_protocol::Position;

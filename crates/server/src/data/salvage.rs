@@ -79,14 +79,14 @@ impl Salvage {
             }
         };
         if self.has_diverged {
-            let loss = "The replay differs from the cluster that was stored, so a write may have \
-                ended differently than its client was told.";
+            let loss = "The replay differs from the cluster that was stored, so the outcome of a \
+                 write may not match the response that its client received.";
             self.losses.push(loss.to_string());
         }
         if let Some(writes) = self.later_writes.filter(|writes| !writes.is_empty()) {
             self.losses.push(format!(
-                "The writes after the damage ({}) are applied in the order of their arrival, also \
-                 any that were never acknowledged.",
+                "The writes after the damage ({}) were applied in the order they arrived, \
+                 including any that were never acknowledged.",
                 writes.len()
             ));
             for write in writes {
@@ -166,15 +166,15 @@ fn describe(first_line: usize, damaged: &[u8]) -> String {
     let text = String::from_utf8_lossy(damaged);
     let last_line = first_line + text.lines().count() - 1;
     let mut loss = format!(
-        "Lines {first_line} to {last_line} of {JOURNAL} ({} bytes) are damaged. The keys in them \
-         may be missing, or have an earlier value.",
+        "Lines {first_line} to {last_line} of {JOURNAL} ({} bytes) are damaged. The keys stored \
+         there may be missing or out of date.",
         damaged.len()
     );
     let stored = text.lines().filter_map(parse_entry).map(|(key, _)| key);
     let keys: BTreeSet<Key> = stored.chain(writes(&text).map(|it| it.key().clone())).collect();
     if !keys.is_empty() {
         let names: Vec<_> = keys.iter().map(|key| Word(key.as_str()).to_string()).collect();
-        loss += &format!(" These can still be read there: {}", names.join(" "));
+        loss += &format!(" The affected keys include: {}", names.join(" "));
     }
     loss
 }

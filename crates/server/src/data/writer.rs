@@ -1,11 +1,13 @@
-//! Writes the journal, so that a request waits only for its own record.
+//! Appends to the journal and compacts it in the background, so that a request has to wait only for
+//! its own record to be written.
 //!
-//! The cluster's next run is one more record. Once the added records outweigh the base, another
-//! thread writes a *compaction*: a new journal that begins with the present run. The old journal
-//! gets every record until the new one replaces it.
+//! When the cluster starts a new run, the writer simply appends another record. Once the appended
+//! records take up more space than the initial checkpoint, it *compacts* the journal by writing a
+//! new file that starts from the current run. For a large store, this happens on another thread,
+//! and records continue to go to the old file until the new one replaces it.
 //!
-//! A compaction only saves space, so its failure doesn't fail any request. It's tried again when
-//! the next one would have been due.
+//! Compaction only saves space, so requests still succeed if it fails. The writer tries again when
+//! the next compaction would have been due.
 
 use std::collections::VecDeque;
 use std::io;
@@ -112,7 +114,7 @@ impl JournalWriter {
         }
         if let Err(error) = self.compact(has_next_run) {
             let why = self.rewrite_error(self.run(), error);
-            log!("A compaction has failed, so the journal will keep growing for now. {why}");
+            log!("Compaction failed, so the journal will keep growing for now. {why}");
         }
         Ok(())
     }

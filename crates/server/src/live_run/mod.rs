@@ -1,7 +1,12 @@
-//! The live run, on its own thread, in one of two modes that are chosen at the start.
+//! The thread that owns the *live run*, the simulation that all of the server's clients share.
 //!
-//! In a [`demo`], a page plays the run, so that a terminal waits while its request is shown. A
-//! [`store`] must not depend on who looks at it: the hub plays, and pages follow.
+//! The server chooses one of two modes at startup:
+//!
+//! - In [`demo`] mode, the default, an open browser tab runs the cluster. An HTTP client waits for
+//!   its response while the tab animates the request. If no tab is open, the server runs the
+//!   cluster itself.
+//! - In [`store`] mode, which is selected by `--data` or `--listen`, the server always runs the
+//!   cluster, and tabs only follow along. This keeps a slow or paused tab from holding up clients.
 #![expect(clippy::disallowed_methods, reason = "the live run is played in real time")]
 
 mod classroom;
@@ -107,7 +112,7 @@ impl Handle {
             .stack_size(STACK_BYTES)
             .name("live run".to_string())
             .spawn(move || play(&mut begin(classroom), &receiver))
-            .context("The cluster's thread can't be started.")?;
+            .context("Couldn't start the thread that runs the cluster.")?;
         let has_folder = matches!(location, Some(StoreLocation::Folder(_)));
         let _thread = has_folder.then(|| Arc::new(JoinOnDrop(Some(thread))));
         Ok(Self { messages, _thread, broadcast, location, last_page: Arc::default() })

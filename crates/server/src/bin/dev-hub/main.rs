@@ -1,9 +1,10 @@
-//! The hub of `cargo xtask serve`. A newcomer waits for it to compile, so it contains no engine, no
-//! TLS and no command line.
+//! A minimal Kvorum server for `cargo xtask serve`. It leaves out the JavaScript engine, TLS, and
+//! the command-line interface so that new contributors don't have to wait for them to compile.
 //!
-//! It prints its address, and serves until its standard input ends. A line there names the
-//! executable of the JavaScript engine, once that is built. So the hub is never replaced, and keeps
-//! its run, its pages and its open requests.
+//! The server prints its address and then runs until its standard input is closed. Once the
+//! JavaScript engine has been built, `xtask` sends the path of its executable as a line of input.
+//! This lets the server start using the engine without a restart, which would lose the cluster, the
+//! connections to open tabs, and any pending requests.
 
 mod engine;
 

@@ -1,3 +1,7 @@
+//! Tests that a data folder can be reopened without losing synced data, even after an interrupted
+//! write. The submodules cover chains of runs, damaged files, I/O failures, and changes that other
+//! programs make to the folder.
+
 mod chain;
 mod changed_folder;
 mod damage;
@@ -208,8 +212,8 @@ fn any_changed_byte_is_refused() {
 #[test]
 fn files_of_a_newer_version_and_a_damaged_class_are_refused() {
     for (name, text, expected) in [
-        (JOURNAL, "# Kvorum journal, version 3\n", "A newer Kvorum has written"),
-        (CLASS, r#"{"version":2}"#, "A newer Kvorum has written"),
+        (JOURNAL, "# Kvorum journal, version 3\n", "written by a newer version of Kvorum"),
+        (CLASS, r#"{"version":2}"#, "written by a newer version of Kvorum"),
         (CLASS, r#"{"version":1,"token":"#, "class.json is damaged at line 1"),
     ] {
         let (folder, _) = folder();

@@ -118,7 +118,7 @@ impl DemoRun {
                 Ok(change) => change,
                 Err(why) => {
                     // The page must not acknowledge writes to a run that the hub lacks.
-                    log!("a page sent a run that can't be read: {why}");
+                    log!("Couldn't read the run that a browser tab sent: {why}");
                     return self.take_run_back();
                 }
             };

@@ -1,13 +1,16 @@
-//! No answer leaves before the data that it depends on is in the data folder.
+//! Holds back each response until the data it depends on is safely on disk. Start with `commit`,
+//! which syncs a whole batch of requests and then sends their responses.
 //!
-//! While the folder can't be written, the cluster may contain writes that a crash would lose. Their
-//! clients were told that they may or may not have happened, and reads get the data that is on
-//! disk. If those writes are too large for the remaining space, they are rolled back in favor of a
-//! smaller one.
+//! If the server can't write to the data folder, the cluster may contain writes that would be lost
+//! in a crash. The clients that sent them are told that the outcome is unknown, and reads are
+//! served from the data that's already on disk. If the unsynced writes are too large for the
+//! remaining space, the server rolls them back when a much smaller write arrives, so that they
+//! don't block it.
 //!
-//! The record that begins a run repeats the keys that the last run has changed, so it may not fit
-//! either. After a rollback, the current run therefore continues until the next one has been synced
-//! on its own.
+//! A long-lived cluster is split into a chain of runs, and starting a new run also takes disk
+//! space, because its first record repeats every key that changed in the previous run. After a
+//! rollback, the server therefore stays on the current run until it can sync that record
+//! separately, without putting any requests at risk.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{Extent, LiveRequest, RunChange, UpdateTracker};

@@ -1,8 +1,10 @@
-//! The live run of a store, with `--data` or `--listen`. The hub plays it, and waits for no page.
+//! Runs the cluster when the server is started with `--data` or `--listen`. In this mode, the
+//! server runs the simulation itself and never waits for a browser tab.
 //!
-//! The [`requests`] that have arrived together are played until they have their answers. Neither an
-//! answer nor an update for [`pages`] leaves before its data is on disk ([`durability`]). A class
-//! follows one of the pages ([`presenter`]).
+//! Requests that arrive together are handled as a batch, and [`requests`] advances the simulation
+//! until they've all finished. If there's a data folder, [`durability`] then syncs the changes to
+//! disk. Only after that does the server respond to clients and update the open tabs (see
+//! [`pages`]). During a class, students follow the teacher's tab, as described in [`presenter`].
 
 mod durability;
 mod pages;
@@ -126,7 +128,7 @@ impl StoreRun {
             // A page may have shown the answer to its request, which the journal need not reach.
             playground.finish_run();
             if let Some(advice) = repair_advice(playground) {
-                log!("The cluster has faults or experiments from before. {advice}");
+                log!("Faults or experiments from the last session are still active. {advice}");
             }
         }
         if let Some(classroom) = &classroom {

@@ -1,4 +1,7 @@
-//! The requests of a store's clients, from their arrival to their answer.
+//! Submits client requests to the simulated cluster and collects the responses.
+//!
+//! `admit` starts a request, and `finish_requests` runs the simulation until every pending request
+//! has finished. Responses that depend on stored data are then queued until the next sync.
 
 use std::collections::BTreeMap;
 
