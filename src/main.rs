@@ -1,24 +1,27 @@
-//! Kvorum's page: a Yew app over the plain data of [`kvorum_playground::view`]. `trunk serve`
-//! builds it.
+//! Kvorum's browser app, written with Yew. You can build and run it with `trunk serve`.
 //!
-//! Beside it, `library/` lists what other programs may use, and `bin/` starts the command line.
+//! The app displays the views from [`kvorum_playground::view`] and passes the user's input back to
+//! the playground. It contains none of the cluster's logic, which lives in crates that don't need a
+//! browser. The app itself also compiles for native targets, so `src/tests` can check its logic and
+//! markup in ordinary tests.
 //!
-//! A module imports only from those above it in this list; those of the sixth line never import
-//! each other (`tests/library/layers.rs`).
+//! Start reading at `Page::update` in `model`, and then see how `app` connects it to the browser. A
+//! module may import only from earlier rows of the table below, so modules in the same row can't
+//! import each other. `tests/library/layers.rs` enforces this rule.
 //!
-//! | modules | content |
+//! | Module | Purpose |
 //! |---|---|
-//! | `model` | the page's state, and the one function that changes it; it knows no browser |
-//! | `browser` | the browser's interfaces: address, storage of settings, focus, frames |
-//! | `canvas` | drawing on a canvas |
-//! | `state` | handles that the parts share: the session, the highlight, stored values, the frame scheduler |
-//! | `widgets` | parts that several modules use |
-//! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `practice`, `explore`, `class`, `observed` | the parts of the page |
-//! | `code` | the mode *Code*, which uses the search and the files |
-//! | `app` | composes the page; the only module that knows all |
+//! | `model` | Holds and updates the app's state, without accessing the browser |
+//! | `browser` | Wraps the browser's APIs for the URL, saved settings, focus, and animation frames |
+//! | `canvas` | Draws on a canvas |
+//! | `state` | Provides shared access to the session, highlight, stored values, and frame scheduler |
+//! | `widgets` | Provides reusable components |
+//! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `practice`, `explore`, `class`, `observed` | Implement the individual parts of the interface |
+//! | `code` | Implements *Code* mode, which builds on the search and file handling |
+//! | `app` | Assembles all the other modules into the app |
 //!
-//! Nothing here decides anything about the cluster, and only this package knows a browser. It
-//! compiles on every target, so its logic and markup have native tests (`src/tests`).
+//! Two folders in `src/` aren't part of the app. `library/` defines Kvorum's public Rust API, and
+//! `bin/` contains the entry point for the command-line tool.
 
 mod app;
 mod browser;

@@ -1,5 +1,7 @@
-//! Work that runs for the lifetime of the page: advancing cluster time, drawing frames, and
-//! listening for keys, files and the pointer.
+//! Background tasks that run for as long as the app is open.
+//!
+//! These tasks advance the simulated clock, draw animation frames, and listen for keyboard, file,
+//! and pointer events.
 
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -1,7 +1,8 @@
-//! The root component: shows the [`Page`], and connects it to the browser.
+//! The root component, which renders the [`Page`] and connects it to the browser.
 //!
-//! It changes nothing but what it derives from the page for rendering. Every child component gets
-//! plain data that is cheap to compare, so a render touches only what has changed.
+//! The only state that this component modifies is the data it derives from the `Page` for
+//! rendering. It passes plain, cheaply compared values to its children, so Yew can skip the ones
+//! that haven't changed.
 
 pub(crate) mod announcer;
 mod background;

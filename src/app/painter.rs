@@ -1,10 +1,12 @@
-//! Draws everything that changes in every frame: the stages, the timeline, the diagrams and the
-//! clock.
+//! Animates the cluster views, the timeline, the diagrams, and the clock.
 //!
-//! Yew never writes the same DOM state: it renders the clock's element but not its text, and the
-//! timeline's slider but not its position.
+//! These change on every frame, so rendering them through Yew would be too slow. The painter
+//! updates them directly, and it never writes to the same DOM state as Yew. For example, Yew
+//! creates the elements for the clock and the timeline's slider, while the painter sets the clock's
+//! text and the slider's position.
 //!
-//! A frame never asks for an element's size, which would force a layout.
+//! The painter never measures an element during a frame, because that would force the browser to
+//! recalculate the layout.
 
 use std::rc::Rc;
 

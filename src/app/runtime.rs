@@ -1,4 +1,7 @@
-//! Carries out the page's effects in the browser.
+//! Carries out the effects that `Page::update` returns.
+//!
+//! The model does no I/O, so it relies on this module for work that needs the browser, such as
+//! triggering a render, saving a run, or sending a message to the server.
 
 use std::cell::RefCell;
 use std::rc::Rc;

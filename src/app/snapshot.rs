@@ -1,4 +1,6 @@
-//! The latest data of the playground, from which the page is rendered.
+//! A copy of the playground's latest views, which the components use for rendering.
+//!
+//! Despite its name, a [`Snapshot`] has nothing to do with Raft's snapshots.
 
 use std::rc::Rc;
 

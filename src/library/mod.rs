@@ -1,4 +1,4 @@
-//! Kvorum: a distributed key-value store that people can see and break.
+//! The public Rust API for Kvorum, a distributed key-value store that you can watch and break.
 //!
 #![doc = include_str!("../../docs/reference/library.md")]
 

@@ -1,4 +1,7 @@
-//! The events that the page handles, and the effects that it asks the browser for.
+//! The inputs and outputs of `Page::update`.
+//!
+//! An [`Event`] reports something that the user or the browser did, and an [`Effect`] asks the
+//! runtime to do something in response.
 
 use std::rc::Rc;
 

@@ -1,24 +1,27 @@
-//! The state of the page, and the one function that changes it.
+//! The app's state and the function that updates it.
 //!
-//! [`Page::update`] takes an [`Event`] of the user or the browser, and returns the [`Effect`]s that
-//! the browser has to carry out. Nothing here knows a browser or a clock, so native tests play
-//! thousands of orders of events (`src/tests/orders`).
+//! Start reading at [`Page::update`]. It takes an [`Event`] from the user or the browser and
+//! returns a list of [`Effect`]s for the runtime to carry out. This module never accesses the
+//! browser or a clock, so the native tests in `src/tests/orders` can run it through thousands of
+//! event sequences.
 //!
-//! Components keep what concerns only them, such as typed text, an open menu or the progress of an
-//! export. The page stores its state through effects. Progress and talks
-//! (`src/state/stored_value.rs`), drafts, exercises, keys and settings are stored directly.
+//! Components manage their own local state, such as the text in a field, whether a menu is open, or
+//! the progress of an export. The `Page` saves its state through effects, but some data is written
+//! to storage directly. This applies to course progress and walkthroughs (see
+//! `src/state/stored_value.rs`), as well as drafts, exercises, keys, and settings.
 //!
-//! Four enums say which states exclude each other:
+//! Mutually exclusive states are represented by four enums:
 //!
-//! | enum | in | says |
+//! | Enum | Defined in | What it tracks |
 //! |---|---|---|
-//! | `Origin` | `origin.rs` | where the shown run comes from |
-//! | `Activity` | `activity.rs` | what the user does with it |
-//! | `Connection` | `class/` | whether a participant still follows the class |
-//! | `Player` | `hub/` | who plays the hub's run |
+//! | `Origin` | `origin.rs` | Where the run on screen came from |
+//! | `Activity` | `activity.rs` | What the user is doing with that run |
+//! | `Connection` | `class/` | Whether a participant is still following the class |
+//! | `Player` | `hub/` | Who is running the server's cluster |
 //!
-//! A new run leads back to `Origin::Own` and `Activity::Free`. The player is no part of the origin,
-//! because a page that plays the hub's run can show a trace meanwhile.
+//! Starting a new run resets the first two to `Origin::Own` and `Activity::Free`. `Player` is
+//! separate from `Origin` because a tab can display a trace while it continues to run the server's
+//! cluster.
 
 pub(crate) mod activity;
 pub(crate) mod appearance;

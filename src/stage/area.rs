@@ -1,8 +1,10 @@
-//! The stage: links, moving messages, cards, the clients, and the buttons that add a node and cut
-//! the network.
+//! The cluster view, which the code calls the *stage*.
 //!
-//! The stage measures itself and lays the cards out. After that only messages move. The gestures of
-//! the pointer are in [`crate::stage::gestures`].
+//! It shows the nodes' cards, the clients, the network links, and the messages in flight, along
+//! with buttons for adding a node and partitioning the network.
+//!
+//! The component measures the available space and lays out the cards to fit. Once they're in place,
+//! only the messages move. Pointer gestures are handled in [`crate::stage::gestures`].
 
 use std::rc::Rc;
 

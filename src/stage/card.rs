@@ -1,10 +1,12 @@
-//! A node's card: its name, role, term and election timer, its buttons, its keys and values, its
-//! notes, and the end of its log.
+//! The card that represents a node in the cluster view.
 //!
-//! A card gets its place from the layout and its data from the view, and asks for everything else
-//! through callbacks. The ring of the election timer is animated by the painter, not by Yew.
+//! A card shows the node's name, role, term, election timer, and buttons, followed by its keys and
+//! values, status notes, and latest log entries. It gets its position from the layout and its data
+//! from the view, and it uses callbacks for everything else. The election timer's ring is animated
+//! by the painter rather than by Yew.
 //!
-//! Unlike the diagrams, a card is HTML, so that its text can be read aloud and translated.
+//! Unlike the diagrams, cards are rendered as HTML so that screen readers and translation tools can
+//! work with their text.
 
 use std::rc::Rc;
 

@@ -1,5 +1,7 @@
-//! The head of a card: the parts that seldom change. It is a component of its own, since the node
-//! changes with every entry.
+//! The header of a node's card.
+//!
+//! The header rarely changes, while the rest of the card changes with every log entry. Making it a
+//! separate component lets Yew skip it on most renders.
 
 use std::rc::Rc;
 

@@ -1,14 +1,19 @@
-//! Decides which work a frame does besides drawing the animations.
+//! Decides what work to do in each frame besides drawing the animations.
 //!
-//! No frame does everything, so that no frame takes long. Renders alternate with the timeline's
-//! strip. During playback, at most every third frame renders, which still looks immediate. The
-//! event log changes with every event, so it is updated (a *feed*) only a few times a second: a
-//! fast run costs no more than a slow one. When frames are slow, feeds and renders take turns. On a
-//! pause, the event log is updated before the play button, so that it shows the instant at which
-//! the cluster stopped.
+//! To keep frames short, the scheduler gives each one just one of these tasks:
 //!
-//! A render that makes the device miss frames delays the next one, so that the messages keep moving
-//! while many cards change.
+//! - A *feed* updates the event log. Although the log changes with every event, it's updated only a
+//!   few times a second, so a fast run costs no more to display than a slow one.
+//! - A *refresh* renders the rest of the app. During playback, refreshes are at least 40 ms apart.
+//!   That's every third frame on most screens, which is often enough to look immediate.
+//! - A *history* frame skips rendering to leave time for drawing the timeline's strip. Every feed
+//!   or refresh is followed by one of these.
+//!
+//! When frames are slow, feeds and refreshes take turns. If a refresh causes the device to miss
+//! frames, the next one is delayed so that messages keep moving even while many cards are changing.
+//!
+//! When playback pauses, the event log is updated before the play button. That way, the log is
+//! already up to date by the time the button shows that the cluster has stopped.
 
 /// The work that is due in a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

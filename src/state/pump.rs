@@ -1,8 +1,8 @@
-//! The pump: turns the browser's time into cluster time.
+//! Advances the simulated clock as real time passes in the browser.
 //!
-//! It uses a timer and not animation frames, so that the cluster's speed does not depend on the
-//! screen. In a hidden tab the cluster stops, and it never catches up on the missed time. The
-//! timer itself stops while the app is idle.
+//! The pump uses a timer instead of animation frames so that the cluster's speed doesn't depend on
+//! the screen's refresh rate. It doesn't advance the cluster while the tab is hidden, and it never
+//! makes up the missed time. The timer itself stops while the app is idle.
 
 use kvorum_determinism::time::RealTime;
 

@@ -1,8 +1,8 @@
-//! The handle through which the parts of the page read its state and send it events.
+//! The handle that components use to read the app's state and send events.
 //!
-//! It is a handle rather than a Yew state: a state held by a long-lived closure would keep every
-//! past view alive, and some effects can't wait for Yew's scheduler, such as the last save of a
-//! page that is being closed.
+//! There are two reasons for using a shared handle instead of Yew's own state. First, a long-lived
+//! closure that captured Yew state would keep every past view in memory. Second, some effects can't
+//! wait for Yew's scheduler, such as the final save when a tab is closing.
 
 use std::cell::{Ref, RefCell};
 use std::collections::VecDeque;

@@ -1,4 +1,5 @@
-//! The `kvorum` binary as people use it, and the scripts, documents and homework that it plays.
+//! Tests the `kvorum` command by running it as a user would. These tests also cover scripts,
+//! homework grading, and the examples in the documentation.
 
 // `wasm-pack test` builds every test target for WebAssembly.
 #![cfg(any(unix, windows))]

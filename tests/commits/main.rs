@@ -1,19 +1,27 @@
-//! Throughput of a cluster in memory, in committed proposals per second: our `raft::Node` and the
-//! crate `raft` (TiKV's raft-rs) at its best settings, in one process, under the same conditions.
-//! `cargo xtask bench` runs it with the profile of the archives, and reads the JSON line that it
-//! prints.
+//! Compares the throughput of Kvorum's `raft::Node` with that of TiKV's raft-rs (the `raft` crate).
 //!
-//! The conditions. A command is a key and a value of 16 bytes each. The driver keeps 64 commands in
-//! flight: it proposes the next when the leader has applied one. Servers take turns: in a turn a
-//! server handles all messages since its last turn, stores, sends, and applies what is committed.
-//! Messages arrive in order and none is lost. Everything runs in one thread, and no clock runs, so
-//! there are no heartbeats. The network, the driver and the state machine are the same code for
-//! both; `ours.rs` and `raft_crate.rs` only host a server.
+//! The benchmark measures how many proposals an in-memory cluster commits per second. Both
+//! implementations run in the same process under the same conditions, and raft-rs uses its fastest
+//! settings. `cargo xtask bench` builds the benchmark with the same profile as the release archives
+//! and reads the line of JSON that it prints.
 //!
-//! All proposals of a turn are handed over at once. An argument limits their number; 1 measures
-//! hosts that propose one by one.
+//! # Method
 //!
-//! Disks, threads and serialization are left out: they would cost both the same.
+//! Each command consists of a 16-byte key and a 16-byte value. The driver keeps 64 commands in
+//! flight by proposing a new one whenever the leader applies one. The nodes take turns running on a
+//! single thread. On its turn, a node handles all its pending messages, stores new entries, sends
+//! messages, and applies committed entries. Messages are never lost or reordered, and there are no
+//! heartbeats because the clock never advances.
+//!
+//! Both implementations use the same network, driver, and state machine. `ours.rs` and
+//! `raft_crate.rs` contain only the code needed to host a node.
+//!
+//! By default, all the proposals in a turn are submitted as one batch. You can limit the batch size
+//! with a command-line argument. For example, pass 1 to measure a host that proposes commands one
+//! at a time.
+//!
+//! The benchmark leaves out disks, threads, and serialization because they would add the same cost
+//! to both implementations.
 
 #![expect(clippy::disallowed_methods, reason = "it measures real time, and decides nothing by it")]
 

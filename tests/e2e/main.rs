@@ -1,10 +1,14 @@
-//! End to end: the built page in a real browser, used as users and screen readers do, by role and
-//! accessible name.
+//! End-to-end tests that run a release build of the app in Chromium.
 //!
-//! `cargo xtask test e2e` builds the page and runs these tests. They need `KVORUM_PROGRAMS` (the
-//! folder of the binaries), `KVORUM_DIST` (the folder of the release page), `CHROMIUM`,
-//! `CHROMEDRIVER` and `KVORUM_AXE` (the path of axe-core's script). Everything else, such as the
-//! web server, runs in this process.
+//! The tests find elements by role and accessible name, as a screen reader would. Use
+//! `cargo xtask test e2e` to build the app and run them. They need these environment variables:
+//!
+//! - `KVORUM_PROGRAMS` is the folder that contains Kvorum's binaries.
+//! - `KVORUM_DIST` is the folder that contains the release build of the app.
+//! - `CHROMIUM` and `CHROMEDRIVER` are the paths to the browser and its driver.
+//! - `KVORUM_AXE` is the path to the axe-core script.
+//!
+//! Everything else, including the web server, runs inside the test process.
 
 mod anything;
 mod cluster;

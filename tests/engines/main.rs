@@ -1,10 +1,17 @@
-//! The main stories of the page in Firefox and in WebKit, each in one browser, on the release
-//! build. The small sweep keeps those in which engines differ most: input, layout, storage and
-//! workers. Chromium plays the others in `tests/e2e`.
+//! Tests the main user scenarios in Firefox and WebKit, using a release build of the app and one
+//! instance of each browser.
 //!
-//! `cargo xtask test engines` runs it. It needs `KVORUM_PROGRAMS` (the folder of the binaries),
-//! `KVORUM_DIST` (the folder of the release page), `FIREFOX`, `GECKODRIVER`, `MINIBROWSER`,
-//! `WEBKITDRIVER` and `XVFB` (a screen for WebKit's browser).
+//! By default, these tests cover only the areas where browsers differ most: input, layout, storage,
+//! and workers. Set `KVORUM_SWEEPS=full` to include the remaining scenarios, which `tests/e2e` also
+//! runs in Chromium.
+//!
+//! Run the tests with `cargo xtask test engines`. They need these environment variables:
+//!
+//! - `KVORUM_PROGRAMS` is the folder that contains Kvorum's binaries.
+//! - `KVORUM_DIST` is the folder that contains the release build of the app.
+//! - `FIREFOX` and `GECKODRIVER` are the paths to Firefox and its driver.
+//! - `MINIBROWSER` and `WEBKITDRIVER` are the paths to WebKit's browser and its driver.
+//! - `XVFB` is the path to Xvfb, which provides a virtual display for WebKit.
 
 #![expect(
     clippy::disallowed_methods,

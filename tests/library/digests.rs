@@ -1,5 +1,7 @@
-//! A recorded run has the recorded digest after every event, natively; `cargo xtask test wasm`
-//! compares the same in Chromium.
+//! Replays stored runs and checks that the state after every event still has the recorded digest.
+//!
+//! These tests catch accidental changes to the simulation. They run natively, and
+//! `cargo xtask test wasm` makes the same comparison in Chromium.
 
 #[path = "../recorded/mod.rs"]
 mod recorded;

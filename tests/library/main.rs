@@ -1,8 +1,8 @@
-//! The library without a JavaScript engine: Raft, the judges, the readers of logs, and the
-//! structure of the code.
+//! Tests the parts of the library that don't need a JavaScript engine, including Raft, the
+//! checkers, and the log parsers. These tests also check the structure of the codebase.
 //!
-//! No test here may install an engine, because it would stay for the whole process
-//! (`without_engine.rs`).
+//! Don't install an engine in any of these tests. It would stay installed for the whole process and
+//! interfere with the tests in `without_engine.rs`.
 
 mod behaviors;
 mod boards;

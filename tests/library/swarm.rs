@@ -1,5 +1,5 @@
-//! A small swarm of random clusters, and the shrinking of findings; `kvorum swarm` runs larger
-//! swarms.
+//! Runs a small batch of randomly generated clusters and tests that the failures it finds can be
+//! shrunk. To run a larger batch, use `kvorum swarm`.
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::RealTime;

@@ -1,7 +1,8 @@
-//! Measurements and screenshots. They aren't tests: `cargo xtask bench`, `monkey` and `screenshots`
-//! each run some of them.
+//! Tools for taking measurements and screenshots.
 //!
-//! The argument chooses one. They share a binary because each binary links the whole of Kvorum.
+//! These aren't run as tests. Instead, `cargo xtask bench`, `cargo xtask monkey`, and
+//! `cargo xtask screenshots` start this binary with an argument that selects a tool. The tools
+//! share one binary to avoid linking all of Kvorum separately for each of them.
 
 mod frames;
 mod grading;

@@ -1,5 +1,8 @@
-//! The store through the command line of `kvorum`: built in, on an etcd that Kvorum starts, and on
-//! a running etcd. `$ETCD` and `$ETCDCTL` name etcd's executables.
+//! Tests the key-value store that the `kvorum` command serves.
+//!
+//! The tests cover three backends: the built-in cluster, an etcd cluster that Kvorum starts, and
+//! one that's already running. Set the `ETCD` and `ETCDCTL` environment variables to the paths of
+//! the etcd executables.
 #![cfg(unix)]
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 #![expect(clippy::disallowed_methods, reason = "real processes run in real time")]

@@ -1,10 +1,17 @@
-//! The blackboard: given the terms in the logs of a cluster, can Raft get there, who can win, and
-//! which entries are safe?
+//! The solver behind the blackboard, where users type in a cluster's logs to have them analyzed.
 //!
-//! A [`Draft`] is the typed text, which `reader` takes apart into squares. Without a [`Mistake`] it
-//! is a [`Board`], whose [`Explanation`] has the three answers. `model.rs` is Raft reduced to whole
-//! terms; `history.rs` searches it backward, and `safety.rs` forward. `story.rs` writes the result
-//! as a script, so typed logs reach a cluster only through ordinary elections and writes.
+//! Given the term of each log entry, this crate answers three questions. Could Raft have produced
+//! these logs? Which nodes could win an election? Which entries can never be overwritten?
+//!
+//! Start with [`Draft`], which holds the user's input after the `reader` module has split it into
+//! entries. If the draft doesn't contain a [`Mistake`], it can be turned into a [`Board`], whose
+//! [`Explanation`] answers the three questions.
+//!
+//! The solver uses a simplified model of Raft that advances a whole term at a time (`model.rs`).
+//! `history.rs` searches backward to find out how the logs could have come about, and `safety.rs`
+//! searches forward to find out what could still happen to them. Finally, `story.rs` turns the
+//! result into a script. This lets a cluster reproduce the logs through ordinary elections and
+//! writes, without any state being injected into its nodes.
 
 mod contradiction;
 mod draft;

@@ -1,25 +1,46 @@
-//! The course as data: lessons that ask, challenges that are graded, the counterexample of each
-//! rule, and the tour of the page.
+//! Kvorum's teaching material, and the code that runs and grades it.
 //!
-//! A lesson or a challenge is a script file of `content/lessons/` or `content/challenges/`, which
-//! `kvorum run` executes too. `file.rs` reads it and `directives.rs` its comments. Its first two
-//! lines are its title and its summary. A comment that begins with `#:` is the sentence of a step,
-//! and the lines below it are the step: actions, and conditions or cluster time to wait for. So a
-//! lesson plays the same at any speed.
+//! This includes lessons, challenges, homework, a counterexample for each Raft rule, and the tour
+//! of the app. Nothing here depends on a browser, so the app and the command-line tool share the
+//! same code.
 //!
-//! [`Player`] plays a lesson, and a [`Rehearsal`] plays it at once. A [`Talk`] is a lesson that a
-//! teacher edits, and a [`Recorder`] makes its steps. [`Attempt`] is a visitor's attempt at a
-//! challenge, and [`grade`] grades a recording of it. [`Assignment`] and [`Answer`] are the two
-//! links of homework. The browser stores [`Progress`] and [`Solutions`]. [`Submissions`] finds the
-//! answers of a class in its files, and a [`ClassGrader`] grades them. A teacher writes a challenge
-//! as a [`Draft`]; [`check_challenge`] validates it, like the built-in ones. A
-//! [`RuleCounterexample`] opens as a run of two branches. In an [`Exercise`], the student writes a
-//! program. A [`Protocol`] is Raft or an alternative to it, as a program. An [`Incident`] retells a
-//! public failure. A [`Scene`] is the instant that a thumbnail of any of these shows. Nothing here
-//! depends on a browser.
+//! # Course files
 //!
-//! [`CourseSearch`] answers a student's question from these texts. [`Feedback`] explains a lesson's
-//! wrong choices, and a [`Quiz`] keeps the student's score.
+//! Lessons and challenges are scripts in `content/lessons/` and `content/challenges/`, and you can
+//! also execute them with `kvorum run`. Start reading at `file.rs`, which parses these files, and
+//! `directives.rs`, which interprets their comments.
+//!
+//! The first two lines of a file give its title and summary. Each step starts with a `#:` comment
+//! that contains its caption. The lines below the comment perform actions, wait for a condition, or
+//! let simulated time pass. Because steps never depend on real time, a lesson runs the same way at
+//! any speed.
+//!
+//! # Lessons
+//!
+//! [`Player`] takes a student through a lesson step by step, while [`Rehearsal`] runs it all at
+//! once. [`Feedback`] explains wrong answers to the lesson's questions, and [`Quiz`] keeps score. A
+//! [`Talk`] is a walkthrough, which is a lesson that a teacher can edit. Its steps are captured by
+//! a [`Recorder`].
+//!
+//! # Challenges and homework
+//!
+//! [`Attempt`] tracks a student's work on a challenge, and [`grade`] checks a recording of that
+//! work. The app saves the student's [`Progress`] and [`Solutions`] in the browser. A teacher's own
+//! challenge starts as a [`Draft`], which [`check_challenge`] validates in the same way as the
+//! built-in challenges.
+//!
+//! Homework is exchanged as links. The teacher hands out an [`Assignment`], and each student
+//! submits an [`Answer`]. [`Submissions`] extracts these links from the files that a class has
+//! handed in, and [`ClassGrader`] grades them.
+//!
+//! # Other material
+//!
+//! - A [`RuleCounterexample`] uses a run with two branches to show why Raft needs a rule.
+//! - An [`Exercise`] asks the student to write a program.
+//! - A [`Protocol`] is a program that implements Raft or one of its alternatives.
+//! - An [`Incident`] recreates a publicly reported failure.
+//! - A [`Scene`] identifies the moment to show in the thumbnail for a lesson or other item.
+//! - [`CourseSearch`] searches the course material for the answer to a student's question.
 
 // `tests/lessons` is also compiled outside of this crate.
 #[cfg(test)]

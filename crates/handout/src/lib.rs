@@ -1,10 +1,12 @@
-//! A *handout* is the whole page as one HTML file, which needs neither a server nor a network.
+//! Packs the app into a standalone HTML file that works without a server or a network connection.
 //!
-//! It contains the page's own files, each with gzip and Base64, and `assets/unpack.js`, which turns
-//! them into `blob:` addresses. The page, `kvorum export page` and `cargo xtask release` differ
-//! only in where they read those files.
+//! The code calls this file a *handout*. It contains the app's files, each compressed with gzip and
+//! encoded in Base64. When someone opens it, an embedded copy of `assets/unpack.js` turns those
+//! files into `blob:` URLs that the browser can load.
 //!
-//! A handout is packed on demand, so neither the binary nor a host has a second copy of the page.
+//! Start reading at [`pack`]. The app, `kvorum export page`, and `cargo xtask release` all build
+//! handouts with this crate, and differ only in where they get the files. Handouts are built on
+//! demand so that neither the binary nor a web host has to store a second copy of the app.
 
 use std::io::Write;
 

@@ -1,5 +1,5 @@
-//! A step of a module depends only on the node's memory and the event, whichever machines the cache
-//! has.
+//! Tests that each step of a compiled Go module depends only on the node's memory and the event
+//! being handled, regardless of which instances are in the cache.
 
 use std::path::Path;
 

@@ -1,4 +1,7 @@
-//! The inputs of a playground, their classes, and why an input can be refused.
+//! The commands that a playground accepts.
+//!
+//! [`Input`] lists the commands, and `InputClass` groups them into categories. When the playground
+//! rejects an input, it returns a [`Problem`] that explains why.
 
 use std::fmt;
 

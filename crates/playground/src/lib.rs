@@ -1,12 +1,20 @@
-//! The playground: a simulated cluster under a user's control, with one reducer behind every
-//! button, key and console line.
+//! A simulated cluster that a user can control, rewind, and inspect.
 //!
-//! [`Playground::apply`] either applies an [`Input`], or changes nothing and returns a [`Problem`].
-//! The playground records each action in its [`history`], so the user can rewind, and an action in
-//! the past begins a branch. [`view`] has the plain data that a page draws, and [`projection`]
-//! fills it from the cluster. Work that takes longer than a frame, such as finding the causes of an
-//! event, is done in pieces by [`jobs`]. [`formats`] writes runs as files, links and exports. The
-//! [`director`] chooses the caption and the automatic speed.
+//! This crate sits between the simulator and the app. It doesn't depend on a browser, so the server
+//! and the command-line tool use it too.
+//!
+//! Start reading at [`Playground::apply`], which handles the commands from buttons, keyboard
+//! shortcuts, and the console. It either applies an [`Input`] or returns a [`Problem`] without
+//! changing anything. The main modules are:
+//!
+//! - [`history`] records every action so that the user can rewind. Acting while in the past starts
+//!   a new branch.
+//! - [`view`] defines the plain data structures that the app draws, and [`projection`] fills them
+//!   in from the cluster.
+//! - [`director`] chooses the captions and controls playback at the *Auto* speed setting.
+//! - [`jobs`] handles work that takes longer than a frame, such as finding the causes of an event.
+//!   It splits the work into small steps to keep the app responsive.
+//! - [`formats`] turns runs into files, links, and exports.
 
 mod accessors;
 pub mod director;

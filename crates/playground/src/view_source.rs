@@ -1,4 +1,7 @@
-//! The common interface of everything that a page can show: a playground, or an observed cluster.
+//! The interface through which the app reads a cluster.
+//!
+//! Both the playground and the `trace` crate implement [`ViewSource`], so the same components can
+//! display either a simulated cluster or a real one.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;

@@ -1,12 +1,17 @@
-//! Turns the playground's view types into texts, positions and pictures, without a browser.
+//! Turns the playground's views into text, layouts, and pictures, without using a browser.
 //!
-//! The page and the terminal must show a cluster in the same way, so both use this crate.
-//! [`mod@format`] writes labels, times and sentences. [`geometry`] places cards, messages and axes.
-//! [`data`] chooses the keys and values that they show. [`display`] lists the primitives of a
-//! diagram, for the canvas and for SVG. [`drawing`] makes SVG pictures, films and printed sheets.
+//! The app and the command-line tool both use this crate so that they present a cluster in the same
+//! way. Where to start depends on what you want to change:
 //!
-//! This crate uses the playground and the course, not the reverse, because pictures are drawn from
-//! the history, and printed sheets from the course.
+//! - [`mod@format`] produces labels, times, and sentences.
+//! - [`geometry`] positions cards, messages, and axes.
+//! - [`data`] chooses which keys and values to show.
+//! - [`display`] describes a diagram as a list of shapes that can be drawn on a canvas or as SVG.
+//! - [`drawing`] creates SVG images, animations, and printable sheets.
+//!
+//! This crate depends on the `playground` and `course` crates, rather than the other way around,
+//! because pictures are drawn from a run's history and printable sheets are built from the course
+//! material.
 
 pub mod data;
 pub mod display;

@@ -1,4 +1,4 @@
-//! The markup of a card, rendered without a browser.
+//! Tests that render a node's card to HTML and inspect the result, without using a browser.
 
 use std::rc::Rc;
 

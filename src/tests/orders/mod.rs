@@ -1,4 +1,7 @@
-//! Plays random orders of the user's actions and of the browser's late answers, without a browser.
+//! Tests the app's model with random sequences of user actions and delayed browser responses.
+//!
+//! The browser is simulated, so these tests run natively and control the order in which responses
+//! arrive.
 
 mod blackboard;
 mod class;

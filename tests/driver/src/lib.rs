@@ -1,22 +1,23 @@
-//! Drives browsers for Kvorum's tests: the release page as a user meets it.
+//! Browser automation for testing a release build of the app from the user's point of view.
 //!
-//! A [`Window`] opens the page in Chromium, on a [`Site`] of its own, and gives the test a
-//! [`Page`]. Its elements are found by role and accessible name. Firefox and WebKit, for which
-//! [`engines`] starts the drivers, show the same [`Page`].
+//! Start with [`Window`], which opens the app in Chromium on its own [`Site`] and gives the test a
+//! [`Page`]. Tests find elements on the page by role and accessible name. The [`engines`] module
+//! starts the drivers for Firefox and WebKit, which you control through the same [`Page`] type.
 //!
 //! # Design
 //!
-//! In Chromium a script in the page (`accessibility.js`) finds an element by the role and the name
-//! that the browser computes for screen readers. This takes one command of the driver instead of
-//! ten. In the other engines the role comes from WebDriver and the name from the text of the page
-//! (`engines/roles.rs`).
+//! In Chromium, an injected script (`accessibility.js`) finds elements using the roles and names
+//! that the browser computes for screen readers. This reduces a lookup from ten WebDriver commands
+//! to one. In the other browsers, `engines/roles.rs` gets the role from WebDriver and works out the
+//! name from the page's text.
 //!
-//! The page moves while it plays, so Chromium's clicks are checked: one that misses its element is
-//! hidden from the page and repeated.
+//! Elements can move during playback, so clicks in Chromium are verified. If a click misses its
+//! target, the driver intercepts it before the app sees it and tries again.
 //!
-//! A browser serves one test after the other. Each test has its own port, and therefore its own
-//! storage. A browser in which a test has failed is closed. A driver, its browser and its screen
-//! are process groups that end with the tests, even if the tests are interrupted (`process.rs`).
+//! Browsers are reused from one test to the next, but a browser is closed if a test fails in it.
+//! Each test gets its own port, which keeps its browser storage separate. Drivers, browsers, and
+//! virtual displays run in process groups that are shut down when the tests finish or are
+//! interrupted (see `process.rs`).
 
 mod chromium;
 mod cluster;

@@ -1,26 +1,28 @@
-//! Hosts a script's nodes. Their messages, disks and state machines advance only by the script's
-//! commands.
+//! Hosts the Raft nodes for the scripts in `tests/raft_scripts`.
 //!
-//! | command | what it does |
+//! Nothing happens on its own. A script uses the commands below to control when messages arrive,
+//! disk writes finish, and state machines advance.
+//!
+//! | Command | What it does |
 //! |---|---|
-//! | `cluster 3` | starts n1 to n3, which know each other |
-//! | `start n4` | starts a node with an empty disk, which knows nobody |
-//! | `rule prevote off`    | switches a rule for all nodes |
-//! | `after 50` | advances the time by this many milliseconds |
-//! | `tick n1` | ticks the node if its deadline has come |
-//! | `timeout n1` | expires the node's election timer and ticks it |
-//! | `deliver n1 n2` | the oldest message from n1 to n2 arrives; `all` for all of that link |
-//! | `drop n1 n2` | loses the oldest message from n1 to n2; `all` for all of that link |
-//! | `disk n1` | completes all pending writes of its disk |
-//! | `settle` | delivers all messages and finishes all writes, until there is nothing left |
-//! | `isolate n3`, `join n3` | starts and stops dropping all messages to and from the node |
-//! | `restart n1` | its process ends, and starts again with what the disk has |
-//! | `propose n1 a` | a client's command |
-//! | `read n1 1` | a read named 1; also `lease` and `leader` |
-//! | `change n1 add n4` | also `learn`, `remove`, `demote`, and `members n1 n2 n4` |
-//! | `transfer n1 n2` | asks n1 to transfer its leadership to n2 |
-//! | `snapshot n1` | replaces the log with a snapshot; `keep=1` keeps an entry before it |
-//! | `state n1` | prints the node's state |
+//! | `cluster 3` | Starts a cluster whose members are n1, n2, and n3. |
+//! | `start n4` | Starts a node with an empty disk and no knowledge of the other nodes. |
+//! | `rule prevote off` | Turns a rule on or off for all nodes. |
+//! | `after 50` | Advances the clock by 50 milliseconds. |
+//! | `tick n1` | Fires the node's timer if it's due. |
+//! | `timeout n1` | Fires the node's election timer immediately. |
+//! | `deliver n1 n2` | Delivers the oldest message from n1 to n2. Add `all` to deliver them all. |
+//! | `drop n1 n2` | Drops the oldest message from n1 to n2. Add `all` to drop them all. |
+//! | `disk n1` | Completes all of the node's pending disk writes. |
+//! | `settle` | Delivers messages and completes writes until none are left. |
+//! | `isolate n3`, `join n3` | Starts or stops dropping all messages to and from the node. |
+//! | `restart n1` | Restarts the node, keeping only what's on its disk. |
+//! | `propose n1 a` | Proposes the client command `a`. |
+//! | `read n1 1` | Starts a read with ID 1. Add `lease` or `leader` to change the read mode. |
+//! | `change n1 add n4` | Changes the membership. You can also use `learn`, `remove`, `demote`, or `members n1 n2 n4`. |
+//! | `transfer n1 n2` | Asks n1 to transfer leadership to n2. |
+//! | `snapshot n1` | Compacts the log into a snapshot. Add `keep=1` to keep one compacted entry. |
+//! | `state n1` | Prints the node's state. |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::error::Error;

@@ -1,4 +1,5 @@
-//! Starts a [`Server`] for a test, and sends it requests through a [`Client`].
+//! Helpers for tests that need a running server. Start a [`Server`], and then use a [`Client`] to
+//! send it requests.
 #![cfg(any(unix, windows))]
 
 mod client;

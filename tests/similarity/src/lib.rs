@@ -1,7 +1,8 @@
-//! Whether two pictures of the page look the same to a user.
+//! Checks whether two screenshots of the app would look the same to a user.
 //!
-//! They are compared at half size and slightly blurred. So differences in antialiasing, as between
-//! two versions of a browser, are ignored, while a changed color, mark or position is found.
+//! The images are scaled to half size and slightly blurred before they're compared. This hides
+//! antialiasing differences, such as those between browser versions, but still catches changes to
+//! colors, symbols, and positions.
 
 use color_quant::NeuQuant;
 use dify::diff::get_results;

@@ -1,4 +1,4 @@
-//! Helpers for the tests of all packages. They have no dependencies, so any package can use them.
+//! Shared test helpers. This crate has no dependencies, so any package in the workspace can use it.
 
 pub mod folder;
 pub mod sweep;

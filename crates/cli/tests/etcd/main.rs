@@ -1,4 +1,6 @@
-//! Real etcd processes, with the proxy between them. `$ETCD` names the executable.
+//! Tests Kvorum against real etcd processes that communicate through its proxy.
+//!
+//! Set the `ETCD` environment variable to the path of the etcd executable.
 
 mod endpoints;
 #[path = "../../../../tests/incidents/mod.rs"]

@@ -1,6 +1,11 @@
-//! Kvorum's judge of linearizability on Kvorum's own server. Clients write and read over HTTP while
-//! the hub is killed and restarted on its data folder, history is dropped, and pages come, go and
-//! kill nodes. The benchmark sets `KVORUM_KILLS=200`; `KVORUM_SEED` chooses another order.
+//! Uses Kvorum's linearizability checker to test its own server.
+//!
+//! Clients read and write over HTTP while the server is repeatedly killed and restarted with the
+//! same data folder. Meanwhile, old history is discarded, and tabs connect, kill nodes, and
+//! disconnect.
+//!
+//! `KVORUM_KILLS` sets how many times the server is killed. The default is 8, and the benchmark
+//! uses 200. Set `KVORUM_SEED` to try a different sequence of events.
 
 use std::cell::{Cell, RefCell};
 use std::net::SocketAddr;

@@ -1,4 +1,5 @@
-//! Tests the hub's binary: its flags, a class under load, and clusters of processes.
+//! Tests the server binary, including its flags, a live class under load, and clusters whose nodes
+//! run as real processes.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 mod crashes;

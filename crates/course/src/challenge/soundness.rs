@@ -42,7 +42,7 @@ impl fmt::Display for SoundnessError {
             }
             Self::NoSolution => write!(f, "it has no solution"),
             Self::Unsolved(goals) => {
-                write!(f, "the solution does not meet: {}", goals.join("; "))
+                write!(f, "the solution misses these goals: {}", goals.join("; "))
             }
             Self::OverLimits(actions, time) => {
                 let actions = kvorum_sim::counts::counted(*actions as u64, "action", "actions");

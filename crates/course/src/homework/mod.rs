@@ -132,7 +132,7 @@ impl fmt::Display for BadHomework {
                     "this link has version {version}, but only version {VERSION} is supported"
                 )
             }
-            Self::TooLong => write!(f, "this link is too long for an assignment or an answer"),
+            Self::TooLong => write!(f, "this link is too long to be an assignment or a submission"),
             Self::Damaged => {
                 write!(f, "this link is damaged: some of it is missing or was changed")
             }

@@ -45,7 +45,7 @@ pub(super) fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, &'static st
     let (mut files, mut left) = (Vec::new(), MAX_SUBMISSION_BYTES);
     for place in 0..archive.len() {
         let file =
-            archive.by_index(place).map_err(|_| "this archive is damaged or has a password")?;
+            archive.by_index(place).map_err(|_| "this archive is damaged or password-protected")?;
         if !file.is_file() {
             continue;
         }

@@ -10,8 +10,8 @@ use crate::homework::{Assignment, Part};
 use crate::submissions::Submissions;
 use crate::submissions::account::Account;
 
-const SEVERAL: &str = "these files have different assignments, so choose yours separately";
-const PROGRAM: &str = "its assignment runs a program, so choose it separately if it is yours";
+const SEVERAL: &str = "these files contain different assignments, so select yours separately";
+const PROGRAM: &str = "its assignment runs a program, so select it separately if it's yours";
 
 /// The handouts that may be the teacher's, each with the name of its file.
 #[derive(Debug, Default)]
@@ -25,7 +25,7 @@ impl Handouts {
         }
         match Assignment::parse(html) {
             Ok(assignment) => self.0.push((name.to_string(), assignment)),
-            Err(_) => class.skip(name, "it is Kvorum as a web page, which contains no answer"),
+            Err(_) => class.skip(name, "it's a copy of the Kvorum app, not a submission"),
         }
     }
 
@@ -40,7 +40,9 @@ impl Handouts {
         for (name, _) in &self.0 {
             match refusal {
                 Some(why) => class.skip(name, why),
-                None => class.doubts.push((name.clone(), "it was taken as your assignment".into())),
+                None => class
+                    .doubts
+                    .push((name.clone(), "this file was used as your assignment".into())),
             }
         }
         refusal.is_none().then(|| first.clone())

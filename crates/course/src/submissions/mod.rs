@@ -120,7 +120,7 @@ impl std::fmt::Display for NoAnswer {
             Self::Empty => write!(f, "this file is empty"),
             Self::Missing => write!(f, "nothing was handed in"),
             Self::Run => {
-                write!(f, "this link opens a run, not an answer: “Hand in…” creates the answer")
+                write!(f, "this link opens a run, not a submission; use “Hand in…” to create one")
             }
             Self::Assignment => {
                 write!(f, "this is an assignment, not an answer: “Hand in…” creates the answer")
@@ -154,7 +154,7 @@ impl Submissions {
         let Some(same) = same.filter(|_| answer.is_ok()) else {
             return self.push(format!("link {}", self.answers.len() + 1), String::new(), answer);
         };
-        let doubt = (same.from.clone(), "it came again, and counts once".to_string());
+        let doubt = (same.from.clone(), "it was added again but counts once".to_string());
         self.doubts.retain(|known| *known != doubt);
         self.doubts.push(doubt);
     }
@@ -213,12 +213,12 @@ impl Submissions {
             return self.skip(name, TEST_STUDENT);
         }
         if bytes.len() as u64 > MAX_SUBMISSION_BYTES {
-            return self.skip(name, "it is too large for a class's answers");
+            return self.skip(name, "it is too large to grade");
         }
         match archive::open(bytes) {
             None => self.add_plain(name, bytes),
             Some(_) if depth == MAX_ARCHIVE_DEPTH => {
-                self.skip(name, "too many archives inside archives")
+                self.skip(name, "the archives are nested too deeply")
             }
             Some(Err(why)) => self.skip(name, why),
             Some(Ok(ArchiveContents::Files(files))) => {
@@ -242,7 +242,8 @@ impl Submissions {
             return self.skip(name, NO_TEXT);
         }
         if encoding == Encoding::Windows {
-            let doubt = "not UTF-8, so it was read as Windows-1252: some characters may be wrong";
+            let doubt =
+                "it isn't UTF-8, so it was read as Windows-1252; some characters may be wrong";
             self.doubts.push((name.to_string(), doubt.to_string()));
         }
         match table::read(name, &text) {
@@ -382,17 +383,18 @@ impl Submissions {
     ) {
         let doubt = if answers.is_empty() {
             cells.find(|(_, cell)| is_file_address(cell)).map(|(head, _)| {
-                let advice = "download the files, and grade them together with this table";
+                let advice = "download the files and grade them together with this table";
                 (
                     table,
-                    format!("the column “{head}” has addresses of files, not answers: {advice}"),
+                    format!("the column “{head}” contains file URLs, not submissions; {advice}"),
                 )
             })
         } else {
             let is_cut = answers.last() == Some(&Err(NoAnswer::Bad(BadHomework::Damaged)))
                 && cells.any(|(_, cell)| cell.chars().count() >= MAX_FORM_FIELD_CHARS);
-            is_cut
-                .then(|| (row, "the form may have cut off this long link: ask for its file".into()))
+            is_cut.then(|| {
+                (row, "the form may have cut off this long link; ask for a file instead".into())
+            })
         };
         let doubt = doubt.map(|(place, why)| (place.to_string(), why));
         self.doubts.extend(doubt.filter(|doubt| !self.doubts.contains(doubt)));

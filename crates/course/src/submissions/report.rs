@@ -22,7 +22,7 @@ use crate::submissions::{Submission, Submissions};
 
 /// Why a row of a form is not graded if its answer is an uploaded file.
 pub(super) const UPLOAD: &str =
-    "this is the address of an uploaded file: download the file, and grade it";
+    "this is a link to an uploaded file; download the file and grade that instead";
 
 /// Grades answers by the challenges that a teacher has given out.
 #[derive(Clone, Debug, Default)]

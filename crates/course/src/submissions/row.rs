@@ -108,7 +108,7 @@ impl GradeRow {
                 self.actions = Some(grade.actions);
                 let missed = challenge.missed_goals(grade);
                 self.why = if missed.is_empty() {
-                    "over the limits of the challenge".to_string()
+                    "the run exceeds the challenge's limits".to_string()
                 } else {
                     format!("not reached: {}", missed.join("; "))
                 };

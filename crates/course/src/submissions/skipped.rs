@@ -9,9 +9,10 @@ use crate::submissions::account::Account;
 use crate::submissions::{NoAnswer, Submission, Submissions};
 
 /// Reasons for skipping.
-pub(super) const NO_TEXT: &str = "it is not text: ask for the link, or for a file that contains it";
-pub(crate) const SYSTEM_FILE: &str = "a system file";
-pub(super) const TOTALS: &str = "it sums up the table";
+pub(super) const NO_TEXT: &str =
+    "it isn't a text file; ask for the link or a file that contains it";
+pub(crate) const SYSTEM_FILE: &str = "it's a system file";
+pub(super) const TOTALS: &str = "it's a summary row";
 pub(super) const TEST_STUDENT: &str = "it belongs to Canvas's test student";
 
 /// The folder in which macOS packs the attributes of files.

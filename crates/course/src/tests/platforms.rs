@@ -252,7 +252,7 @@ fn uploaded_files_are_asked_for_and_join_their_rows() {
     assert_eq!(students(&both), ["Ada|a@x.org||1", "Bo|b@x.org||0"]);
 
     let mixed = class(&[("t.csv", "Name,Link\nAda,ONE\nBo,https://drive.example.org/open?id=2\n")]);
-    assert!(mixed.doubts[0].1.starts_with("the column “Link” has addresses of files"));
+    assert!(mixed.doubts[0].1.starts_with("the column “Link” contains file URLs"));
     assert_eq!(class(&[("t.csv", "Name,Home page,Link\nAda,https://x.org,\n")]).doubts, []);
 }
 
@@ -262,7 +262,7 @@ fn a_link_that_fills_a_forms_field_is_said_to_be_cut() {
         of_text("t.csv", &format!("Name,Link\nAda,{:A<length$}\n", "https://x.org/#answer=1."))
             .doubts
     };
-    let advice = "the form may have cut off this long link: ask for its file";
+    let advice = "the form may have cut off this long link; ask for a file instead";
     assert_eq!(doubts(MAX_FORM_FIELD_CHARS), [("t.csv:2".to_string(), advice.to_string())]);
     assert_eq!(doubts(300), []);
 }

@@ -352,7 +352,7 @@ fn a_link_that_is_pasted_again_counts_once_and_the_teacher_is_told() {
         class.paste(link);
     }
     assert_eq!(summaries(&class), ["link 1 Ada: passed", "link 2 Ada: passed"]);
-    let again = ("link 1".to_string(), "it came again, and counts once".to_string());
+    let again = ("link 1".to_string(), "it was added again but counts once".to_string());
     assert_eq!(class.doubts, [again]);
 }
 
@@ -363,5 +363,5 @@ fn a_row_that_sums_up_a_table_is_nobody() {
     let class = of_text("a.csv", &table);
     assert_eq!(summaries(&class), ["a.csv:2 Total: passed", "a.csv:3 Sum: nothing was handed in"]);
     let skipped: Vec<_> = class.skipped.iter().map(|(row, why)| format!("{row}: {why}")).collect();
-    assert_eq!(skipped, ["a.csv:4: it sums up the table", "a.csv:5: it sums up the table"]);
+    assert_eq!(skipped, ["a.csv:4: it's a summary row", "a.csv:5: it's a summary row"]);
 }

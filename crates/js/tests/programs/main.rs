@@ -1,5 +1,5 @@
-//! Programs in JavaScript: the engine, Raft and the other protocols, and their use in the
-//! playground.
+//! Tests the JavaScript engine, the programs that implement Raft and other protocols, and how those
+//! programs behave in the playground.
 
 mod documents;
 mod engine;

@@ -1,18 +1,24 @@
-//! The director: chooses the sentence below the stage, and the automatic speed at which it can be
-//! read.
+//! Chooses the caption below the cluster view and paces playback so that the user can read it.
 //!
-//! A story is a few *beats*. Some report an event (`story.rs`, `outcomes.rs`, `summary.rs`,
-//! `breach.rs`), and wait for their turn. The others describe the present state (`situation.rs`,
-//! `election.rs`, `requests.rs`), and fill the time between events. A beat that has become false is
-//! dropped. Each beat has a typed subject, which tells the picture what to highlight.
+//! The director explains what's happening in a series of captions called *beats*. There are two
+//! kinds:
 //!
-//! `pace.rs` slows the cluster down for the point of a story, and skips the time in which only a
-//! timer runs. `tally.rs` counts up to the majority, `reasons.rs` answers *Why?*, and `path.rs`
-//! suggests what to try next.
+//! - Beats that report an event are queued and shown in turn. They come from `story.rs`,
+//!   `outcomes.rs`, `summary.rs`, and `breach.rs`.
+//! - Beats that describe the current state fill the gaps between events. They come from
+//!   `situation.rs`, `election.rs`, and `requests.rs`.
 //!
-//! The director only reads the run, so the run is the same at every speed. Its clock is the real
-//! time that was played, and it chooses the speed for each millisecond. So the captions don't
-//! depend on the frame rate, and native tests can measure their seconds.
+//! A beat is dropped if it's no longer true. Each beat also carries a typed subject, which tells
+//! the app what to highlight.
+//!
+//! At the *Auto* speed setting, `pace.rs` slows down for important moments and skips ahead when the
+//! nodes are only waiting for a timer. `tally.rs` tracks progress toward a majority, `reasons.rs`
+//! provides the explanations for the *Why?* button, and `path.rs` suggests what to try next.
+//!
+//! The director never modifies the run, so the same events occur at every speed. It keeps track of
+//! how much real time has passed during playback and chooses a speed for each millisecond. As a
+//! result, captions don't depend on the frame rate, and native tests can measure how long each one
+//! stays on screen.
 
 mod activity;
 mod beat;

@@ -1,5 +1,8 @@
-//! The beginning of a run. A long-lived cluster is a chain of runs: each but the first has a
-//! *base*, and is a function of that base, its seed and its actions.
+//! The checkpoint from which a run starts.
+//!
+//! To keep its history from growing forever, a long-lived cluster is split into a chain of runs.
+//! Every run after the first starts from a checkpoint called a *base*. A run is fully determined by
+//! its base, its seed, and its actions, so it can be replayed without the runs that came before it.
 
 use std::sync::Arc;
 

@@ -1,7 +1,8 @@
-//! Seeking: to an instant of a branch, or to where another branch begins.
+//! Jumps to a given moment in a branch, or to the start of another branch.
 //!
-//! A seek is played in pieces, so that the page stays responsive. Until it is done, the page keeps
-//! showing the current instant.
+//! Seeking means replaying from an earlier keyframe, which can take longer than a frame. The replay
+//! is therefore split into small steps to keep the app responsive. The old state stays on screen
+//! until the seek is complete.
 
 use kvorum_script::recording::{Instant, RunPosition};
 

@@ -1,4 +1,7 @@
-//! Performs a user's actions. One in the past begins a branch.
+//! Applies the user's actions to the cluster and records them.
+//!
+//! If the user has rewound, a new action starts another branch so that the original history isn't
+//! lost.
 
 use kvorum_sim::cluster::{Action, RequestId};
 

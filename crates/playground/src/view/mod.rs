@@ -1,10 +1,11 @@
-//! The view of a cluster for a page: plain data in the words of the page.
+//! Plain data structures that describe what the app should show.
 //!
-//! A [`View`] changes with events, [`Motion`] with every frame. Neither holds anything of the
-//! cluster itself, so a page can compare two of them and draw only what differs.
+//! Start with [`View`], which changes when something happens in the cluster, and [`Motion`], which
+//! changes on every frame. Neither holds a reference to the cluster, so the app can compare the old
+//! value with the new one and redraw only what has changed.
 //!
-//! Nodes, programs, motion, branches with their timeline, and verdicts with their reasons have
-//! files of their own.
+//! Submodules define the types for nodes, programs, motion, branches and their timelines, and the
+//! checkers' results.
 
 mod branch;
 mod facts;

@@ -1,5 +1,5 @@
-//! Tests the hub over HTTP and WebSockets, as terminals and pages use it. Each test has its own
-//! server.
+//! Tests the server over HTTP and WebSockets, in the same way that clients and the app use it. Each
+//! test starts its own server.
 
 mod class;
 mod dev_hub;

@@ -1,5 +1,7 @@
-//! The simulated world from outside: every schedule of a small cluster, and nodes that run a
-//! program.
+//! Tests the simulator through its public API.
+//!
+//! `exploration` checks every possible order of events in a small cluster, within fixed bounds.
+//! `programs` covers nodes that run a program instead of the built-in Raft.
 
 mod exploration;
 mod programs;

@@ -12,7 +12,7 @@ mod xlsx;
 use crate::submissions::links;
 use crate::submissions::table::Rows;
 
-const UNREADABLE: &str = "this spreadsheet can't be read: save it as CSV";
+const UNREADABLE: &str = "this spreadsheet can't be read; try saving it as CSV";
 
 pub(super) fn xlsx(files: &[(String, Vec<u8>)]) -> Result<Vec<Rows>, &'static str> {
     xlsx::sheets(files).map(with_answers).ok_or(UNREADABLE)
@@ -25,7 +25,7 @@ pub(super) fn other(bytes: &[u8]) -> Result<Vec<Rows>, &'static str> {
 
 #[cfg(target_arch = "wasm32")]
 pub(super) fn other(_: &[u8]) -> Result<Vec<Rows>, &'static str> {
-    Err("the page can't read this kind of spreadsheet: save it as .xlsx or CSV, or use \
+    Err("the app can't read this kind of spreadsheet; save it as .xlsx or CSV, or use \
         `kvorum grade`")
 }
 

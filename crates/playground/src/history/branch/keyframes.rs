@@ -1,10 +1,11 @@
-//! Keyframes: copies of the playback at regular distances, so that every instant is near one.
+//! Saves copies of the playback state at regular intervals so that a seek never has far to replay.
 //!
-//! A playback keeps a bounded window of the recent past (event log and message traces), which a
-//! long enough replay rebuilds. So a keyframe drops its window, and a seek to an instant just after
-//! it starts from the previous keyframe.
+//! These copies are called *keyframes*. To save memory, they leave out the recent event log and
+//! message traces. A playback keeps only a limited window of those, so a long enough replay can
+//! rebuild them. If the target of a seek comes too soon after a keyframe to refill the window, the
+//! seek starts from the previous keyframe instead.
 //!
-//! Equal logs of several nodes share their memory in a keyframe.
+//! When several nodes have identical logs, a keyframe stores only one copy.
 
 use std::rc::Rc;
 

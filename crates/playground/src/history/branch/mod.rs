@@ -1,12 +1,13 @@
-//! Time travel: a branch of the run that can be played again, with keyframes so that every instant
-//! is near one.
+//! Records one branch of a run so that the user can return to any moment in it.
 //!
-//! A *playback* holds everything that belongs to an instant. A *branch history* holds the recorded
-//! actions, and keyframes (copies of the playback) at regular distances. To seek an instant, take
-//! the keyframe before it and run on from there. This gives exactly the original playback, since a
-//! run is a function of its configuration and its actions.
+//! A *playback* holds the complete state at a single moment. A *branch history* holds the recorded
+//! actions, along with copies of the playback, called keyframes, that are taken at regular
+//! intervals. To reach a given moment, the playground clones an earlier keyframe and replays from
+//! there. This reproduces the original state exactly, because a run is determined by its
+//! configuration and its actions.
 //!
-//! An action in the past begins another branch, unless the recording has the same action there.
+//! Performing an action in the past starts a new branch, unless the same action was already
+//! recorded at that point.
 
 mod destination;
 mod divergence;

@@ -1,5 +1,7 @@
-//! A long-lived cluster as a chain of runs: when a run has grown, the next begins from a [`Base`],
-//! and the old one is dropped.
+//! Limits the size of a long-lived cluster's history by splitting it into a chain of runs.
+//!
+//! When a run gets too long, the playground captures a checkpoint called a [`Base`], starts a new
+//! run from it, and discards the old run.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Time travel: a seek restores the exact earlier state.
+//! Tests that seeking to an earlier moment restores exactly the state that the run was in then.
 
 mod opened;
 
