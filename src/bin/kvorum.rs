@@ -1,5 +1,8 @@
-//! The program `kvorum`, with the page inside. `crates/cli/src` has its commands, `build.rs`
-//! decides when there is a page.
+//! The entry point of the `kvorum` binary.
+//!
+//! This file embeds the browser app and passes it to the `kvorum-cli` crate, which implements the
+//! commands in `crates/cli/src`. Because the app takes minutes to build, not every build includes
+//! it. See `build.rs` for the rules.
 
 // `wasm-pack test` builds every binary for WebAssembly, where this one is empty.
 #![cfg_attr(target_arch = "wasm32", no_main)]

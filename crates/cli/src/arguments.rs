@@ -16,13 +16,13 @@ use super::{
     replay, run, search, serve, store, swarm, test,
 };
 
-const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer failed its \
-    checks, 2 if the result is inconclusive or the command could not run";
+const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run, or submission failed its \
+    checks, and 2 if the result is inconclusive or the command couldn't run.";
 
-/// A distributed key-value store that you can see and break: a whole Raft cluster in a page.
+/// A distributed key-value store that lets you watch and break a Raft cluster in your browser.
 ///
-/// Without a command, Kvorum serves the page to this machine and opens it. The page and the
-/// terminal use the same cluster.
+/// If you don't give a command, Kvorum starts a local server and opens the app in your browser. The
+/// app and HTTP clients such as curl share the same cluster.
 #[derive(Parser)]
 #[command(help_template = help::template(
     &Command::augment_subcommands(clap::Command::new("kvorum"))
@@ -47,7 +47,7 @@ pub(super) struct Kvorum {
     listen: store::ListenArgs,
 }
 
-/// Kvorum without a browser.
+/// Run Kvorum without a browser.
 #[derive(Parser)]
 #[command(name = "headless", version, after_help = STATUSES)]
 pub(super) struct Headless {
@@ -57,35 +57,38 @@ pub(super) struct Headless {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Test your own program under faults, and report what broke
+    /// Test your own program by injecting faults, and report any failures
     ///
-    /// Uses simulated time for JavaScript and for programs that ask for ticks, and real time for
-    /// all others. The first failure ends the test, and is saved for the page. Ctrl-C prints the
-    /// result so far.
+    /// JavaScript programs, Go projects, and programs that request ticks run in simulated time. All
+    /// other programs run in real time.
+    ///
+    /// The test stops at the first failure and saves the run so that you can open it in the app.
+    /// Press Ctrl-C to stop early and see the result so far.
     #[command(after_help = "Examples:
   kvorum test raft.js
   kvorum test python3 raft.py --time-limit 5m
   kvorum test ./my-raft --junit kvorum.xml
   kvorum test node gossip.js --workload broadcast
   kvorum test -w broadcast --bin ./node --node-count 25 --time-limit 20 --rate 100 --latency 100
-  kvorum test -- ./my-raft --seed 7     # all after -- is for the program
+  kvorum test -- ./my-raft --seed 7     # everything after -- is passed to your program
 
-Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusive or could not run")]
+Exit status: 0 if the test passed, 1 if a property was violated, and 2 if the test was
+inconclusive or couldn't run.")]
     Test(test::TestArgs),
-    /// Show a saved run or a trace on the page
+    /// Open a saved run or a trace in the app
     #[command(after_help = "Examples:
   kvorum open run-7.kvorum
   kvorum open storm-7.trace --port 9000")]
     Open {
-        /// A saved run, a trace, a script, a link, or a file that contains a link
+        /// The saved run, trace, script, or link to open, or a file that contains a link
         run: String,
-        /// Play the run's actions on this code instead: a folder of Go, or a file of JavaScript
+        /// Replay the same actions against the code in this Go folder or JavaScript file
         #[arg(long, value_name = "TARGET")]
         program: Option<String>,
         #[command(flatten)]
         page: serve::PageArgs,
     },
-    /// Lead a class: students on this network follow your page and use your cluster
+    /// Host a class where students on your network follow along and share your cluster
     #[command(after_help = "Examples:
   kvorum class
   kvorum class --data week-3
@@ -99,17 +102,19 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
         #[command(flatten)]
         data: serve::DataArgs,
     },
-    /// Say whether Raft can reach these logs, who can win, and which entries are safe
+    /// Explain whether Raft logs are possible, who can win, and which entries are safe
     #[command(after_help = "Examples:
   kvorum explain \"5 6 7 / 5 8 / 5 8\"
   kvorum explain --json \"1 2 4 down / 1 2 / 1 2 / 1 / 1 3\"
   kvorum explain < logs.txt")]
     Explain {
-        /// The terms of each log, in quotes, with / between the nodes and - for an empty log.
-        /// Without them, stdin has one node in each line
+        /// The logs to explain, as a single quoted argument
+        ///
+        /// Write the term of each entry, separate the nodes with /, and use - for an empty log. By
+        /// default, the logs are read from standard input, one node per line.
         #[arg(allow_hyphen_values = true)]
         logs: Option<String>,
-        /// Print one JSON object, with a script that plays to these logs
+        /// Print the result as a JSON object, including a script that reproduces these logs
         #[arg(long)]
         json: bool,
     },
@@ -125,7 +130,7 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
   kvorum practice --kinds vote,append
   kvorum practice --seed 7 --count 1000 --json > problems.jsonl")]
     Practice(practice::PracticeArgs),
-    /// Run a real etcd cluster, and show its nodes and their messages on the page
+    /// Run a real etcd cluster and watch its nodes and messages in the app
     #[command(after_help = "Examples:
   kvorum etcd
   kvorum etcd 5 --fast --new
@@ -133,56 +138,62 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
   kvorum etcd --endpoints http://etcd1:2379,http://etcd2:2379,http://etcd3:2379
   kvorum etcd --endpoints etcd1,etcd2,etcd3 --write --listen 10.0.0.1:8080 --token-file token
 
-Etcd itself is the one on the PATH, or the program that the variable ETCD names.")]
+Kvorum looks for etcd on your PATH. To use a different binary, set the ETCD environment variable.")]
     Etcd(serve::EtcdCommand),
-    /// Run your own program as a cluster, and show its nodes and their messages on the page
+    /// Run your own program as a cluster and watch its nodes and messages in the app
     ///
-    /// The program is started once for each node, and speaks Maelstrom's protocol on stdin and
-    /// stdout. The variable KVORUM_DATA names the node's own folder, which survives a kill.
+    /// Kvorum starts one copy of your program for each node. The program must speak the Maelstrom
+    /// protocol on standard input and output. Each node gets its own data folder, which is
+    /// preserved when the node is killed. You can find its path in the KVORUM_DATA environment
+    /// variable.
     ///
-    /// A folder of Go, such as a lab of MIT's course 6.5840, runs inside the page in simulated time
-    /// instead. Whenever a file is saved, Kvorum builds it again and plays the same actions on the
-    /// new code.
+    /// If you pass a folder that contains Go code, such as an MIT 6.5840 lab, the code runs inside
+    /// the app in simulated time instead. Whenever you save a file, Kvorum rebuilds your code and
+    /// replays the same actions against the new version.
     #[command(after_help = "Examples:
   kvorum nodes python3 raft.py
   kvorum nodes ./my-raft --nodes 3 --latency 100
   kvorum nodes python3 raft.py --storm 60s
   kvorum nodes 6.5840/src --part 3B
-  kvorum nodes -- ./my-raft --data here     # all after -- is for the program")]
+  kvorum nodes -- ./my-raft --data here     # everything after -- is passed to your program")]
     Nodes(serve::NodesCommand),
     #[command(flatten)]
     Headless(HeadlessCommand),
-    /// Print all keys and values, as one JSON object a line
+    /// Print all keys and values as JSON, one object per line
     #[command(after_help = "Examples:
   kvorum dump http://localhost:8080 > data.jsonl
   kvorum dump my-cluster
   kvorum dump --salvage my-cluster > intact.jsonl
   kvorum dump my-cluster/replaced-1.kvorum")]
     Dump {
-        /// A running server, a folder of --data, a saved run, or a link
+        /// The URL of a running server, a folder created with --data, a saved run, or a link
         #[arg(value_name = "FOLDER_OR_RUN_OR_URL")]
         source: String,
-        /// Print the intact keys of a damaged folder, and say what is missing
+        /// Recover the intact keys from a damaged data folder and report what's missing
         #[arg(long)]
         salvage: bool,
         #[command(flatten)]
         token: store::TokenArgs,
     },
-    /// Set the keys of a dump in a running server
+    /// Load keys and values from a dump into a running server
     ///
-    /// Checks all lines first, and loads nothing if one is bad. Other keys of the store stay.
+    /// Kvorum validates the whole dump first and doesn't load anything if a line is invalid. Keys
+    /// that aren't in the dump are left unchanged.
     #[command(after_help = "Examples:
   kvorum load http://localhost:8080 data.jsonl
   kvorum dump my-cluster | kvorum load http://localhost:8080")]
     Load {
         /// The address of the server
         url: String,
-        /// Lines such as {"key":"color","value":"blue"}; by default, standard input
+        /// The dump file to load
+        ///
+        /// Each line must be a JSON object such as {"key":"color","value":"blue"}. By default, the
+        /// dump is read from standard input.
         file: Option<PathBuf>,
         #[command(flatten)]
         token: store::TokenArgs,
     },
-    /// Print completions for a shell
+    /// Generate a completion script for your shell
     #[command(after_help = "Examples:
   kvorum completions bash > ~/.local/share/bash-completion/completions/kvorum
   kvorum completions fish > ~/.config/fish/completions/kvorum.fish")]
@@ -192,7 +203,7 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
 /// The commands that need neither a browser nor a server.
 #[derive(Subcommand)]
 enum HeadlessCommand {
-    /// Run scripts and report failed expectations, or test real processes under faults
+    /// Run scripts and check their expectations, or inject faults into real processes
     #[command(after_help = "Examples:
   kvorum run story.kvorum
   kvorum run --link --details story.kvorum
@@ -202,32 +213,31 @@ enum HeadlessCommand {
   kvorum run --on \"python3 raft.py\" --simulated story.kvorum
   kvorum run --on \"python3 raft.py\" --storm 60s")]
     Run(run::RunArgs),
-    /// Replay a saved run, a link or a trace, and check it
+    /// Replay a saved run, link, or trace and check it for violations
     ///
-    /// Stops at the instant at which the run was saved. Prints the state of the nodes, the digest
-    /// and the verdict on each property; for a trace, also the facts that contradict each other. If
-    /// a property is violated, the run has failed.
+    /// The replay stops at the point where the run was saved. Kvorum then prints the state of each
+    /// node, the run's digest, and the result of each check. For a trace, it also lists any events
+    /// that contradict each other. The command fails if a property is violated.
     #[command(after_help = "Examples:
   kvorum replay run.kvorum
   kvorum replay storm.trace
   kvorum replay --end --json link.txt")]
     Replay {
-        /// A link from the page, a file that contains one, a run saved by the page, a script, or a
-        /// trace
+        /// The saved run, trace, script, or link to replay, or a file that contains a link
         run: String,
-        /// Play the run's actions on this code instead: a folder of Go, or a file of JavaScript
+        /// Replay the same actions against the code in this Go folder or JavaScript file
         #[arg(long, value_name = "TARGET")]
         program: Option<String>,
-        /// Replay the run to its end instead
+        /// Replay the whole run instead of stopping at the point where it was saved
         #[arg(long)]
         end: bool,
-        /// Print one JSON object
+        /// Print the results as a JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Convert a run into a table or a picture, or write the page as one file
+    /// Export a run as a table or an image, or export the app as a standalone HTML file
     ///
-    /// Stops at the instant at which the run was saved.
+    /// By default, a run is exported up to the point where it was saved.
     #[command(after_help = "Examples:
   kvorum export csv run.kvorum > events.csv
   kvorum export jepsen run.kvorum --into histories
@@ -235,17 +245,19 @@ enum HeadlessCommand {
   kvorum export page > kvorum.html
   kvorum export page assignment.txt > week-3.html")]
     Export(export::ExportArgs),
-    /// Read the logs of a real cluster, and check them against Raft's guarantees
+    /// Import logs from a real cluster and check them against Raft's guarantees
     ///
-    /// Reads the logs of etcd, of hashicorp/raft (Consul, Nomad, Vault) and of MIT's course 6.5840,
-    /// the trace of etcd's raft library, and a simple trace of your own program. Lists each change
-    /// of leader with the lines that explain it. If a property is violated, the import has failed.
-    /// The files may have 512 MB together.
+    /// Kvorum can read logs from etcd, hashicorp/raft (Consul, Nomad, and Vault), and MIT 6.5840
+    /// labs. It also accepts traces from etcd's raft library, as well as a simple trace format that
+    /// your own program can write. The files can be up to 512 MB in total.
+    ///
+    /// The report lists every leader change along with the log lines that explain it. The command
+    /// fails if a property is violated.
     #[command(after_help = "Examples:
   kvorum import etcd1.log etcd2.log etcd3.log
   kvorum import --patterns my.patterns output.log --save run.trace")]
     Import(import::ImportArgs),
-    /// Grade homework by replaying each answer
+    /// Grade homework by replaying each submission
     #[command(after_help = "Examples:
   kvorum grade answers/
   kvorum grade --assignment assignment.txt --students --csv moodle.zip > grades.csv
@@ -255,7 +267,7 @@ enum HeadlessCommand {
     #[command(after_help = "Examples:
   kvorum trace story.kvorum > events.ndjson")]
     Trace {
-        /// The script
+        /// The script to run
         file: PathBuf,
     },
     /// Search for bugs in thousands of simulated runs with random faults
@@ -274,7 +286,7 @@ enum HeadlessCommand {
     #[command(after_help = "Examples:
   kvorum bench --json")]
     Bench {
-        /// Print one JSON object
+        /// Print the results as a JSON object
         #[arg(long)]
         json: bool,
     },

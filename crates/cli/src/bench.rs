@@ -49,7 +49,7 @@ fn events_per_second() -> Result<f64, String> {
     let seconds = start.elapsed().as_secs_f64();
     match run.violation() {
         None => Ok(EVENTS as f64 / seconds),
-        Some((_, violation)) => Err(format!("the benchmark's run broke a property: {violation}")),
+        Some((_, violation)) => Err(format!("the benchmark run violated a property: {violation}")),
     }
 }
 
@@ -68,7 +68,7 @@ fn swarm() -> Result<f64, String> {
     for seed in 0..SEEDS {
         let report = Search::default().run(seed);
         if let Some(finding) = report.finding {
-            return Err(format!("seed {seed} of the swarm: {finding}"));
+            return Err(format!("the swarm benchmark failed on seed {seed}: {finding}"));
         }
         lasted += report.lasted.as_micros() as f64 / 1e6;
     }
@@ -83,7 +83,7 @@ fn searches() -> u64 {
         let mut events: Vec<u64> =
             (0..5).map(|round| events_until_found(rule, round * 100_000)).collect();
         events.sort_unstable();
-        eprintln!("without {rule}: {events:?} events until a counterexample");
+        eprintln!("without {rule}: found counterexamples after {events:?} events");
         events.get(2).copied().unwrap_or_default()
     };
     Rule::TABLE.iter().map(|about| median(about.rule)).max().unwrap_or_default()

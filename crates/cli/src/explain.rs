@@ -14,7 +14,7 @@ pub(super) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
     let text = match logs {
         None if io::stdin().is_terminal() => String::new(),
         None => io::read_to_string(io::stdin())
-            .map_err(|why| format!("The logs can't be read: {why}"))?,
+            .map_err(|why| format!("Couldn't read the logs from standard input: {why}"))?,
         Some(logs) => logs,
     };
     let draft = Draft::parse(&text);
@@ -65,7 +65,7 @@ fn print_logs(draft: &Draft) {
     let column = self::width(&indexes).max(2);
     let columns =
         |cells: &[String]| cells.iter().map(|cell| format!(" {cell:>column$}")).collect::<String>();
-    say!("\nThe logs, as they were read:\n  {:width$}{}", "index", columns(&indexes));
+    say!("\nKvorum read the logs as follows:\n  {:width$}{}", "index", columns(&indexes));
     for (name, row) in naming.names.iter().zip(&draft.rows) {
         let terms = if row.cells.is_empty() { columns(&["-".into()]) } else { columns(&row.cells) };
         say!("  {name:width$}{terms}{}", row.marks());

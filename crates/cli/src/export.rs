@@ -34,23 +34,33 @@ enum Output {
 
 #[derive(Args, Debug)]
 pub(super) struct ExportArgs {
-    /// `text` or `csv` for the events, `jepsen` for the clients' history, `shiviz` for the
-    /// messages, `storyboard` for pictures of the key instants; `stage`, `logs`, `space-time`,
-    /// `clients`, `charts`, `states` or `branches` for a picture of that view at the last instant;
-    /// `page` for the whole playground as one HTML file
+    /// The format to export, such as `csv`, `space-time`, or `page`
+    ///
+    /// Use `text` or `csv` to export the events, `jepsen` for the client history, `shiviz` for the
+    /// messages, or `storyboard` for images of the key moments.
+    ///
+    /// To export an image of a single view at the last exported moment, use `stage` (the cluster
+    /// view), `logs`, `space-time`, `clients`, `charts`, `states`, or `branches`.
+    ///
+    /// Use `page` to export the whole app as a standalone HTML file.
     #[arg(value_parser = read_output)]
     format: Output,
-    /// A link from the page, a file that contains one, a run saved by the page, a script, or a
-    /// trace. For `page` it is optional, and may also be a talk, a board, a challenge or an
-    /// assignment
+    /// The saved run, trace, script, or link to export, or a file that contains a link
+    ///
+    /// This argument is optional for the `page` format, which also accepts a walkthrough, a
+    /// blackboard, a challenge, or an assignment.
     run: Option<String>,
-    /// Export the run up to its end instead
+    /// Export the whole run instead of stopping at the point where it was saved
     #[arg(long)]
     end: bool,
-    /// Write into this folder instead of printing; `jepsen` writes one file per key
+    /// Write the output to this folder instead of printing it
+    ///
+    /// The `jepsen` format creates one file per key.
     #[arg(long, value_name = "FOLDER")]
     into: Option<PathBuf>,
-    /// For `page`: pack the release page in this folder, instead of the one in this program
+    /// Export the release build of the app in this folder instead of the built-in copy
+    ///
+    /// This option applies only to the `page` format.
     #[arg(long, value_name = "FOLDER")]
     page: Option<PathBuf>,
 }
@@ -74,10 +84,14 @@ fn read_format(name: &str) -> Result<ExportFormat, String> {
 pub(super) fn export(args: &ExportArgs, inside: &[u8]) -> CommandResult {
     let text = match (args.format, args.run.as_deref()) {
         (Output::Page, _) if args.into.is_none() && io::stdout().is_terminal() => {
-            return Err("The page is too long for a terminal. Add `> kvorum.html`.".to_string());
+            return Err(
+                "The app is too large to print. Add `> kvorum.html` to save it.".to_string()
+            );
         }
         (Output::Page, source) => handout::write(source, args.end, args.page.as_deref(), inside)?,
-        (Output::Run(_), None) => return Err("Name the run to export: a link or a file.".into()),
+        (Output::Run(_), None) => {
+            return Err("Specify the run to export, as either a link or a file.".into());
+        }
         (Output::Run(form), Some(run)) => match open(run, args.end)? {
             OpenedRun::Run(playground) => {
                 if let Some(warning) = difference(&playground) {

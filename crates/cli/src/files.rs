@@ -36,7 +36,7 @@ pub(super) fn read_bytes(file: &Path, max: u64) -> io::Result<Option<Vec<u8>>> {
 
 /// Reads a text file, detecting its encoding.
 pub(super) fn read(file: &Path) -> Result<String, String> {
-    let too_long = || format!("this file is too long: the limit is {} MB", MAX_TEXT_BYTES >> 20);
+    let too_long = || format!("this file is too large: the limit is {} MB", MAX_TEXT_BYTES >> 20);
     read_up_to(file, MAX_TEXT_BYTES)?.ok_or_else(too_long)
 }
 
@@ -44,12 +44,15 @@ pub(super) fn read(file: &Path) -> Result<String, String> {
 pub(super) fn script(file: &Path) -> Result<String, String> {
     let text = read(file)?;
     if SavedRun::has_base(&text) {
-        return Err("this run continues an earlier one, so it is no script: use `kvorum replay`"
-            .to_string());
+        return Err(
+            "this run continues an earlier one, so it can't be run as a script. Open it with \
+             `kvorum replay`"
+                .to_string(),
+        );
     }
     match parse_script(&text) {
         _ if CourseFile::is_meant(&text) => Ok(text),
-        Ok(script) if script.is_empty() => Err("this script has no command".to_string()),
+        Ok(script) if script.is_empty() => Err("this script has no commands".to_string()),
         // A script with a mistake fails when it runs, with its line.
         Err(_) if !has_command(&text) => match FileKind::of(file) {
             None | Some(FileKind::Script) => Ok(text),
@@ -75,8 +78,8 @@ pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String, Strin
     if encoding == Encoding::Windows {
         let name = file.display();
         eprintln!(
-            "{name}: not UTF-8, so it was read as Windows-1252; if letters are wrong, save it as \
-             UTF-8"
+            "{name}: this file is not UTF-8, so it was read as Windows-1252. If any characters \
+             look wrong, save the file as UTF-8."
         );
     }
     match text {

@@ -56,7 +56,7 @@ fn teaching_material(text: &str) -> Result<Option<Content>, String> {
         return course_file(&linked?).map(Some);
     }
     if is_handout(text) {
-        return Err("this file is a page already".to_string());
+        return Err("this file is already a standalone HTML file".to_string());
     }
     if CourseFile::is_meant(text) {
         return course_file(text).map(Some);

@@ -5,11 +5,11 @@ use clap::Command;
 use clap::builder::StyledStr;
 
 const GROUPS: [(&str, &[&str]); 5] = [
-    ("To move the store's data", &["dump", "load"]),
-    ("To teach", &["class", "explain", "practice", "grade"]),
-    ("To test your own system", &["test", "nodes", "etcd", "import", "swarm"]),
-    ("To work with scripts and saved runs", &["run", "open", "replay", "export", "trace"]),
-    ("For this machine", &["bench", "completions"]),
+    ("Export and import data", &["dump", "load"]),
+    ("Teach Raft", &["class", "explain", "practice", "grade"]),
+    ("Test your own system", &["test", "nodes", "etcd", "import", "swarm"]),
+    ("Work with scripts and saved runs", &["run", "open", "replay", "export", "trace"]),
+    ("Other commands", &["bench", "completions"]),
 ];
 
 /// Clap's template for the help of a command that has these subcommands.

@@ -14,24 +14,32 @@ use super::real::{SaveTarget, etcd};
 use super::serve;
 
 #[derive(Parser)]
-#[command(name = "hub", version, about = "Serves one live cluster to terminals, pages or a class")]
+#[command(
+    name = "hub",
+    version,
+    about = "Serve a live cluster to HTTP clients, browsers, or a class"
+)]
 pub(super) struct Arguments {
-    /// The address to listen on; by default 127.0.0.1:8081, or 0.0.0.0:8080 for a class
+    /// The address to listen on
+    ///
+    /// The default is 127.0.0.1:8081, or 0.0.0.0:8080 if you're hosting a class.
     #[arg(long)]
     listen: Option<SocketAddr>,
-    /// Serve a class with the release page in this folder; by default, the page that came with this
-    /// program
+    /// Host a class, using the release build of the app in this folder
+    ///
+    /// If you don't specify a folder, Kvorum serves the app that came with this binary.
     #[arg(long, value_name = "FOLDER")]
     class: Option<Option<PathBuf>>,
-    /// Run a real etcd cluster with this program instead, and show it on the page; its data is in
-    /// target/etcd by default
+    /// Use this etcd binary to run a real cluster, and show it in the app
+    ///
+    /// By default, the cluster's data is stored in target/etcd.
     #[arg(long, value_name = "PROGRAM", conflicts_with = "class")]
     etcd: Option<PathBuf>,
     #[command(flatten)]
     data: serve::DataArgs,
     #[command(flatten)]
     of_etcd: HubEtcdArgs,
-    /// End when the parent process ends
+    /// Exit when the parent process exits
     #[arg(long)]
     with_parent: bool,
 }
@@ -39,8 +47,9 @@ pub(super) struct Arguments {
 /// The options of a real cluster.
 #[derive(Args)]
 struct HubEtcdArgs {
-    /// The folder of the release page that shows the cluster; by default, the page that came with
-    /// this program
+    /// Show the etcd cluster using the release build of the app in this folder
+    ///
+    /// By default, Kvorum serves the app that came with this binary.
     #[arg(long, value_name = "FOLDER")]
     page: Option<PathBuf>,
     /// The number of nodes in a new cluster
@@ -48,10 +57,10 @@ struct HubEtcdArgs {
     members: u32,
     #[command(flatten)]
     settings: etcd::EtcdArgs,
-    /// Run these scripts, each on a new cluster, instead of serving a page
+    /// Run each of these scripts on a new cluster instead of serving the app
     #[arg(long, value_name = "FILE", num_args = 1.., requires = "etcd")]
     run: Vec<PathBuf>,
-    /// Save a recording of each script in this folder; the page can open it
+    /// Save each script's trace in this folder so that you can open it in the app
     #[arg(long, value_name = "FOLDER", requires = "run")]
     save: Option<PathBuf>,
 }

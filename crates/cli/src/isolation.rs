@@ -17,7 +17,7 @@ use super::{CommandResult, EXIT_ERROR};
 /// threads.
 pub(super) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> CommandResult {
     let limits = Limits::from_env(threads)?;
-    let failed = |why| format!("No process can be started for the simulation: {why}");
+    let failed = |why| format!("Couldn't start a process for the simulation: {why}");
     if worker::is_worker() {
         watchdog::start(limits, report_breach).map_err(failed)?;
         return Ok(command());
@@ -29,8 +29,8 @@ pub(super) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> Com
         Some(code @ ..=EXIT_ERROR) => Ok(ExitCode::from(code)),
         _ if interrupt::is_requested() => Err("The simulation was interrupted.".to_owned()),
         _ => Err(format!(
-            "The simulation crashed ({status}). If it ran a program, that may need too much \
-             memory, or be nested too deeply."
+            "The simulation crashed ({status}). If it was running a custom program, that program \
+             may use too much memory or be nested too deeply."
         )),
     }
 }

@@ -1,13 +1,27 @@
-//! The `kvorum` CLI. [`arguments`] lists its commands.
+//! The `kvorum` command-line interface.
 //!
-//! Under the aliases `hub` and `headless` it accepts other arguments. A symlink with that name is
-//! enough, and this package has a small binary for each alias, whose build needs no page.
+//! This crate parses arguments, reads input files, and prints reports. Most of the real work
+//! happens in other crates, such as `kvorum-server`, which serves the app and the HTTP API, and
+//! `kvorum-process`, which runs real clusters. Start reading at [`arguments`], which defines every
+//! command and dispatches it to the module that implements it.
+//!
+//! The `kvorum` binary itself lives in the root package. It embeds the browser app and passes it to
+//! [`main`], so you can build and test this crate without building the app first.
+//!
+//! # Aliases
+//!
+//! When the binary is invoked as `hub` or `headless`, for example through a symbolic link, it
+//! accepts the arguments of the older binary with that name. This keeps existing scripts working.
+//! This package also provides a small binary for each alias, neither of which embeds the app.
 //!
 //! # Exit statuses
 //!
-//! They are the same for all commands, so that scripts can rely on them: 0 if all is well, 1 if
-//! what was judged has failed (a script, a run, an answer), and 2 if the command could not be
-//! carried out, or a test, a search or a storm is inconclusive.
+//! All commands use the same exit statuses so that scripts can rely on them:
+//!
+//! - 0 means that the command succeeded.
+//! - 1 means that a script, run, or submission failed its checks.
+//! - 2 means that the command couldn't run, or that a test, search, or fault-injection run was
+//!   inconclusive.
 
 mod arguments;
 mod bench;

@@ -15,17 +15,22 @@ use crate::replay::OpenedRun;
 pub(super) fn apply(run: OpenedRun, target: Option<&str>) -> Result<OpenedRun, String> {
     let Some(target) = target else { return Ok(run) };
     let OpenedRun::Run(mut playground) = run else {
-        return Err("--program needs the actions of a run, and this opens only as a trace.".into());
+        return Err("--program can't be used with a trace, because it needs a run's actions to \
+                    replay."
+            .into());
     };
-    let own = playground.program().ok_or("--program needs a run whose nodes have a program.")?;
+    let own =
+        playground.program().ok_or("--program only works with runs that use a custom program.")?;
     let source = match (lab::target(&[target.to_owned()]), own.source.module()) {
         (Some(folder), Some(module)) => built(folder, module).map_err(|why| format!("{why:#}"))?,
         (None, None) => files::program(Path::new(target))?,
         (None, Some(_)) => {
-            return Err(format!("This run is one of Go, but {target} is no folder of Go."));
+            return Err(format!(
+                "This run uses Go, but {target} isn't a folder containing Go code."
+            ));
         }
         (Some(_), None) => {
-            return Err(format!("This run is one of JavaScript, but {target} is not."));
+            return Err(format!("This run uses JavaScript, but {target} isn't a JavaScript file."));
         }
     };
     let input = Input::Program(Program { source, ..own });
@@ -39,7 +44,8 @@ fn built(folder: &Path, own: ModuleRef) -> anyhow::Result<Source> {
     let new = survey.program;
     anyhow::ensure!(
         (own.part == Part::LinKv) == (new.part == Part::LinKv),
-        "Only one of this run and {} is of a program for Maelstrom.",
+        "This run can't be replayed against {}, because one uses the Maelstrom protocol and the \
+         other is a Raft lab.",
         folder.display()
     );
     let is_same = own.digest == new.digest || own.numbering.has_no_log;

@@ -35,7 +35,7 @@ pub(super) fn print(text: Arguments<'_>) {
     match io::stdout().write_fmt(text) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => process::exit(0),
         Err(error) => {
-            try_print_error(format_args!("The output can't be written: {error}"));
+            try_print_error(format_args!("Couldn't write the output: {error}"));
             process::exit(super::EXIT_ERROR.into())
         }
         Ok(()) => {}

@@ -4,9 +4,9 @@ use kvorum_determinism::digest::Digest;
 use kvorum_playground::Archive;
 use kvorum_sim::program::Source;
 
-const MISSING: &str = "this run needs its Go module, which links and saved runs do not contain, \
-    and this machine does not have it. `kvorum nodes MODULE.wasm` stores a saved module, and \
-    `kvorum nodes FOLDER` builds it from the same source";
+const MISSING: &str = "this run needs its Go module, which isn't on this machine. Links and saved \
+    runs don't include the module. Run `kvorum nodes MODULE.wasm` to add a saved copy, or \
+    `kvorum nodes FOLDER` to rebuild it from the same source code";
 
 /// Loads the modules of the branch that a run shows. Fails with a sentence that says how to get a
 /// missing one.

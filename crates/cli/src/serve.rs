@@ -37,10 +37,10 @@ pub(super) struct Options {
     /// Don't open a browser
     #[arg(long)]
     no_open: bool,
-    /// Serve the release page in this folder, instead of the one in this program
+    /// Serve a release build of the app from this folder instead of the built-in copy
     #[arg(long, value_name = "FOLDER")]
     page: Option<PathBuf>,
-    /// End when the parent process ends
+    /// Exit when the parent process exits
     #[arg(long, hide = true)]
     with_parent: bool,
 }
@@ -55,7 +55,7 @@ impl Options {
 /// The option of the commands that can keep a simulated cluster on disk.
 #[derive(Args)]
 pub(super) struct DataArgs {
-    /// Keep the cluster in this folder, and continue with it at the next start
+    /// Store the cluster's data in this folder so that it survives a restart
     #[arg(long, value_name = "FOLDER")]
     pub(super) data: Option<PathBuf>,
 }
@@ -68,7 +68,9 @@ impl DataArgs {
             match saved_modules::load(&run.archive) {
                 // Only now can the replay be compared with its digest.
                 Ok(()) => drop(DataFolder::read(path)?),
-                Err(why) => try_print_error(format_args!("The cluster can't serve: {why}.")),
+                Err(why) => {
+                    try_print_error(format_args!("The cluster can't serve requests: {why}."))
+                }
             }
         }
         Ok(Some(folder))
@@ -77,9 +79,9 @@ impl DataArgs {
     /// Says where the data lives.
     fn announce(&self, folder: Option<&DataFolder>) {
         match (&self.data, folder.and_then(DataFolder::run)) {
-            (Some(path), Some(_)) => inform!("The cluster in {} continues.", path.display()),
-            (Some(path), None) => inform!("A new cluster is kept in {}.", path.display()),
-            (None, _) => inform!("The data lives in memory. --data FOLDER keeps it on disk."),
+            (Some(path), Some(_)) => inform!("Resuming the cluster stored in {}.", path.display()),
+            (Some(path), None) => inform!("Creating a new cluster in {}.", path.display()),
+            (None, _) => inform!("Data is kept in memory. Use --data FOLDER to store it on disk."),
         }
     }
 }
@@ -87,7 +89,7 @@ impl DataArgs {
 /// The options of the commands that serve a page to this machine alone.
 #[derive(Args)]
 pub(super) struct PageArgs {
-    /// The port of the page
+    /// The port to serve the app on
     #[arg(long, default_value_t = 8080)]
     port: u16,
     #[command(flatten)]
@@ -101,7 +103,10 @@ pub(super) struct EtcdCommand {
     members: u32,
     #[command(flatten)]
     settings: etcd::EtcdArgs,
-    /// The folder for the cluster's data; by default, kvorum/etcd below ~/.local/share
+    /// Store the cluster's data in this folder
+    ///
+    /// The default is ~/.local/share/kvorum/etcd, or $XDG_DATA_HOME/kvorum/etcd if that environment
+    /// variable is set.
     #[arg(long, value_name = "FOLDER")]
     data: Option<PathBuf>,
     #[command(flatten)]
@@ -116,15 +121,19 @@ pub(super) struct EtcdCommand {
 
 #[derive(Args)]
 pub(super) struct NodesCommand {
-    /// The program and its arguments, a folder of Go, or a saved Go module
+    /// The program to run and its arguments, a folder that contains Go code, or a saved Go module
     #[arg(required = true, value_name = "PROGRAM")]
     command: Vec<String>,
-    /// For a lab in Go: run it as this part, A, B, C or D; by default the last that is begun
+    /// Run this part of a Go lab (A, B, C, or D)
+    ///
+    /// By default, Kvorum runs the last part that you've started to implement.
     #[arg(long, value_parser = lab::read_part)]
     part: Option<Part>,
     #[command(flatten)]
     setup: nodes::ProcessArgs,
-    /// Keep the nodes' folders here, also for the next start; by default they are temporary
+    /// Store the nodes' data in this folder so that it's still there the next time you start Kvorum
+    ///
+    /// By default, the nodes use temporary folders.
     #[arg(long, value_name = "FOLDER")]
     data: Option<PathBuf>,
     #[command(flatten)]
@@ -135,7 +144,7 @@ pub(super) struct NodesCommand {
 
 pub(super) fn runtime() -> Result<Runtime> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.context("This machine refuses to start the server.")
+    runtime.context("Couldn't start the server")
 }
 
 /// Runs `work` on a new runtime, and prints its error, if any.
@@ -162,7 +171,7 @@ pub(super) fn run_with_parent(
 pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
     match named {
         Some(folder) => Site::of_folder(folder)
-            .map_err(|why| anyhow!("{why:#}. Name another folder, or leave out --page.")),
+            .map_err(|why| anyhow!("{why:#}. Choose another folder, or leave out --page.")),
         None if !inside.is_empty() => Site::inside(inside),
         None => {
             let beside = env::current_exe().ok().map(|program| program.with_file_name("page"));
@@ -170,8 +179,9 @@ pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
             let beside = beside.filter(|folder| folder.join("index.html").exists());
             Site::of_folder(&beside.unwrap_or_else(|| "dist".into())).map_err(|why| {
                 anyhow!(
-                    "{why:#}. This program has none inside. `cargo xtask build` builds one, and \
-                     `cargo install` a program that contains it."
+                    "{why:#}. This binary doesn't include the app. In the Kvorum repository, run \
+                     `cargo xtask build` to build the app, or `cargo install --locked --path .` to \
+                     install a binary that includes it."
                 )
             })
         }
@@ -182,11 +192,11 @@ pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
 pub(super) async fn listen(address: SocketAddr, another: &str) -> Result<TcpListener> {
     kvorum_server::bind(address).await.map_err(|error| match error.kind() {
         ErrorKind::AddrInUse => anyhow!(
-            "Port {} is in use by another program, perhaps by another Kvorum. Use another port: \
-             {another}",
+            "Port {} is in use by another program, possibly another instance of Kvorum. Try a \
+             different port: {another}",
             address.port()
         ),
-        _ => anyhow!("Nothing can be served at {address}: {error}. Use another address: {another}"),
+        _ => anyhow!("Couldn't listen on {address}: {error}. Try another address: {another}"),
     })
 }
 
@@ -204,7 +214,7 @@ fn open(address: &str, options: &Options) {
     let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
     let has_desktop = !cfg!(target_os = "linux") || is_set("DISPLAY") || is_set("WAYLAND_DISPLAY");
     if !has_desktop || open::that_detached(address).is_err() {
-        inform!("No browser can be opened from here: open the address yourself.");
+        inform!("Couldn't launch a browser. Open the address above to use Kvorum.");
     }
 }
 
@@ -218,9 +228,9 @@ pub(super) async fn own(
     let folder = data.open()?;
     let server = PageServer::bind_store("kvorum", args, listen, inside).await?;
     inform!("Kvorum runs at {}", server.address);
-    inform!("From a terminal: curl \"{}/set?key=myKey&value=myValue\"", server.address);
+    inform!("To set a key, run: curl \"{}/set?key=myKey&value=myValue\"", server.address);
     data.announce(folder.as_ref());
-    inform!("Ctrl-C ends it.");
+    inform!("Press Ctrl-C to stop.");
     server.serve(folder).await
 }
 
@@ -254,26 +264,26 @@ pub(super) fn token(folder: Option<&DataFolder>) -> Result<Token> {
 /// Prints the addresses for the host and for the participants, and returns the class's options.
 pub(super) fn announced(listens: SocketAddr, site: Site, token: Token) -> ClassOptions {
     let addresses = addresses::of_network(listens);
-    inform!("\nYour own page, which leads the class (keep this address to yourself):");
+    inform!("\nOpen this address to lead the class (don't share it):");
     inform!("  {}", addresses::of_host(listens, token.secret()));
     match addresses.as_slice() {
-        [] => inform!("\nThis machine is not on a network: nobody else can take part."),
+        [] => inform!("\nThis machine isn't on a network, so no one else can join."),
         [only] if listens.ip().is_loopback() => {
             inform!(
-                "\nNobody on another device can take part, since the hub listens on {}.",
+                "\nOther devices can't join because the server is only listening on {}.",
                 listens.ip()
             );
-            inform!("For browsers on this machine:\n  {only}");
+            inform!("To join from a browser on this machine, open:\n  {only}");
         }
         [first, others @ ..] => {
-            inform!("\nFor the class:\n  {first}");
+            inform!("\nShare this address with your students:\n  {first}");
             for other in others {
                 inform!("  or {other}");
             }
             inform!(
-                "\n{}\nIf nobody can connect: a firewall may block port {}, or the Wi-Fi may keep \
-                 its devices apart. Then open the port, or use a phone's hotspot. Ctrl-C ends the \
-                 class.",
+                "\n{}\nIf no one can connect, check that your firewall allows port {}. Some Wi-Fi \
+                 networks block connections between devices, so you may need to use a phone's \
+                 hotspot instead. Press Ctrl-C to end the class.",
                 addresses::code(first).unwrap_or_default(),
                 listens.port()
             );
@@ -379,9 +389,9 @@ pub(super) async fn saved_run(
         *address += RUN_PATH;
         inform!("Kvorum shows the run at {address}");
     } else {
-        inform!("The {what} is too long for a link: drop its file onto the page at {address}");
+        inform!("The {what} is too long for a link. Drag the file into the app at {address}");
     }
-    inform!("Ctrl-C ends it.");
+    inform!("Press Ctrl-C to stop.");
     server.site = server.site.with_modules(saved_modules::file);
     server.serve(None).await
 }
@@ -419,8 +429,12 @@ async fn endpoints(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
     for line in cluster.introduction() {
         inform!("  {line}");
     }
-    let may = if *write { "Writes change the cluster's data" } else { "Kvorum only reads" };
-    inform!("{may}. Ctrl-C ends Kvorum; the cluster goes on.");
+    let may = if *write {
+        "Any writes you make will change the cluster's data"
+    } else {
+        "Kvorum is in read-only mode"
+    };
+    inform!("{may}. Press Ctrl-C to stop Kvorum. The cluster will keep running.");
     server.show(cluster).await
 }
 
@@ -438,8 +452,11 @@ pub(super) async fn nodes(args: &NodesCommand, inside: &[u8]) -> Result<ExitCode
     let data = args.data.as_deref().unwrap_or(scratch.path());
     let cluster = nodes::started(&program, &args.setup, data).await?;
     inform!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, server.address);
-    inform!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
-    inform!("The nodes' folders are in {}. Ctrl-C ends all processes.", data.display());
+    inform!("To set a key, run: curl \"{}/set?key=1&value=2\"", server.address);
+    inform!(
+        "The nodes store their data in {}. Press Ctrl-C to stop all processes.",
+        data.display()
+    );
     storm::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
 }
 
@@ -452,12 +469,12 @@ async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Resul
     let lab = WatchedLab::open(target, args.part, &args.setup)?;
     inform!("{name} runs in simulated time, as {}, at {}", lab.program.part, server.address);
     if lab.program.part.serves_clients() {
-        inform!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
+        inform!("To set a key, run: curl \"{}/set?key=1&value=2\"", server.address);
     }
     if lab.has_folder() {
-        inform!("Save a file, and the same run plays again with your change.");
+        inform!("Whenever you save a file, Kvorum replays the run with your changes.");
     }
-    inform!("Ctrl-C ends it.");
+    inform!("Press Ctrl-C to stop.");
     server.site = lab.serve(server.site)?;
     server.serve(None).await
 }

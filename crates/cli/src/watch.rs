@@ -42,12 +42,13 @@ pub(super) fn check_flags(setup: &ProcessArgs, has_data: bool, storm: &StormArgs
     ];
     if let Some((flag, _)) = flags.iter().find(|(_, is_given)| *is_given) {
         bail!(
-            "{flag} is only for processes, but Go in a folder runs in simulated time. The page \
-             sets the network and the faults, and `kvorum test FOLDER` plays storms."
+            "{flag} only applies to real processes, but a Go project runs in simulated time. You \
+             can change the network settings and inject faults in the app, or run `kvorum test \
+             FOLDER` to test with random faults."
         );
     }
     let is_small = setup.count().is_none_or(|nodes| nodes <= MAX_MODULE_NODES);
-    ensure!(is_small, "Go in a folder runs on at most {MAX_MODULE_NODES} nodes.");
+    ensure!(is_small, "A Go project can run on at most {MAX_MODULE_NODES} nodes.");
     Ok(())
 }
 
@@ -70,7 +71,7 @@ impl WatchedLab {
         let LoadedLab { module, survey, .. } = LoadedLab::open(target)?;
         let program = program_of(&survey, part, setup.node_count)?;
         if let Some((next, why)) = survey.missing.filter(|_| part.is_none()) {
-            try_print_error(format_args!("note: {next} is not begun: {why}"));
+            try_print_error(format_args!("note: {next} hasn't been started: {why}"));
         }
         let last_build = Arc::new(Mutex::new(keep(&module, program)));
         let served = ServedLab::new(program, setup.count())?;
@@ -92,7 +93,7 @@ impl WatchedLab {
             let watcher = platform::thread_builder().name("lab".to_owned());
             watcher
                 .spawn(move || self.watch(&folder, texts))
-                .context("No thread can watch the lab")?;
+                .context("Couldn't start a thread to watch the lab for changes")?;
         }
         Ok(site)
     }
@@ -110,7 +111,7 @@ impl WatchedLab {
             self.served.set_building();
             if let Err(why) = lab.and_then(|lab| self.build(&lab)) {
                 try_print_error(format_args!(
-                    "error: {why:#}\nThe cluster keeps the last version that was built."
+                    "error: {why:#}\nThe cluster is still running the last successful build."
                 ));
                 self.served.set_failed(format!("{why:#}"));
             }
@@ -122,11 +123,11 @@ impl WatchedLab {
         // The survey needs machine code, which takes seconds, and it rarely finds a change. So the
         // page does not wait for it.
         self.publish(&module, ModuleRef { digest: module.program().digest, ..self.program });
-        inform!("Built again.");
+        inform!("Rebuilt your code.");
         kvorum_lab::load(&module)?;
         let program = program_of(&Survey::of(&module)?, self.part, self.program.node_count)?;
         if program.part != self.program.part {
-            inform!("The lab now runs as {}.", program.part);
+            inform!("Kvorum is now running {}.", program.part);
         }
         if program != self.program {
             self.publish(&module, program);

@@ -1,4 +1,5 @@
-//! The CLI under its alias `headless`, for `cargo run --bin headless`.
+//! The `headless` alias of the CLI, which provides commands that don't need a browser or a server.
+//! You can run it with `cargo run --bin headless`.
 
 use std::process::ExitCode;
 

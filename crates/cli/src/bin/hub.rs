@@ -1,4 +1,5 @@
-//! The CLI under its alias `hub`, for the development commands and `cargo run --bin hub`.
+//! The `hub` alias of the CLI, which starts the Kvorum server. The development commands use this
+//! binary, and you can also run it with `cargo run --bin hub`.
 
 use std::process::ExitCode;
 

@@ -21,28 +21,42 @@ use super::{CommandResult, files, search};
 
 #[derive(Args, Debug)]
 pub(super) struct GradeArgs {
-    /// Links; texts, documents, emails and tables (CSV or Excel, one person per row) that contain
-    /// links; folders and archives of such files, as Moodle and Canvas offer them
+    /// The submissions to grade
+    ///
+    /// You can pass links directly, or pass text files, documents, emails, and spreadsheets that
+    /// contain links. Spreadsheets can be in CSV or Excel format and should have one student per
+    /// row. You can also pass a folder or archive of these files, such as a download from Moodle or
+    /// Canvas.
     #[arg(required = true, value_name = "LINK_OR_FILE")]
     answers: Vec<String>,
-    /// Your own challenge, exactly as you gave it to the class. Can be repeated.
+    /// Grade a challenge that you wrote yourself
+    ///
+    /// The file must be exactly the same as the one you gave to the class. You can use this option
+    /// more than once.
     #[arg(long = "challenge", value_name = "FILE")]
     challenges: Vec<PathBuf>,
-    /// The assignment that you gave out. Grades only its challenges (and `--challenge`), and lists
-    /// missing answers.
+    /// Grade the submissions against this assignment
+    ///
+    /// Kvorum grades only the tasks in the assignment and any that you add with `--challenge`. It
+    /// also lists missing submissions.
     #[arg(long, value_name = "LINK_OR_FILE")]
     assignment: Option<String>,
-    /// Print only a row for each student, with email, id and copies; also with `--csv` and `--json`
+    /// Print just one row per student
+    ///
+    /// Each row includes the student's email address, their ID, and any suspected copies. You can
+    /// combine this option with `--csv` or `--json`.
     #[arg(long)]
     students: bool,
-    /// Print CSV for a spreadsheet
+    /// Print the grades as CSV, for use in a spreadsheet
     #[arg(long, conflicts_with = "json")]
     csv: bool,
-    /// Print one JSON array
+    /// Print the grades as a JSON array
     #[arg(long)]
     json: bool,
-    /// Print the results.json of a Gradescope autograder: all answers are one student's, and each
-    /// task has one point. A practice set can earn partial credit
+    /// Print a results.json file for a Gradescope autograder
+    ///
+    /// All submissions are treated as the work of a single student. Each task is worth one point,
+    /// and practice sets can earn partial credit.
     #[arg(long, requires = "assignment", conflicts_with_all = ["students", "csv", "json"])]
     gradescope: bool,
 }
@@ -62,7 +76,7 @@ pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
         eprintln!("{file}: {why}");
     }
     if collected.answers.is_empty() && !arguments.gradescope {
-        return Err("These files contain no answers.".to_string());
+        return Err("No submissions were found in these files.".to_string());
     }
     judge.identify(&collected);
     let (progress, all) = (Progress::begin(), collected.answers.len());
@@ -73,7 +87,7 @@ pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
         judge.learn(program, verdict);
     }
     let rows = collected.answers.iter().zip(1..).map(|(answer, number)| {
-        progress.say(format_args!("grading answer {number} of {all}"));
+        progress.say(format_args!("grading submission {number} of {all}"));
         judge.begin(answer).finish()
     });
     let mut rows: Vec<GradeRow> = rows.collect();
@@ -130,7 +144,7 @@ fn read_assignment(link_or_file: &str) -> Result<Assignment, String> {
         files::read(link_or_file.as_ref())?
     };
     if text.contains(ANSWER_MARK) {
-        Err("this is an answer, not an assignment".to_string())
+        Err("this is a submission, not an assignment".to_string())
     } else if text.contains(ASSIGNMENT_MARK) {
         Assignment::parse(&text).map_err(|why| why.to_string())
     } else {

@@ -31,7 +31,7 @@ pub(super) fn collect(
             let name = path.display().to_string().replace('\\', "/");
             let read = files::read_bytes(&path, MAX_SUBMISSION_BYTES);
             let Some(bytes) = read.map_err(|error| format!("{name}: {error}"))? else {
-                collected.skipped.push((name, "it is too large for a class's answers".to_string()));
+                collected.skipped.push((name, "it is too large to grade".to_string()));
                 continue;
             };
             // A deeper folder is a student's.

@@ -85,7 +85,7 @@ fn answers(listed: &[ListedAnswer<'_>]) -> String {
     for (line, ListedAnswer { row, .. }) in lines.iter_mut().skip(1).zip(listed) {
         let hints = row.hints.filter(|hints| *hints > 0);
         let hints = hints.map(|hints| format!("with {}", counted(hints as u64, "hint", "hints")));
-        let watched = row.watched.then(|| "after the solution was shown".to_string());
+        let watched = row.watched.then(|| "after viewing the solution".to_string());
         let why = (!row.passed).then(|| row.why.clone());
         line.extend(
             [why, hints, watched, row.likeness()].iter().flatten().map(|note| wrapped(note)),

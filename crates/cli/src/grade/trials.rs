@@ -31,7 +31,7 @@ pub(super) fn play_all<'a>(
     let all = programs.len();
     let work = || -> io::Result<Vec<_>> {
         let play = |(program, number): (_, usize)| {
-            progress.say(format_args!("playing the storms of program {number} of {all}"));
+            progress.say(format_args!("testing program {number} of {all}"));
             Ok((program, play(program)?))
         };
         std::iter::from_fn(next).map(play).collect()
@@ -46,7 +46,9 @@ pub(super) fn play_all<'a>(
         }
         Ok(verdicts)
     });
-    verdicts.map_err(|why: io::Error| format!("No process can be started for the programs: {why}"))
+    verdicts.map_err(|why: io::Error| {
+        format!("Couldn't start a process to test the submitted programs: {why}")
+    })
 }
 
 fn play(program: &ExerciseProgram) -> io::Result<Verdict> {

@@ -33,10 +33,14 @@ pub(crate) const DEFAULT_MEMBERS: u32 = 3;
 /// How a cluster runs.
 #[derive(Args, Clone, Copy, Debug, Default)]
 pub(crate) struct EtcdArgs {
-    /// Run at etcd's normal speed, instead of slowly enough to watch
+    /// Run etcd at its normal speed
+    ///
+    /// By default, Kvorum slows etcd down so that you can watch what it's doing.
     #[arg(long)]
     fast: bool,
-    /// The delay of each message in milliseconds; by default 400, or 0 with `--fast`
+    /// Delay each message by this many milliseconds
+    ///
+    /// The default is 400. With `--fast`, the default is 0, or 10 during a fault-injection run.
     #[arg(long, value_name = "MS")]
     latency: Option<u64>,
     /// Delete the existing data and start a new cluster
@@ -46,16 +50,18 @@ pub(crate) struct EtcdArgs {
 
 /// A cluster that Kvorum does not start.
 #[derive(Args)]
-#[command(next_help_heading = "A cluster that exists")]
+#[command(next_help_heading = "Connecting to an existing cluster")]
 pub(crate) struct EndpointArgs {
-    /// Show the cluster at these addresses, instead of starting one
+    /// Connect to the cluster at these addresses instead of starting a new one
     #[arg(
         long,
         value_name = "URL,...",
         conflicts_with_all = ["members", "fast", "latency", "new", "data", "storm"]
     )]
     pub(crate) endpoints: Vec<String>,
-    /// Allow writes and transfers of leadership; by default Kvorum only reads
+    /// Allow writes and leadership transfers
+    ///
+    /// By default, Kvorum only reads from the cluster.
     #[arg(long, requires = "endpoints")]
     pub(crate) write: bool,
     #[command(flatten)]
@@ -96,7 +102,10 @@ impl EtcdConfig {
 pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(config.options().await?).await?;
     inform!("a real etcd cluster, at http://{}", listener.local_addr()?);
-    inform!("its data is in {}; Ctrl-C ends its processes", config.data.display());
+    inform!(
+        "The cluster's data is in {}. Press Ctrl-C to stop all processes.",
+        config.data.display()
+    );
     Ok(cluster)
 }
 
@@ -113,7 +122,7 @@ pub(crate) async fn run_scripts(
     };
     let folder = &options.data;
     std::fs::create_dir_all(folder)
-        .with_context(|| format!("{} can't be written", folder.display()))?;
+        .with_context(|| format!("Couldn't create the folder {}", folder.display()))?;
     super::run_scripts(files, save, System::Etcd, folder, start).await
 }
 
@@ -134,8 +143,8 @@ pub(crate) fn program() -> Result<PathBuf> {
     let folders = env::var_os("PATH").unwrap_or_default();
     let mut programs = env::split_paths(&folders).map(|folder| folder.join("etcd"));
     programs.find(|program| program.exists()).context(
-        "There is no etcd on the PATH. Set $ETCD to the program's path, or install it; on Debian: \
-         sudo apt-get install etcd-server",
+        "Couldn't find etcd on your PATH. Install it, or set $ETCD to the path of the binary. To \
+         install it on Debian, run: sudo apt-get install etcd-server",
     )
 }
 
@@ -143,6 +152,7 @@ pub(crate) fn program() -> Result<PathBuf> {
 pub(crate) fn usual_data() -> Result<PathBuf> {
     let home = || env::home_dir().map(|home| home.join(".local/share"));
     let data = env::var_os("XDG_DATA_HOME").map(PathBuf::from).or_else(home);
-    let data = data.context("There is no home folder. Name a folder for the data with --data")?;
+    let data =
+        data.context("Couldn't find your home folder. Use --data to choose a data folder.")?;
     Ok(data.join("kvorum/etcd"))
 }

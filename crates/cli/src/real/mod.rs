@@ -76,7 +76,7 @@ impl<'a> SaveTarget<'a> {
     /// Creates the folder, and checks the file that each script gets in it.
     pub(crate) fn in_folder(folder: &'a Path, scripts: &[PathBuf]) -> Result<Self> {
         fs::create_dir_all(folder)
-            .with_context(|| format!("{} can't be written", folder.display()))?;
+            .with_context(|| format!("Couldn't create the folder {}", folder.display()))?;
         let target = Self::Folder(folder);
         for file in scripts.iter().filter_map(|script| target.file_for(script)) {
             OutputOption::Save.check(&file, scripts).map_err(Error::msg)?;

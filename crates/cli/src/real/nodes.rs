@@ -27,11 +27,15 @@ const PAGE_LATENCY: Duration = Duration::from_millis(50);
 /// How a cluster of processes runs.
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct ProcessArgs {
-    /// The number of nodes; by default 5, and 3 of etcd
+    /// The number of nodes in the cluster
+    ///
+    /// The default is 5, or 3 for etcd.
     #[arg(long, value_parser = read_nodes)]
     pub(crate) nodes: Option<u32>,
-    /// The number of nodes, which the program knows as n0 and up, as in Maelstrom; in real time,
-    /// except for a folder of Go
+    /// Run this many nodes and number them from n0, as Maelstrom does
+    ///
+    /// With this option, your program runs in real time unless you pass a folder that contains Go
+    /// code.
     #[arg(
         long,
         value_name = "NODES",
@@ -39,14 +43,18 @@ pub(crate) struct ProcessArgs {
         value_parser = value_parser!(u32).range(1..=i64::from(MAX_PROCESS_NODES))
     )]
     pub(crate) node_count: Option<u32>,
-    /// The delay of each message in milliseconds; by default 50 on the page, 10 in a storm without
-    /// it, and 0 for scripts
+    /// Delay each message by this many milliseconds
+    ///
+    /// The default is 50 when the cluster is shown in the app. Otherwise, it's 10 for
+    /// fault-injection runs and 0 for scripts.
     #[arg(long, value_name = "MS", value_parser = value_parser!(u64).range(..=10_000))]
     pub(crate) latency: Option<u64>,
-    /// How long a client waits for the answer of a program, in milliseconds; by default 5000
+    /// How long a client waits for your program to respond, in milliseconds
+    ///
+    /// The default is 5000.
     #[arg(long, value_name = "MS", value_parser = value_parser!(u64).range(1..=600_000))]
     pub(crate) patience: Option<u64>,
-    /// A file that tells which of the program's messages and fields are Raft's
+    /// Use this file to map your program's message and field names to the ones in Raft
     #[arg(long, value_name = "FILE")]
     pub(crate) mapping: Option<PathBuf>,
     #[arg(skip)]
@@ -65,8 +73,8 @@ fn read_nodes(text: &str) -> Result<u32, String> {
     let count = text.parse().ok().or_else(listed);
     count.filter(|count| (1..=MAX_PROCESS_NODES).contains(count)).ok_or_else(|| {
         format!(
-            "write a number from 1 to {MAX_PROCESS_NODES}, or the names from n1 on, such as \
-             n1,n2,n3"
+            "expected a number from 1 to {MAX_PROCESS_NODES}, or a list of consecutive node names \
+             starting at n1, such as n1,n2,n3"
         )
     })
 }
@@ -133,7 +141,7 @@ async fn print_problems(journal: Arc<Journal>) {
                     try_print_error(format_args!("n{node}: {sentence}"))
                 }
                 TraceEventKind::Ended { node, said } => {
-                    try_print_error(format_args!("n{node} has ended: {said}."))
+                    try_print_error(format_args!("n{node} exited: {said}."))
                 }
                 _ => {}
             }

@@ -40,8 +40,7 @@ impl StoreClient {
             .filter(|uri| Self::is_address(url) && uri.scheme_str() == Some("http"));
         let Some(host) = uri.as_ref().and_then(Uri::authority) else {
             return Err(format!(
-                "{url} is not the address of a server with plain HTTP. Name one such as \
-                 http://localhost:8080."
+                "{url} isn't a plain HTTP address. Use an address such as http://localhost:8080."
             ));
         };
         let mut connector = HttpConnector::new();
@@ -70,20 +69,22 @@ impl StoreClient {
             // A server that answers everything with a page is no store.
             Ok(Ok((StatusCode::OK, body))) if body.is_empty() || body.starts_with(b"{") => Ok(body),
             Ok(Ok((StatusCode::UNAUTHORIZED, _))) if self.token.is_none() => Err(format!(
-                "{address} needs its token. Put it into the variable KVORUM_TOKEN, or name its \
-                 file with --token-file."
+                "{address} requires a token. Set the KVORUM_TOKEN environment variable, or use \
+                 --token-file to read the token from a file."
             )),
             Ok(Ok((status, body))) => {
                 let text = String::from_utf8_lossy(&body);
                 let line =
                     excerpt(&text.lines().next().unwrap_or_default().trim_end_matches('.'), 300);
-                Err(format!("{address}{path} answers with status {}: {line}.", status.as_u16()))
+                Err(format!("{address}{path} responded with status {}: {line}.", status.as_u16()))
             }
             Ok(Err(error)) => Err(format!(
-                "{address} does not answer: {}. Check that Kvorum runs there.",
+                "{address} isn't responding: {}. Check that Kvorum is running at that address.",
                 error.root_cause()
             )),
-            Err(_) => Err(format!("{address} has not answered within {} s.", TIMEOUT.as_secs())),
+            Err(_) => {
+                Err(format!("{address} didn't respond within {} seconds.", TIMEOUT.as_secs()))
+            }
         }
     }
 }
@@ -91,5 +92,5 @@ impl StoreClient {
 /// Runs requests to their end.
 pub(super) fn block_on<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| format!("The network can't be used: {error}."))?.block_on(work)
+    runtime.map_err(|error| format!("Couldn't start the HTTP client: {error}."))?.block_on(work)
 }

@@ -71,7 +71,7 @@ fn folder_of(source: &str) -> Option<&Path> {
 }
 
 fn no_cluster(source: &str) -> String {
-    format!("{source} contains no cluster. Name a folder that `kvorum --data` has written to.")
+    format!("{source} doesn't contain a cluster. Specify a folder created by `kvorum --data`.")
 }
 
 /// The cluster at the end of its run.
@@ -79,10 +79,11 @@ fn open(source: &str) -> Result<Playground, String> {
     let Some(folder) = folder_of(source) else {
         return match replay::open(source, true)? {
             OpenedRun::Run(playground) => Ok(*playground),
-            OpenedRun::Trace(_) => Err(
-                "A trace does not contain the whole store. Name a folder, a saved run or a server."
-                    .into(),
-            ),
+            OpenedRun::Trace(_) => {
+                Err("A trace doesn't contain the whole store. Specify a data folder, a saved run, \
+                     or a server instead."
+                    .into())
+            }
         };
     };
     let Some(run) = DataFolder::read(folder).map_err(|why| why.to_string())? else {
@@ -91,7 +92,7 @@ fn open(source: &str) -> Result<Playground, String> {
     saved_modules::load(&run.archive)?;
     kvorum_server::replay(run).map_err(|why| match why {
         ReplayError::MissingProgram => {
-            format!("The program of the cluster in {source} is missing.")
+            format!("Couldn't find the program used by the cluster in {source}.")
         }
         ReplayError::Rejected(_) => format!("{source}: {why}."),
     })

@@ -39,8 +39,8 @@ fn conversion(text: &str) -> Option<String> {
         Some(". If this is a JSON array of such objects, convert it with `jq -c '.[]'`".to_owned())
     } else if has_etcd_field || !text.starts_with('{') {
         Some(format!(
-            ". If this is from etcdctl, export with `-w json`, and decode its Base64 with \
-             `{FROM_ETCDCTL}`. That works only for text in UTF-8: jq replaces all other bytes"
+            ". If this data came from etcdctl, export it with `-w json` and decode the Base64 with \
+             `{FROM_ETCDCTL}`. This only works for UTF-8 text, because jq replaces any other bytes"
         ))
     } else {
         None

@@ -11,7 +11,9 @@ use crate::serve::{listen, other_than};
 
 #[derive(Args)]
 pub(crate) struct ListenArgs {
-    /// Also serve the store, without the page, at this address; other machines need a token
+    /// Also serve the store's HTTP API at this address, without the app
+    ///
+    /// If other machines can reach the address, you must provide a token.
     #[arg(long, value_name = "ADDRESS", value_parser = read_address)]
     listen: Option<SocketAddr>,
     #[command(flatten)]
@@ -23,16 +25,16 @@ impl ListenArgs {
         let Some(address) = self.listen else {
             ensure!(
                 self.token.token_file.is_none(),
-                "A token guards only the address of --listen: name one."
+                "--token-file requires --listen, because the token only protects that address."
             );
             return Ok(None);
         };
         let token = self.token.read().map_err(Error::msg)?;
         ensure!(
             token.is_some() || address.ip().to_canonical().is_loopback(),
-            "Other machines can reach {address}, so the store needs a token. Put one into the \
-             variable KVORUM_TOKEN, or name its file with --token-file. `openssl rand -hex 16` \
-             makes one."
+            "Other machines can reach {address}, so the store needs a token. Set the KVORUM_TOKEN \
+             environment variable, or use --token-file to read the token from a file. You can \
+             generate a token with `openssl rand -hex 16`."
         );
         let other = SocketAddr::new(address.ip(), other_than(address.port()));
         let listener = listen(address, &format!("--listen {other}")).await?;
@@ -56,7 +58,7 @@ fn read_address(text: &str) -> Result<SocketAddr, &'static str> {
     let addresses = format!("{host}{text}").to_socket_addrs().into_iter().flatten();
     addresses
         .min_by_key(SocketAddr::is_ipv6)
-        .ok_or("write an address of this machine and a port, such as 10.0.0.1:8080 or 0.0.0.0:8080")
+        .ok_or("expected this machine's address and a port, such as 10.0.0.1:8080 or 0.0.0.0:8080")
 }
 
 #[cfg(test)]

@@ -38,14 +38,14 @@ fn read(file: Option<&Path>) -> Result<Vec<u8>, String> {
     let source: Box<dyn Read> = match file {
         Some(file) => Box::new(File::open(file).map_err(unreadable)?),
         None if io::stdin().is_terminal() => {
-            return Err("pipe a dump into it, or name a file".into());
+            return Err("pipe a dump into this command, or specify a file".into());
         }
         None => Box::new(io::stdin()),
     };
     let mut bytes = Vec::new();
     source.take(MAX_DUMP_BYTES as u64 + 1).read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.len() > MAX_DUMP_BYTES {
-        return Err(format!("a dump can have at most {} MB", MAX_DUMP_BYTES / 1_000_000));
+        return Err(format!("a dump can't be larger than {} MB", MAX_DUMP_BYTES / 1_000_000));
     }
     Ok(bytes)
 }
@@ -61,7 +61,7 @@ async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result
     while let Some((done, answer)) = answers.next().await {
         let count = || format!("{} of {all}", grouped(done as u64));
         answer.map_err(|why| {
-            format!("{why}\nAt least {} were loaded. You can load the same lines again.", count())
+            format!("{why}\nAt least {} were loaded. You can load the same dump again.", count())
         })?;
         if done % entries.len().div_ceil(200) == 0 {
             progress.bar(done as f64 / entries.len() as f64, format_args!("{}", count()));

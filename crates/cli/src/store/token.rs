@@ -13,7 +13,9 @@ const VARIABLE: &str = "KVORUM_TOKEN";
 
 #[derive(Args)]
 pub(crate) struct TokenArgs {
-    /// The file with the store's token; by default, the variable KVORUM_TOKEN has it
+    /// Read the store's token from this file
+    ///
+    /// By default, the token is read from the KVORUM_TOKEN environment variable.
     #[arg(long, value_name = "FILE")]
     pub(super) token_file: Option<PathBuf>,
 }
@@ -32,7 +34,10 @@ impl TokenArgs {
             (None, _) => return Ok(None),
         };
         Token::chosen(&text).map(Some).ok_or_else(|| {
-            format!("{source} must contain the token: one word of ASCII letters, digits or signs.")
+            format!(
+                "{source} must contain a token made up of ASCII letters, digits, or punctuation, \
+                 with no spaces."
+            )
         })
     }
 }
