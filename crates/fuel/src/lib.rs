@@ -1,9 +1,12 @@
-//! Limits the time and the memory of a WebAssembly module, in the same way in every engine.
+//! Rewrites a WebAssembly module to enforce the same execution and memory limits in every engine.
 //!
-//! A browser can end a call that does not return only by ending its worker, but the page plays its
-//! cluster on the main thread. So the module gets an exported counter, [`FUEL`]. Each round of a
-//! loop takes one unit, and so do each 32 bytes that are copied or filled at once. The module traps
-//! when the fuel is gone, and its host refills it before each call.
+//! In a browser, the only way to stop a runaway call is to terminate the worker it's running in.
+//! That isn't an option for the app, which runs its cluster on the main thread. Instead, this crate
+//! adds an exported counter, [`FUEL`], to the module. Each loop iteration costs one unit of fuel,
+//! and bulk copies and fills cost one unit per 32 bytes. The module traps when it runs out, so the
+//! host refills the counter before each call.
+//!
+//! Use [`metered`] to add the counter, or [`confined`] to limit the module's memory as well.
 
 use std::error::Error;
 
@@ -106,7 +109,7 @@ fn rewrite(bytes: &[u8], max_pages: Option<u64>) -> Result<Metered> {
             }
             Payload::CodeSectionStart { range, .. } => {
                 let mut code = CodeSection::new();
-                let section = bytes.get(range.clone()).ok_or("its code is cut")?;
+                let section = bytes.get(range.clone()).ok_or("its code is truncated")?;
                 for body in CodeSectionReader::new(BinaryReader::new(section, range.start))? {
                     code.raw(&meter.instrument(bytes, &body?)?);
                 }
@@ -190,7 +193,7 @@ impl Meter {
                     InstructionSink::new(&mut output).call(self.charge);
                 }
                 (Operator::GlobalSet { global_index }, _) if global_index >= self.fuel => {
-                    return Err("it sets a global that it does not have".into());
+                    return Err("it sets an undefined global variable".into());
                 }
                 (Operator::TableGrow { .. }, _) => return Err("it grows a table".into()),
                 _ => {}

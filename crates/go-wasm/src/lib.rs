@@ -1,9 +1,12 @@
-//! The host for Go (`kvorum-go`) as a WebAssembly module. `assets/go-glue.js` instantiates it, and
-//! `src/browser/go.rs` calls it.
+//! Packages `kvorum-go` as a WebAssembly module so that the browser app can run Go programs.
 //!
-//! An instance of the host runs one module. The page writes the module's file into a buffer and
-//! calls [`load`]. From then on it writes a call into the buffer, calls [`answer`], and reads the
-//! answer from the buffer. The browser's own engine executes the module's code (`runtime.rs`).
+//! This module, called the host, is instantiated by `assets/go-glue.js` and called from
+//! `src/browser/go.rs`. Each instance manages one compiled Go program, which runs on the browser's
+//! own WebAssembly engine (see `runtime.rs`).
+//!
+//! The app and the host communicate through a shared buffer. First, the app copies the compiled
+//! program into the buffer and calls [`load`]. After that, it writes each request to the buffer,
+//! calls [`answer`], and reads the response from the same buffer.
 
 #![expect(unsafe_code, reason = "exported and imported functions need fixed names")]
 

@@ -41,21 +41,21 @@ pub(crate) fn explain(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Fai
 /// WebAssembly.
 fn refusal(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Option<Failure> {
     let exit = outputs.exit_status.map(|status| match outputs.last_print.as_str() {
-        "" => format!("it exits with status {status}"),
-        print => format!("it prints \"{print}\" and exits with status {status}"),
+        "" => format!("it exited with status {status}"),
+        print => format!("it printed \"{print}\" and exited with status {status}"),
     });
     let why = outputs.crash.first().cloned().or(exit);
     let has_run_no_statement = trap.line == 0 && !manifest.statements.is_empty();
     let cause = if manifest.is_for_maelstrom {
         return None;
     } else if trap.is_in_init || has_run_no_statement {
-        "in WebAssembly, it ends before Make is called"
+        "under WebAssembly, it stopped before Make was called"
     } else if SANDBOX_ERRORS.iter().any(|error| why.iter().any(|why| why.contains(error))) {
-        "it needs something that WebAssembly lacks"
+        "it uses a feature that WebAssembly doesn't support"
     } else {
         return None;
     };
-    let why = why.unwrap_or_else(|| "its initialization does not finish".to_owned());
+    let why = why.unwrap_or_else(|| "its initialization didn't finish".to_owned());
     let places = match crash_places(&outputs.crash).join(", called by ").as_str() {
         "" => String::new(),
         places => format!(" (in {places})"),
@@ -76,9 +76,9 @@ fn crash_places(crash: &[String]) -> Vec<&str> {
 fn blame(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Failure {
     let Some(first) = outputs.crash.first() else {
         let why = match outputs.exit_status {
-            Some(status) => format!("it exits with status {status}"),
-            None if trap.is_out_of_fuel => "a loop here does not end".to_owned(),
-            None if outputs.is_too_much => "it sends or saves without end".to_owned(),
+            Some(status) => format!("it exited with status {status}"),
+            None if trap.is_out_of_fuel => "it's stuck in an infinite loop".to_owned(),
+            None if outputs.is_too_much => "it never stops sending or saving".to_owned(),
             None => "its calls are nested too deeply".to_owned(),
         };
         return failure(trap.line, why);
@@ -126,12 +126,12 @@ pub(crate) fn deadlock(
         }
     }
     let waited = Duration::from_secs(waited / 1_000_000);
-    let mut why = format!("deadlock: {function} has not returned for {waited}");
+    let mut why = format!("deadlock: {function} has been blocked for {waited}");
     if lock > 0 {
-        why += ", and this line has last taken a lock";
+        why += ", and this line was the last to take a lock";
     }
     if !places.is_empty() {
-        why += &format!("; goroutines wait in {}", places.join(", "));
+        why += &format!("; goroutines are waiting at {}", places.join(", "));
     }
     let line = if lock > 0 { lock } else { all.first().map_or(0, |first| first.lines[0]) };
     failure(line, why)

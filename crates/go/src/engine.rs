@@ -23,7 +23,7 @@ use crate::{crash, input, json, trace};
 /// Each saved change of a lab makes a new module, and earlier branches need the old ones.
 const MAX_LOADED: usize = 16;
 
-const NOT_LOADED: &str = "its Go module is not open";
+const NOT_LOADED: &str = "its Go module isn't loaded";
 const NO_INSTANCE: &str = "there is not enough memory to run it";
 
 /// Runs the programs whose modules were given to [`load`].

@@ -1,17 +1,21 @@
-//! Runs a node's program in Go, such as the Raft of a student's lab, in simulated time.
+//! Runs Go programs, such as a student's Raft lab, as nodes in a simulated cluster.
 //!
-//! `kvorum-lab` compiles the program and our harness into a WebAssembly [`Module`]. This crate is
-//! the module's host, for the terminal and for the page: it is the program's clock and chance
-//! (`wasi`), writes each event as a line of input (`input.rs`), and reads what the harness reports
-//! (`records.rs`). Only the engine that executes WebAssembly differs ([`Compiled`]).
+//! `kvorum-lab` compiles the program and our harness into a WebAssembly [`Module`], and this crate
+//! hosts that module. It supplies the program's clock and random numbers (`wasi`), encodes each
+//! event as a line of input (`input.rs`), and parses the harness's output (`records.rs`). The
+//! `kvorum` command and the browser app share this code, but each provides its own WebAssembly
+//! engine through [`Compiled`]. Start reading at [`Go`] in `engine.rs`.
 //!
 //! # Design
 //!
-//! The simulation requires a step to depend only on the node's memory and the event. But a Go
-//! node's state is megabytes of goroutines. So the memory that the simulation holds has what judges
-//! and views need, and a hidden *journal* of all inputs since the node started (`journal.rs`). The
-//! same inputs always give the same state, which makes the running instances a mere cache
-//! (`cache.rs`). Rewinding, branches and searches therefore need to know nothing about Go.
+//! The simulator requires each step to depend only on the node's stored state and the incoming
+//! event. However, a Go node's full state includes its goroutines and takes up megabytes. Instead
+//! of storing all that, the simulator keeps the fields that the checkers and views need, plus a
+//! hidden *journal* of every input since the node started (`journal.rs`).
+//!
+//! Replaying the journal always produces the same state, so running instances are just a cache
+//! (`cache.rs`). As a result, rewinding, branching, and searching work without any special handling
+//! for Go.
 
 mod cache;
 mod command;

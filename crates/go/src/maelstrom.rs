@@ -126,8 +126,10 @@ pub(crate) fn effect(names: Names<'_>, line: &[u8]) -> Result<Option<EffectKind>
     let message = json::parse(line).unwrap_or_default();
     let (Some(Text(to)), Some(body)) = (message.get("dest"), message.get("body")) else {
         let excerpt: String = text.chars().take(80).collect();
-        let why =
-            format!("it prints `{excerpt}` to stdout, which is only for messages: print to stderr");
+        let why = format!(
+            "it printed `{excerpt}` to stdout, which is only for messages; print to stderr \
+                 instead"
+        );
         return if text.is_empty() { Ok(None) } else { Err(why) };
     };
     let hidden = List([ProgramValue::text(&text)].into());
@@ -147,7 +149,7 @@ pub(crate) fn effect(names: Names<'_>, line: &[u8]) -> Result<Option<EffectKind>
         }
         (None, None) => {
             return Err(format!(
-                "it sends to `{to}`, but simulated time has no services of Maelstrom"
+                "it sent a message to `{to}`, but simulated time has no Maelstrom services"
             ));
         }
     })

@@ -69,14 +69,14 @@ impl Module {
 
     /// Reads a saved module. The error is a sentence for the user.
     pub fn read(file: &[u8]) -> Result<Self, String> {
-        const FOREIGN: &str = "This is WebAssembly, but not a module that Kvorum has built. \
-            `kvorum nodes FOLDER` builds one.";
-        const DAMAGED: &str = "This module is cut or damaged. Save it again.";
+        const FOREIGN: &str = "This WebAssembly module wasn't built by Kvorum. To build one, run \
+                               `kvorum nodes FOLDER`.";
+        const DAMAGED: &str = "This module is truncated or damaged. Save it again.";
         if file.len() > MAX_MODULE_BYTES {
-            return Err(format!("A module has at most {} MB.", MAX_MODULE_BYTES >> 20));
+            return Err(format!("Modules are limited to {} MB.", MAX_MODULE_BYTES >> 20));
         }
         if !file.starts_with(b"\0asm") {
-            return Err("This file is not a module: it is not WebAssembly.".into());
+            return Err("This file is not a WebAssembly module.".into());
         }
         let (mut manifest, mut program) = (None, None);
         for payload in Parser::new(0).parse_all(file) {
@@ -92,7 +92,9 @@ impl Module {
             program.filter(|program| program.digest == Digest::of(body)).ok_or(DAMAGED)?;
         let version = serde_json::from_slice::<Versioned<serde::de::IgnoredAny>>(json);
         if !(1..=VERSION).contains(&version.map_err(|_| DAMAGED)?.version) {
-            return Err("Another version of Kvorum has built this module. Build it again.".into());
+            return Err(
+                "This module was built by another version of Kvorum. Build it again.".into()
+            );
         }
         let read: Versioned<Manifest> = serde_json::from_slice(json).map_err(|_| DAMAGED)?;
         Self::checked(body.to_vec(), read.manifest, program)

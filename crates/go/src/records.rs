@@ -94,7 +94,7 @@ impl<'a> StepReader<'a> {
                     _ => None,
                 };
                 if understood.is_none() {
-                    self.fail(|| crash::failure(0, "its module is not one that Kvorum has built"));
+                    self.fail(|| crash::failure(0, "its module wasn't built by Kvorum"));
                 }
             }
         }
@@ -146,7 +146,7 @@ impl<'a> StepReader<'a> {
             }
             ("busy", [line]) => {
                 let place = self.manifest.listing.place(small(line)?)?;
-                let words = format!("{place}: {}. Kvorum makes it sleep.", crash::BUSY_LOOP);
+                let words = format!("{place}: {}. Kvorum added a sleep.", crash::BUSY_LOOP);
                 self.act(small(line)?, EffectKind::Log(words.into()));
             }
             ("fail", [line, Text(why)]) => {

@@ -59,9 +59,9 @@ pub fn build(lab: &Lab) -> Result<BuiltModule> {
 }
 
 fn compile(toolchain: &Toolchain, lab: &Lab, overlay: &Overlay) -> Result<Vec<u8>> {
-    let scratch = tempfile::tempdir().context("No temporary folder can be made for the build")?;
+    let scratch = tempfile::tempdir().context("Can't create a temporary folder for the build")?;
     let (list, output) = (scratch.path().join("overlay.json"), scratch.path().join("module.wasm"));
-    write_overlay(overlay, scratch.path(), &list).context("The build's files can't be written")?;
+    write_overlay(overlay, scratch.path(), &list).context("Can't write the build files")?;
     let mut go = toolchain.command(&lab.package);
     go.args(["build", "-buildmode=c-shared", "-buildvcs=false", "-ldflags=-s -buildid="]);
     if lab.go_mod.is_none() {
@@ -79,12 +79,12 @@ fn compile(toolchain: &Toolchain, lab: &Lab, overlay: &Overlay) -> Result<Vec<u8
         format!("{}{}", "../".repeat(levels.max(1)), name_of(&lab.main_package()))
     };
     let done = go.arg("-overlay").arg(&list).arg("-o").arg(&output).arg(main).output();
-    let done = done.context("Go can't be started")?;
+    let done = done.context("Can't run the `go` command")?;
     if !done.status.success() {
         let message = String::from_utf8_lossy(&done.stderr);
-        bail!("Go can't build it:\n{}{}", message.trim_end(), stand_in_advice(&message));
+        bail!("The Go build failed:\n{}{}", message.trim_end(), stand_in_advice(&message));
     }
-    fs::read(output).context("Go has written no module")
+    fs::read(output).context("The Go build didn't produce a module")
 }
 
 /// Explains a missing name that `go test` finds, because the student has added it to a package that
@@ -92,8 +92,8 @@ fn compile(toolchain: &Toolchain, lab: &Lab, overlay: &Overlay) -> Result<Vec<u8
 fn stand_in_advice(message: &str) -> &'static str {
     let signs = ["undefined: tester.", "undefined: labrpc.", "(type *tester.", "(type *labrpc."];
     if signs.iter().any(|sign| message.contains(sign)) {
-        "\nKvorum replaces the course's `labrpc` and `tester1` with its own. If you have added \
-         something there, move it into your Raft's package."
+        "\nKvorum replaces the course's `labrpc` and `tester1` packages with its own. If you \
+         added code to either one, move it into your Raft package."
     } else {
         ""
     }

@@ -140,7 +140,7 @@ impl Lab {
                 Ok(path)
             }
         });
-        let mut level = vec![folder.with_context(|| format!("{shown} can't be read"))?];
+        let mut level = vec![folder.with_context(|| format!("Can't read {shown}"))?];
         let mut programs = Vec::new();
         for _ in 0..=MAX_DEPTH {
             let candidates = level.iter().filter_map(|package| Self::in_package(package));
@@ -169,9 +169,9 @@ impl Lab {
         }
         ensure!(
             !programs.is_empty(),
-            "{shown} contains no Go that Kvorum can run. It looks for the lab's Raft, a package \
-             with `func Make` that imports labrpc, and for a `main` that uses Maelstrom's Go \
-             library."
+            "{shown} contains no Go code that Kvorum can run. Kvorum looks for either a Raft lab \
+             (a package that defines `func Make` and imports labrpc) or a `main` package that \
+             uses Maelstrom's Go library."
         );
         Self::only(programs)
     }
@@ -180,7 +180,7 @@ impl Lab {
         if candidates.len() > 1 {
             let all: Vec<_> =
                 candidates.iter().map(|lab| lab.package.display().to_string()).collect();
-            bail!("There are several programs. Name one of these folders: {}", all.join(", "));
+            bail!("Found several programs. Specify one of these folders: {}", all.join(", "));
         }
         let lab = candidates.remove(0);
         let lines: usize = lab.files.iter().map(|file| file.text.lines().count()).sum();

@@ -1,14 +1,20 @@
-//! Builds a folder of Go into a module, and runs modules in the terminal.
+//! Compiles Go programs to WebAssembly so that Kvorum can test them in simulated time.
 //!
-//! The folder holds a Raft for the lab of MIT's course 6.5840, or a program for Maelstrom.
-//! `layout.rs` finds it. `build.rs` compiles it with the user's Go, together with our harness
-//! (`harness/`), which takes the place of the lab's tester. An *overlay* tells Go which files to
-//! read instead, so nothing is written into the folder. `hooks.rs` adds calls to the student's
-//! statements, which is how a finding gets its line. `survey.rs` finds out which parts of the lab
-//! are begun. `confirmation.rs` checks a violation that rests on a guess about the student's
-//! fields.
+//! The input is a folder containing either a solution to the Raft lab in MIT's 6.5840 course or a
+//! Maelstrom program. It's compiled with the user's Go toolchain, and our harness (`harness/`)
+//! replaces the lab's tester. We substitute files through a Go build *overlay*, so the user's
+//! folder is never modified.
 //!
-//! `kvorum-go` is the host of a module. Here it gets wasmtime as its engine (`runtime.rs`).
+//! To follow a program from source code to test result, read these files in order:
+//!
+//! - `layout.rs` finds the program in the folder.
+//! - `hooks.rs` instruments the student's code so that failures can be traced to a source line.
+//! - `build.rs` compiles the program and the harness into a module.
+//! - `runtime.rs` executes the module with Wasmtime when you use the `kvorum` command. The
+//!   `kvorum-go` crate connects the running module to the simulator.
+//! - `survey.rs` detects which parts of the lab the student has started.
+//! - `confirmation.rs` double-checks any violation that depends on Kvorum's guess about what the
+//!   student's struct fields mean.
 
 #![cfg(any(unix, windows))]
 

@@ -65,9 +65,9 @@ impl Survey {
         let predates_snapshots = nodes().filter_map(Server::memory).any(predates_snapshots);
         let files = &module.manifest().listing.files;
         let (part, missing) = if !has_entries && log.count(Metric::AcknowledgedWrites) == 0 {
-            (Part::Elections, Some((Part::Log, "no command that Start got has reached a log")))
+            (Part::Elections, Some((Part::Log, "no command passed to Start was appended to a log")))
         } else if nodes().all(|node| node.saved().is_none()) {
-            (Part::Log, Some((Part::Persistence, "no node saves anything")))
+            (Part::Log, Some((Part::Persistence, "no node persists any state")))
         } else if predates_snapshots || !files.iter().any(|file| file.text.contains(") Snapshot("))
         {
             (Part::Persistence, None)

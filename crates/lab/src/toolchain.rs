@@ -14,7 +14,7 @@ const MIN_SWITCHING_VERSION: u32 = 21;
 /// The version that an older Go is asked for.
 const FETCHED_VERSION: &str = "go1.26.3";
 
-const ADVICE: &str = "Install it from https://go.dev/dl, and put `go` on the PATH.";
+const ADVICE: &str = "Install it from https://go.dev/dl and add `go` to your PATH.";
 
 /// A Go that is new enough.
 pub(crate) struct Toolchain {
@@ -30,28 +30,30 @@ impl Toolchain {
         let version = match printed.as_deref() {
             Err(_) => "none",
             // Before 1.16, Go does not know the variable.
-            Ok("") => "an older one",
+            Ok("") => "an older version",
             Ok(version) => version,
         };
         if minor_version(version) >= Some(MIN_MINOR_VERSION) {
             return Ok(own);
         }
         let problem = format!(
-            "Kvorum needs Go 1.{MIN_MINOR_VERSION} or later for this folder, but finds {version}. \
-             {ADVICE}"
+            "Kvorum needs Go 1.{MIN_MINOR_VERSION} or later to build this folder, but found \
+             {version}. {ADVICE}"
         );
         if minor_version(version) < Some(MIN_SWITCHING_VERSION) {
             bail!(problem);
         }
         // Any other setting forbids downloads.
         if !own.variable("GOTOOLCHAIN", None).is_ok_and(|setting| setting.ends_with("auto")) {
-            bail!("{problem} Or set GOTOOLCHAIN=auto, so that Go can fetch it.");
+            bail!("{problem} Alternatively, set GOTOOLCHAIN=auto to let Go download it.");
         }
         // The layouts without go.mod are built in a mode in which Go never switches, so the fetched
         // one is started directly.
         match own.variable("GOROOT", Some(FETCHED_VERSION)) {
             Ok(root) => Ok(Self { root: Some(root.into()) }),
-            Err(why) => bail!("{problem} It could not fetch {FETCHED_VERSION}: {why}"),
+            Err(why) => {
+                bail!("{problem} Go couldn't download {FETCHED_VERSION} automatically: {why}")
+            }
         }
     }
 

@@ -42,7 +42,7 @@ pub fn is_requested() -> bool {
 /// Why an interrupted test without a violation does not pass.
 pub fn missing_evidence() -> MissingEvidence {
     let reason = "the test was interrupted".to_owned();
-    MissingEvidence { reason, advice: "Only a test that reaches its end can pass." }
+    MissingEvidence { reason, advice: "A test must run to completion in order to pass." }
 }
 
 /// Waits for a worker. If this process catches Ctrl-C, the worker gets it too, even if it was sent

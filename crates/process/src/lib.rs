@@ -1,13 +1,23 @@
-//! Clusters of real processes.
+//! Runs and tests clusters of real processes, such as etcd or your own Raft implementation.
 //!
-//! Kvorum starts the processes, sits between them as their network, and writes all that it sees
-//! into a trace, which the page shows and the judges check. [`live`] has the trait and the journal
-//! that all such clusters share. [`nodes`] runs any program that speaks Maelstrom's protocol, and
-//! [`etcd`] runs or watches etcd. [`storm`] adds clients and random faults to either. [`ticks`]
-//! runs processes in simulated time instead, one step at a time. [`worker`] runs JavaScript in a
-//! copy of Kvorum, with limits. [`supervisor`] starts, pauses and ends all of these processes, and
-//! [`platform`] hides the differences of Unix and Windows. [`interrupt`] lets a command finish
-//! after Ctrl-C.
+//! Kvorum starts the processes and acts as the network between them, which lets it observe their
+//! messages and inject faults. Everything it sees is recorded in a trace that the app can display
+//! and the checkers can verify.
+//!
+//! Start with [`live`], which defines the trait and the journal shared by all real-time clusters.
+//! Then pick the module for the kind of test you're interested in:
+//!
+//! - [`nodes`] runs any program that speaks Maelstrom's protocol.
+//! - [`etcd`] starts an etcd cluster or connects to an existing one.
+//! - [`storm`] tests either kind of cluster by sending requests while injecting random faults.
+//! - [`ticks`] runs processes one step at a time in simulated time, so runs are reproducible.
+//!
+//! The other modules handle process management:
+//!
+//! - [`worker`] runs JavaScript in a separate Kvorum process with time and memory limits.
+//! - [`supervisor`] starts, pauses, and kills child processes.
+//! - [`platform`] hides the differences between Unix and Windows.
+//! - [`interrupt`] lets a command shut down cleanly after Ctrl-C.
 
 pub mod etcd;
 pub mod interrupt;

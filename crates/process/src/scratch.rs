@@ -45,7 +45,7 @@ impl Scratch {
             lock.lock()?;
             fs::rename(unfinished, folder.path().join(LOCK)).map(|()| Self { folder, _lock: lock })
         };
-        create().with_context(|| format!("{} can't be written.", parent.display()))
+        create().with_context(|| format!("Can't write to {}.", parent.display()))
     }
 
     pub fn path(&self) -> &Path {

@@ -35,10 +35,12 @@ const MARK: &str = "KVORUM_RUN";
 const SCRIPT: &str = r#"trap '' HUP INT TERM
 groups=' '
 while read -r sign group; do
-  if [ "$sign" = + ]; then groups="$groups$group "; else groups="${groups%% $group *} ${groups#* $group }"; fi
+  if [ "$sign" = + ]; then groups="$groups$group "; else groups="${groups%% $group *} ${groups#* \
+        $group }"; fi
 done
 for group in $groups; do kill -s KILL -- "-$group"; done
-for file in $(grep -lsF "$0" /proc/[0-9]*/environ); do pid=${file#/proc/}; kill -s KILL "${pid%/environ}"; done"#;
+for file in $(grep -lsF "$0" /proc/[0-9]*/environ); do pid=${file#/proc/}; kill -s KILL \
+                         "${pid%/environ}"; done"#;
 
 static GUARD: Mutex<Option<Guard>> = Mutex::new(None);
 
@@ -59,7 +61,7 @@ impl Guard {
         // The guard must not get the terminal's Ctrl-C, nor hold our output pipes open.
         platform::lead_new_group(&mut command)?;
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
-        let failed = |why| io::Error::other(format!("/bin/sh can't be started: {why}"));
+        let failed = |why| io::Error::other(format!("can't start /bin/sh: {why}"));
         let pipe = command.spawn().map_err(failed)?.stdin.expect("stdin is piped");
         Ok(Self { pipe, mark })
     }

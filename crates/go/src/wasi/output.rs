@@ -93,7 +93,10 @@ impl Outputs {
             if self.prints <= MAX_PRINTS {
                 self.keep(Output::Print(line, text));
             } else if self.prints == MAX_PRINTS + 1 {
-                self.keep(Output::Print(line, "(further prints of this step are left out)".into()));
+                self.keep(Output::Print(
+                    line,
+                    "(further output from this step was omitted)".into(),
+                ));
             }
         }
     }

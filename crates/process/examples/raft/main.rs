@@ -1,12 +1,15 @@
-//! Raft for Maelstrom's workload lin-kv, written with the library `maelstrom-node`. It uses nothing
-//! of Kvorum.
+//! An example Raft implementation for Maelstrom's `lin-kv` workload.
+//!
+//! It's built on the `maelstrom-node` library and doesn't use any Kvorum code. To build it and test
+//! it under random faults for a minute, run:
 //!
 //! ```text
 //! cargo build --example raft
 //! kvorum run --on target/debug/examples/raft --storm 60s
 //! ```
 //!
-//! Reads go through the log like writes. There are no snapshots and no changes of members.
+//! The algorithm is in `raft.rs`. Reads go through the log just as writes do. Snapshots and
+//! membership changes aren't supported.
 
 mod disk;
 mod messages;

@@ -43,7 +43,7 @@ impl Cluster {
             Action::Learn(node) => return self.add(*node, true).await.map(|()| None),
             Action::Remove(node) => return self.remove(*node).await.map(|()| None),
             Action::Transfer(node) => return self.transfer(*node).await.map(|()| None),
-            _ => bail!("a real etcd can't do this"),
+            _ => bail!("a real etcd cluster doesn't support this"),
         }
         self.journal.record_action(action);
         Ok(None)
@@ -61,7 +61,10 @@ impl Cluster {
         if !self.processes.has_data(number) {
             // The others rely on its lost data. A member that was added later would even start its
             // own cluster.
-            bail!("the disk of {node} is empty: remove {node}, and add a new node in its place");
+            bail!(
+                "{node}'s disk is empty, so it can't rejoin. Remove {node} and add a new node \
+                 instead"
+            );
         }
         let ports = self.addresses.of_node(number).context("it was removed")?;
         self.start_process(number, ports, false)?;
@@ -103,7 +106,7 @@ impl Cluster {
         let why = self.processes.fatal_error(number);
         // A member that never runs would only make majorities harder to reach.
         self.remove(node).await.with_context(|| format!("{node} could not start: {why}"))?;
-        bail!("{node} could not start, and was removed again: {why}")
+        bail!("{node} could not start, so it was removed: {why}")
     }
 
     /// Waits until every running member lists the new one. A new member compares its member list
@@ -193,7 +196,7 @@ impl Cluster {
                 match self.client.api.ask(&ports.url(), path, body, timeout).await {
                     Ok(answer) => return Ok(answer),
                     Err(ApiError::Refused { why, .. }) if !is_temporary(&why) => {
-                        bail!("etcd refuses: {why}")
+                        bail!("etcd rejected the request: {why}")
                     }
                     Err(error) => last = error,
                 }

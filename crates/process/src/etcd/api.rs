@@ -24,7 +24,7 @@ use crate::lock;
 /// etcd.
 const MAX_RESPONSE_BYTES: usize = 300 * 1024 * 1024;
 
-pub(super) const SILENT: &str = "no answer: it is down or cut off";
+pub(super) const SILENT: &str = "no response (it's down or unreachable)";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ApiError {
@@ -63,13 +63,14 @@ impl ApiError {
 impl fmt::Display for ApiError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unanswered => write!(f, "no answer came in time"),
+            Self::Unanswered => write!(f, "the request timed out"),
             Self::Unreachable(why) | Self::Broken(why) => write!(f, "{why}"),
             Self::NotApi { status, text } => write!(
                 f,
-                "the answer is not from the JSON API of etcd 3.4 or later ({status}: {text})"
+                "the response didn't come from the JSON API of etcd 3.4 or later ({status}: \
+                 {text})"
             ),
-            Self::Refused { why, .. } => write!(f, "etcd refuses: {why}"),
+            Self::Refused { why, .. } => write!(f, "etcd rejected the request: {why}"),
         }
     }
 }
@@ -184,7 +185,9 @@ fn root_cause(error: impl std::error::Error + Send + Sync + 'static) -> String {
     match cause.downcast_ref::<io::Error>().map(io::Error::kind) {
         Some(ErrorKind::ConnectionRefused) => "Connection refused: etcd is not running".into(),
         Some(ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable) => SILENT.into(),
-        Some(ErrorKind::ConnectionReset | ErrorKind::BrokenPipe) => "the connection broke".into(),
+        Some(ErrorKind::ConnectionReset | ErrorKind::BrokenPipe) => {
+            "the connection was lost".into()
+        }
         _ => cause.to_string(),
     }
 }

@@ -89,10 +89,10 @@ pub struct Options {
 /// the lock.
 fn lock_folder(folder: &Path) -> Result<File> {
     let file = File::create(folder.join(LOCK))
-        .with_context(|| format!("{} can't be written.", folder.display()))?;
+        .with_context(|| format!("Can't write to {}.", folder.display()))?;
     let folder = folder.display();
     file.try_lock()
-        .map_err(|_| anyhow!("The cluster in {folder} is already running: stop it first."))?;
+        .map_err(|_| anyhow!("The cluster in {folder} is already running. Stop it first."))?;
     Ok(file)
 }
 
@@ -122,7 +122,9 @@ impl Cluster {
         }
         fs::create_dir_all(&folder).with_context(|| {
             let folder = folder.display();
-            format!("{folder} can't keep the cluster's data (choose another folder with `--data`)")
+            format!(
+                "Can't store the cluster's data in {folder} (choose another folder with `--data`)"
+            )
         })?;
         let folder_lock = lock_folder(&folder)?;
         if options.is_new {
@@ -186,8 +188,8 @@ impl Cluster {
         let listener =
             TcpListener::bind((Ipv4Addr::LOCALHOST, ports.gate)).await.with_context(|| {
                 format!(
-                    "Another program uses port {}, which belongs to n{node} of this cluster. Stop \
-                     that program, or start a new cluster with `--new`.",
+                    "Another program is using port {}, which n{node} needs. Stop that program, \
+                     or start a new cluster with `--new`.",
                     ports.gate
                 )
             })?;

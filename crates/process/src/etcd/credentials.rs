@@ -50,10 +50,16 @@ impl Credentials {
         let (Some(cert), Some(file)) = (&self.cert, &self.key) else {
             return Ok(tls.with_no_client_auth());
         };
-        let key = PrivateKeyDer::from_pem_file(file)
-            .map_err(|why| anyhow!("{} has no private key in PEM format: {why}", file.display()))?;
-        tls.with_client_auth_cert(certificates(cert)?, key)
-            .with_context(|| format!("{} is not the key of {}", file.display(), cert.display()))
+        let key = PrivateKeyDer::from_pem_file(file).map_err(|why| {
+            anyhow!("{} doesn't contain a private key in PEM format: {why}", file.display())
+        })?;
+        tls.with_client_auth_cert(certificates(cert)?, key).with_context(|| {
+            format!(
+                "The key in {} doesn't match the certificate in {}",
+                file.display(),
+                cert.display()
+            )
+        })
     }
 
     /// Name and password.
@@ -63,7 +69,9 @@ impl Credentials {
             return Ok(Some((name.to_string(), password.to_string())));
         }
         let password = env::var("ETCDCTL_PASSWORD").ok();
-        let password = password.context("--user needs a password: set ETCDCTL_PASSWORD.")?;
+        let password = password.context(
+            "--user requires a password. Set the ETCDCTL_PASSWORD environment variable.",
+        )?;
         Ok(Some((user.clone(), password)))
     }
 }
@@ -71,7 +79,7 @@ impl Credentials {
 fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
     let all: Vec<_> = CertificateDer::pem_file_iter(file)
         .and_then(Iterator::collect)
-        .map_err(|why| anyhow!("{} can't be read: {why}", file.display()))?;
-    ensure!(!all.is_empty(), "{} has no certificate in PEM format.", file.display());
+        .map_err(|why| anyhow!("Can't read {}: {why}", file.display()))?;
+    ensure!(!all.is_empty(), "{} doesn't contain a certificate in PEM format.", file.display());
     Ok(all)
 }

@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use super::api::{Api, ApiError, SILENT};
 use super::executable::release;
 
-const HTTP_PORT: &str = "If etcd runs with --listen-client-http-urls, name that address";
+const HTTP_PORT: &str = "If etcd was started with --listen-client-http-urls, use that address";
 
 const FREE_SPACE: &str = "Compact and defragment the database, then run `etcdctl alarm disarm`";
 
@@ -22,35 +22,37 @@ pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: D
         _ if error.says("permission denied") => {
             let etcd = version()
                 .await
-                .map_or("this etcd".to_string(), |version| format!("etcd {version}"));
+                .map_or("this version of etcd".to_string(), |version| format!("etcd {version}"));
             format!(
-                "{etcd} tells its status only to a user with the role root. Name such a user with \
-                 --user; from 3.5.32 and 3.6.12 on, any user will do"
+                "{etcd} only reports its status to users with the root role. Specify one with \
+                 --user, or upgrade to at least 3.5.32 or 3.6.12, which accept any user"
             )
         }
         ApiError::NotApi { text, .. } if text.contains("CommonName") => {
-            "with logins on, etcd's JSON API refuses a certificate that has a common name (CN). \
-             Use a certificate without one, and name the user with --user"
+            "when authentication is enabled, etcd's JSON API rejects certificates that have a \
+             common name (CN). Use a certificate without one, and log in with --user"
                 .to_string()
         }
         ApiError::NotApi { status: StatusCode::NOT_FOUND, .. } => match version().await {
             None => error.to_string(),
             Some(version) if release(&version) < (3, 4, 0) => {
-                format!("this etcd is {version}. Kvorum needs 3.4 or later")
+                format!("found etcd {version}, but Kvorum needs 3.4 or later")
             }
             Some(_) if api.page(url, "raft/probing", timeout).await.is_some() => {
-                "this is the member's port for its peers. Name its port for clients, usually 2379"
+                "this is the member's peer port. Use its client port instead, which is usually \
+                 2379"
                     .to_string()
             }
             Some(version) => format!(
-                "the JSON API of this etcd {version} is switched off. Start it with \
-                 --enable-grpc-gateway, or put `enable-grpc-gateway: true` into its configuration \
+                "etcd {version} is running with its JSON API disabled. Start it with \
+                 --enable-grpc-gateway, or add `enable-grpc-gateway: true` to its configuration \
                  file"
             ),
         },
         ApiError::Broken(why) | ApiError::Unreachable(why) if is_certificate_alert(why) => {
             format!(
-                "{why}: etcd demands a certificate that it trusts. Name one with --cert and --key"
+                "{why}: etcd requires a trusted client certificate. Provide one with --cert and \
+                 --key"
             )
         }
         // A port for gRPC alone begins every connection with a frame of HTTP/2.
@@ -61,11 +63,11 @@ pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: D
         }
         ApiError::Broken(why) => {
             let tls = if url.starts_with("http://") {
-                " If the port expects TLS, write https:// and add --cacert."
+                " If the port expects TLS, use https:// and add --cacert."
             } else {
                 ""
             };
-            format!("the connection ended without an answer ({why}).{tls} {HTTP_PORT}")
+            format!("the connection closed without a response ({why}).{tls} {HTTP_PORT}")
         }
         ApiError::Unanswered => SILENT.to_string(),
         _ => with_advice(api, error),
@@ -81,13 +83,13 @@ fn is_certificate_alert(why: &str) -> bool {
 pub(super) fn of_alarm(error: &str) -> Option<String> {
     let alarm = error.split_once("alarm:")?.1.trim();
     let advice = if alarm == "NOSPACE" { FREE_SPACE } else { "See `etcdctl alarm list`" };
-    Some(format!("etcd has raised the alarm {alarm}, and refuses writes. {advice}"))
+    Some(format!("etcd has raised the {alarm} alarm and is rejecting writes. {advice}"))
 }
 
 /// The error, and for a common refusal what helps.
 pub(super) fn with_advice(api: &Api, error: &ApiError) -> String {
     if error.says("user name is empty") || error.says("permission denied") && !api.has_login() {
-        "this cluster has logins on: name a user with --user".to_string()
+        "this cluster requires authentication; log in with --user".to_string()
     } else if error.is_out_of_space() {
         format!("{error}. {FREE_SPACE}")
     } else {
@@ -131,7 +133,7 @@ mod tests {
         for _ in 0..3 {
             let error = api.ask(&url, "maintenance/status", &json!({}), timeout).await.unwrap_err();
             let cause = of_status(&api, &url, &error, timeout).await;
-            assert!(cause.starts_with("etcd 3.5.30 ") && cause.contains("role root"), "{cause}");
+            assert!(cause.starts_with("etcd 3.5.30 ") && cause.contains("root role"), "{cause}");
         }
         assert_eq!(logins.load(Ordering::Relaxed), 1);
     }

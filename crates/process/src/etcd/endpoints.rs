@@ -87,14 +87,19 @@ impl Endpoints {
         else {
             let why = |(url, answer): &(_, Result<PollResponses, String>)| match answer {
                 Ok((_, Err(error))) if !error.says("for learner") => {
-                    format!("\n  {url}: it does not list the members: {error}")
+                    format!("\n  {url}: can't get the member list: {error}")
                 }
                 Ok(_) => {
-                    format!("\n  {url}: it does not list the members; name a member with a vote")
+                    format!(
+                        "\n  {url}: can't get the member list; use the endpoint of a voting member"
+                    )
                 }
                 Err(why) => format!("\n  {url}: {why}"),
             };
-            bail!("No endpoint can be watched.{}", answers.iter().map(why).collect::<String>());
+            bail!(
+                "Can't watch any of the endpoints.{}",
+                answers.iter().map(why).collect::<String>()
+            );
         };
         let id = number(&report["header"], "cluster_id");
         if let Some((other, _)) =
@@ -144,7 +149,7 @@ impl Endpoints {
     fn update(&self, url: &str, answers: Result<PollResponses, String>) {
         let (report, list) = match answers {
             Ok((report, _)) if number(&report["header"], "cluster_id") != self.id => {
-                return self.mark_unreachable(url, "another cluster answers at its address");
+                return self.mark_unreachable(url, "its address now belongs to another cluster");
             }
             Ok(answers) => answers,
             Err(why) => return self.mark_unreachable(url, &why),
@@ -283,12 +288,12 @@ impl Endpoints {
                 match self.client.api.ask(&url, path, &body, REQUEST_TIMEOUT).await {
                     Ok(_) => Ok(None),
                     Err(error) if error.says("permission denied") => {
-                        bail!("only a user with the role root may transfer the leadership")
+                        bail!("only a user with the root role can transfer leadership")
                     }
                     Err(error) => bail!(diagnosis::with_advice(&self.client.api, &error)),
                 }
             }
-            _ => bail!("Kvorum did not start this cluster, and leaves it alone"),
+            _ => bail!("Kvorum can't do this to a cluster that it didn't start"),
         }
     }
 }

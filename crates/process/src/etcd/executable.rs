@@ -17,7 +17,8 @@ impl EtcdExecutable {
     pub async fn at(file: &Path) -> Result<Self> {
         let output = Command::new(file).arg("--version").output().await.with_context(|| {
             format!(
-                "There is no etcd at {}. Install it; on Debian: sudo apt-get install etcd-server",
+                "Can't run etcd at {}. Make sure it's installed (on Debian, run `sudo apt-get \
+                 install etcd-server`)",
                 file.display()
             )
         })?;
@@ -25,7 +26,7 @@ impl EtcdExecutable {
         let version = text.lines().find_map(|line| line.strip_prefix("etcd Version: "));
         let version = version.with_context(|| format!("{} is not etcd.", file.display()))?.trim();
         if release(version) < (3, 4, 0) {
-            bail!("This etcd is {version}. Kvorum needs 3.4 or later.");
+            bail!("Found etcd {version}, but Kvorum needs 3.4 or later.");
         }
         Ok(Self { file: file.to_path_buf(), version: version.to_string() })
     }

@@ -62,7 +62,9 @@ impl Addresses {
             Ok(text) => serde_json::from_str::<PortsFile>(&text)
                 .ok()
                 .filter(|content| content.kvorum_etcd == VERSION && !content.members.is_empty())
-                .with_context(|| format!("This version can't read {}. {advice}", file.display()))?,
+                .with_context(|| {
+                    format!("This version of Kvorum can't read {}. {advice}", file.display())
+                })?,
             Err(_) if has_others(folder) => return Err(not_own(folder)),
             Err(_) => {
                 let ports = (1..=members).map(|node| Ok((node, free_ports()?)));
@@ -91,7 +93,7 @@ impl Addresses {
             } else {
                 fs::remove_file(&path)
             };
-            removal.with_context(|| format!("{} can't be removed.", path.display()))?;
+            removal.with_context(|| format!("Can't remove {}.", path.display()))?;
         }
         Ok(())
     }
@@ -99,7 +101,7 @@ impl Addresses {
     fn write(&self) -> Result<()> {
         let text = serde_json::to_string(&*lock(&self.content))?;
         fs::write(&self.file, text)
-            .with_context(|| format!("{} can't be written.", self.file.display()))
+            .with_context(|| format!("Can't write to {}.", self.file.display()))
     }
 
     pub(super) fn all(&self) -> BTreeMap<u32, Ports> {
@@ -139,7 +141,7 @@ fn has_others(folder: &Path) -> bool {
 
 fn not_own(folder: &Path) -> anyhow::Error {
     anyhow!(
-        "{} contains files that are not a cluster's data: choose another folder.",
+        "{} contains files that don't belong to a cluster. Choose another folder.",
         folder.display()
     )
 }
@@ -161,7 +163,10 @@ fn free_port() -> Result<u16> {
     let begin = std::process::id().wrapping_mul(97);
     let next = || begin.wrapping_add(TRIED.fetch_add(1, Ordering::Relaxed)) % count;
     let ports = (0..count).map(|_| PORTS.start + u16::try_from(next()).unwrap_or_default());
-    ports.into_iter().find(|port| probe(*port).is_ok()).context("This machine has no free port.")
+    ports
+        .into_iter()
+        .find(|port| probe(*port).is_ok())
+        .context("Can't find a free port on this machine.")
 }
 
 /// Binds the port as a listener would, but does not listen. A process that another thread starts at

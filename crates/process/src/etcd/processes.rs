@@ -53,11 +53,11 @@ impl Processes {
     pub(super) fn start(&self, node: u32, ports: Ports, members: &str, joins: bool) -> Result<()> {
         let log = self.log(node);
         let output =
-            File::create(&log).with_context(|| format!("{} can't be written.", log.display()))?;
+            File::create(&log).with_context(|| format!("Can't write to {}.", log.display()))?;
         let mut command = self.command(node, ports, members, joins)?;
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         let process = Process::start(&mut command)
-            .with_context(|| format!("{} can't be started.", self.program.file.display()))?;
+            .with_context(|| format!("Can't start {}.", self.program.file.display()))?;
         lock(&self.running).insert(node, RunningProcess { process, is_paused: false, log });
         Ok(())
     }
@@ -69,7 +69,7 @@ impl Processes {
         let data = self.data(node);
         let data_dir = data.to_str().with_context(|| {
             format!(
-                "The name {} is not UTF-8: choose another folder with `--data`.",
+                "The path {} is not UTF-8. Choose another folder with `--data`.",
                 data.display()
             )
         })?;
@@ -137,7 +137,7 @@ impl Processes {
         let folder = self.data(node);
         if folder.exists() {
             fs::remove_dir_all(&folder)
-                .with_context(|| format!("{} can't be removed.", folder.display()))?;
+                .with_context(|| format!("Can't remove {}.", folder.display()))?;
         }
         Ok(())
     }
@@ -170,7 +170,7 @@ async fn record_exits(running: Weak<Mutex<Running>>, journal: Arc<Journal>) {
             lock(&running).extract_if(.., |_, member| member.process.ended().is_some()).collect();
         for (node, mut member) in ended {
             let said = match member.process.ended().and_then(platform::ending_signal) {
-                Some(signal) => format!("by signal {signal}"),
+                Some(signal) => format!("killed by signal {signal}"),
                 None => fatal_error(&member.log),
             };
             journal.record(TraceEventKind::Ended { node, said });

@@ -109,7 +109,7 @@ impl MemberProxy {
         request.headers_mut().remove(header::HOST);
         match self.http.request(request).await {
             Ok(response) => response.map(Body::new),
-            Err(_) => (StatusCode::BAD_GATEWAY, "the member does not answer\n").into_response(),
+            Err(_) => (StatusCode::BAD_GATEWAY, "the member isn't responding\n").into_response(),
         }
     }
 

@@ -28,7 +28,7 @@ pub(super) fn arguments(version: &str, mut settings: Value, file: &Path) -> Resu
         settings["enable-grpc-gateway"] = true.into();
         // Etcd reads YAML, of which JSON is a part.
         fs::write(file, settings.to_string())
-            .with_context(|| format!("{} can't be written.", file.display()))?;
+            .with_context(|| format!("Can't write to {}.", file.display()))?;
         return Ok(vec![format!("--config-file={}", file.display())]);
     }
     let prefix = if release < (3, 6, 0) { "experimental-" } else { "" };

@@ -22,13 +22,13 @@ pub(super) fn urls(addresses: &[String], has_authority: bool) -> Result<Vec<Stri
         let authority =
             authority.filter(|authority| !authority.as_str().contains('@')).with_context(|| {
                 format!(
-                    "`{address}` is not an endpoint. Write one like http://localhost:2379; a user \
-                     goes into --user."
+                    "`{address}` is not a valid endpoint. Use a URL such as \
+                     http://localhost:2379, and pass any username separately with --user."
                 )
             })?;
         ensure!(
             scheme == "http" || has_authority,
-            "{address} needs the certificate of its authority: name that file with --cacert."
+            "Connecting to {address} requires a CA certificate. Specify the file with --cacert."
         );
         let port = authority.port_u16().unwrap_or(match (address.contains("://"), scheme) {
             (false, _) => 2379,
@@ -40,7 +40,7 @@ pub(super) fn urls(addresses: &[String], has_authority: bool) -> Result<Vec<Stri
             urls.push(url);
         }
     }
-    ensure!(!urls.is_empty(), "Name an endpoint, such as http://localhost:2379.");
+    ensure!(!urls.is_empty(), "Specify an endpoint, such as http://localhost:2379.");
     Ok(urls)
 }
 

@@ -45,7 +45,7 @@ pub fn read_script(text: &str, system: System) -> Result<Interpreter> {
         let words = text.lines().nth(line - 1).unwrap_or_default();
         let words = words.split('#').next().unwrap_or_default();
         if matches!(command, Command::Cluster(..)) && words.contains("seed") {
-            bail!("line {line}: a real cluster has no seed, so its run can't be repeated");
+            bail!("line {line}: a real cluster has no seed because its runs aren't reproducible");
         }
     }
     Ok(script)
@@ -144,7 +144,7 @@ impl LiveScriptRunner {
         let script = self.clone();
         tokio::spawn(async move {
             if let Err(error) = acting.await {
-                let refusal = format!("`{label} &` was refused: {error:#}");
+                let refusal = format!("`{label} &` was rejected: {error:#}");
                 (script.print)(refusal.clone());
                 lock(&script.late_refusal).get_or_insert(refusal);
             }
@@ -310,7 +310,7 @@ mod tests {
     #[tokio::test]
     async fn a_background_action_that_is_refused_later_is_printed_and_fails_the_script() {
         let (error, printed) = run(&[], "remove n2 &\nwait 200ms").await;
-        assert_eq!(printed, ["`remove n2 &` was refused: not today"]);
+        assert_eq!(printed, ["`remove n2 &` was rejected: not today"]);
         assert_eq!(error, Some(format!("line 2: {}", printed[0])));
     }
 

@@ -37,7 +37,7 @@ impl Cluster {
             Action::Wipe(node) => self.wipe(*node)?,
             Action::Pause(node) => self.pause(*node, true)?,
             Action::Resume(node) => self.pause(*node, false)?,
-            _ => bail!("a cluster of processes can't do this"),
+            _ => bail!("a cluster of processes doesn't support this"),
         }
         self.journal.record_action(action);
         Ok(None)
@@ -55,7 +55,7 @@ impl Cluster {
         let folder = self.options.folder(node.0);
         fs::remove_dir_all(&folder)
             .and_then(|()| fs::create_dir(&folder))
-            .with_context(|| format!("{} can't be emptied", folder.display()))
+            .with_context(|| format!("can't clear the folder {}", folder.display()))
     }
 
     fn pause(&self, node: NodeId, is_paused: bool) -> Result<()> {
@@ -75,7 +75,8 @@ impl Cluster {
         operation: &Operation,
         via: Option<NodeId>,
     ) -> Result<TraceAnswer> {
-        let body = protocol::request(operation).context("Maelstrom has no such request")?;
+        let body =
+            protocol::request(operation).context("Maelstrom doesn't support this request")?;
         let mut outcome = unanswered(operation);
         for node in self.request_targets(via)? {
             let mut is_unavailable = false;

@@ -98,7 +98,7 @@ impl Cluster {
             // A compiler or a virtual machine may need a while.
             if running == 0 || has_waited(6) {
                 bail!(
-                    "No node of `{}` has started.{}",
+                    "None of the nodes running `{}` started successfully.{}",
                     self.options.program,
                     self.options.names().rename(&self.output_of_first_node())
                 );
@@ -113,7 +113,7 @@ impl Cluster {
         let lines = events.into_iter().filter_map(|event| match event.what {
             TraceEventKind::Printed { node: 1, line } => Some(format!("\n  n1 | {line}")),
             TraceEventKind::Problem { node: 1, sentence } => Some(format!("\n  n1: {sentence}")),
-            TraceEventKind::Ended { node: 1, said } => Some(format!("\n  n1 has ended: {said}.")),
+            TraceEventKind::Ended { node: 1, said } => Some(format!("\n  n1 exited: {said}.")),
             _ => None,
         });
         let lines: Vec<_> = lines.collect();

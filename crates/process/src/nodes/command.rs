@@ -34,7 +34,7 @@ impl NodeCommand {
             vec![command.to_string()]
         } else {
             shlex::split(command)
-                .with_context(|| format!("A quote in the command `{command}` has no end."))?
+                .with_context(|| format!("The command `{command}` has an unclosed quote."))?
         };
         Self::of(words)
     }
@@ -49,7 +49,10 @@ impl NodeCommand {
     }
 
     fn of(words: Vec<String>) -> Result<Self> {
-        ensure!(!words.is_empty(), "Name the program of the nodes, such as \"python3 raft.py\".");
+        ensure!(
+            !words.is_empty(),
+            "Specify the program for the nodes to run, such as \"python3 raft.py\"."
+        );
         Ok(Self { words })
     }
 
@@ -86,17 +89,19 @@ impl NodeCommand {
         };
         match (path.is_file(), interpreter, error.kind()) {
             (true, Some(interpreter), _) => {
-                anyhow!("{file} can't be started by itself. Try \"{interpreter} {self}\".")
+                anyhow!("{file} can't be run directly. Try \"{interpreter} {self}\".")
             }
             (true, None, ErrorKind::NotFound) if !file.contains('/') => {
-                anyhow!("There is no program {file} on the PATH. For the file here, write ./{file}")
+                anyhow!(
+                    "Can't find {file} on your PATH. To run the file in this folder, use ./{file}"
+                )
             }
             (true, None, ErrorKind::PermissionDenied) => {
                 anyhow!("{file} is not executable. Try: chmod +x {file}")
             }
-            _ if path.is_dir() => anyhow!("{file} is a folder. Name the program in it."),
-            (false, _, ErrorKind::NotFound) => anyhow!("There is no program {file}."),
-            _ => anyhow!("{file} can't be started: {error}."),
+            _ if path.is_dir() => anyhow!("{file} is a folder. Specify the program inside it."),
+            (false, _, ErrorKind::NotFound) => anyhow!("Can't find the program {file}."),
+            _ => anyhow!("Can't start {file}: {error}."),
         }
     }
 }

@@ -26,7 +26,7 @@ pub fn exceptions(events: impl IntoIterator<Item = TraceEvent>) -> Vec<String> {
     let mut problems = Problems::default();
     for (node, lines) in &printed {
         for (place, line) in lines.iter().enumerate().filter(|(_, line)| is_exception(line)) {
-            let sentence = format!("stderr says: {}", printable(line, 200));
+            let sentence = format!("printed to stderr: {}", printable(line, 200));
             problems.add_with_details(*node, &sentence, || stack(lines, place));
         }
     }

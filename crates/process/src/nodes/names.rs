@@ -45,7 +45,7 @@ impl NodeNames {
         let nodes = format!("The nodes are n{first} to n{}.", first + count - 1);
         match name {
             "n0" => format!(
-                "{nodes} For names from n0, as in Maelstrom, use {NODE_COUNT_FLAG} {count}."
+                "{nodes} To number them from n0 as Maelstrom does, use {NODE_COUNT_FLAG} {count}."
             ),
             _ => nodes,
         }
@@ -71,7 +71,8 @@ impl NodeNames {
 
     /// Explains the one name that differs in a recording.
     pub fn note(self) -> Option<String> {
-        self.has_n0.then(|| format!("The page and the recording show n0 as `n{}`.", self.count))
+        self.has_n0
+            .then(|| format!("In the app and the recording, n0 appears as `n{}`.", self.count))
     }
 }
 

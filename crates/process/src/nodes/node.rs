@@ -75,13 +75,13 @@ impl Node {
     ) -> Result<Self> {
         let folder = options.folder(node);
         std::fs::create_dir_all(&folder)
-            .with_context(|| format!("{} can't be written.", folder.display()))?;
+            .with_context(|| format!("Can't write to {}.", folder.display()))?;
         let (process, pipes) = options.program.start(&folder)?;
         let stdin = ChildStdin::from_std(pipes.stdin)?;
         let output = (ChildStdout::from_std(pipes.stdout)?, ChildStderr::from_std(pipes.stderr)?);
         let inbox = router.open(node);
         let init = router.call(0, node, protocol::init(node, options.names()));
-        let init = init.context("a new inbox takes no message")?;
+        let init = init.context("can't send `init` to the new node")?;
         let message_rate =
             if options.follows_maelstrom() { MAELSTROM_MESSAGE_RATE } else { RATE_LIMIT.0 };
         let life = Arc::new(Incarnation {
@@ -155,11 +155,11 @@ impl Incarnation {
         lock(&self.state).process = None;
         let _ = timeout(Duration::from_secs(1), listening).await;
         let how = match (status.code(), platform::ending_signal(status)) {
-            (None, Some(signal)) => format!("by signal {signal}"),
+            (None, Some(signal)) => format!("killed by signal {signal}"),
             (code, _) => format!("exit status {}", code.unwrap_or_default()),
         };
         let words = printable(&lock(&self.state).exit_reason, 200);
-        let said = if words.is_empty() { how } else { format!("{how}, after `{words}`") };
+        let said = if words.is_empty() { how } else { format!("{how}, after printing `{words}`") };
         lock(&self.state).has_ended = true;
         self.journal.record(TraceEventKind::Ended { node: self.node, said });
     }
@@ -180,8 +180,8 @@ impl Incarnation {
             Ok(answer) => answer,
             Err(_) => {
                 self.report_problem(format!(
-                    "it has not answered `init`, line 1 of its input, after {} s. It must print \
-                     `init_ok` as one line, and flush stdout.",
+                    "it didn't respond to `init` (line 1 of its input) within {} s. It must \
+                     print `init_ok` on a single line and flush stdout.",
                     time_limit.as_secs_f32()
                 ));
                 init.await
@@ -193,7 +193,7 @@ impl Incarnation {
         } else {
             let answer = printable(&answer.to_string(), 120);
             self.report_problem(format!(
-                "it answers `init` with `{answer}`, instead of `init_ok`."
+                "it responded to `init` with `{answer}` instead of `init_ok`."
             ));
         }
     }
@@ -215,8 +215,8 @@ impl Incarnation {
             if let Some(until) = lines.is_too_fast(self.message_rate) {
                 if !std::mem::replace(&mut has_flooded, true) {
                     self.report_problem(format!(
-                        "it floods the network at line {} of its output. Kvorum slows it down to \
-                         {} messages and {} MB a second.",
+                        "it started flooding the network at line {} of its output. Kvorum is \
+                         limiting it to {} messages and {} MB per second.",
                         lines.number,
                         self.message_rate,
                         RATE_LIMIT.1 >> 20
@@ -235,8 +235,8 @@ impl Incarnation {
             if lines.is_too_fast(RATE_LIMIT.0).is_some() {
                 if !std::mem::replace(&mut has_flooded, true) {
                     self.report_problem(format!(
-                        "it floods stderr at line {}. Kvorum keeps {} lines a second, and leaves \
-                         out the rest.",
+                        "it started flooding stderr at line {}. Kvorum keeps {} lines per second \
+                         and discards the rest.",
                         lines.number, RATE_LIMIT.0
                     ));
                 }
@@ -268,7 +268,7 @@ impl Incarnation {
             return;
         }
         if state.problems.len() == MAX_PROBLEMS {
-            sentence += " Further problems of this process are not reported.";
+            sentence += " Further problems with this process won't be reported.";
         }
         drop(state);
         self.journal.record(TraceEventKind::Problem { node: self.node, sentence });

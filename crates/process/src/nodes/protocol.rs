@@ -79,7 +79,7 @@ impl Message {
         }
         let unreadable = |why: serde_json::Error| {
             let why = why.to_string().replace(" at line 1 column", " at column");
-            let rule = "A message is one line of JSON with src, dest and body.";
+            let rule = "A message must be one line of JSON with src, dest, and body fields.";
             format!("is not a message ({why}): `{}`. {rule}", shown())
         };
         let Envelope { src, dest, body: written } =
@@ -160,12 +160,13 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
     }
     if answered == "error" && body["code"].is_string() {
         let code = printable(&body["code"].to_string(), 80);
-        return Err(format!("it sends the error code `{code}` as a string, instead of a number."));
+        return Err(format!("it sent the error code `{code}` as a string instead of a number."));
     }
     let Some(code) = error_code(body) else {
         let body = printable(&body.to_string(), 80);
         return Err(format!(
-            "it answers `{kind}` with `{body}`, instead of `{kind}_ok` or an `error` with a code."
+            "it responded to `{kind}` with `{body}` instead of `{kind}_ok` or an `error` with a \
+             code."
         ));
     };
     Ok(match (kind, code, DEFINITE_ERRORS.iter().find(|(definite, _)| *definite == code)) {
@@ -189,15 +190,15 @@ pub(super) fn check_fields(kind: &str, result_field: &str, body: &Value) -> Resu
     let result = matches!(kind, "echo" | "generate" | "read").then_some(result_field);
     let is_known = |name| matches!(name, "type" | "in_reply_to" | "msg_id") || Some(name) == result;
     let flaw = if let Some(name) = fields.keys().find(|name| !is_known(name.as_str())) {
-        format!("has the extra field `{}`", printable(name, 40))
+        format!("has an unexpected field, `{}`", printable(name, 40))
     } else if let Some(name) = result.filter(|name| !fields.contains_key(*name)) {
-        format!("lacks the field `{name}`")
+        format!("is missing the `{name}` field")
     } else if fields.get("msg_id").is_some_and(|id| !id.is_u64() && !id.is_i64()) {
-        "has a `msg_id` that is no integer".to_owned()
+        "has a `msg_id` that isn't an integer".to_owned()
     } else {
         return Ok(());
     };
-    Err(format!("its `{answered}` {flaw}. As in Maelstrom, such an answer does not count."))
+    Err(format!("its `{answered}` {flaw}. As in Maelstrom, this makes the response invalid."))
 }
 
 /// The code, if this is the body of an error.

@@ -165,8 +165,8 @@ impl MessageRouter {
                 state.log.received(&message);
                 let Message { body, written, .. } = message;
                 let id = body["in_reply_to"].as_u64().ok_or(
-                    "answers a client without `in_reply_to`, which repeats the `msg_id` of the \
-                     request.",
+                    "responds to a client without `in_reply_to`. Set that field to the request's \
+                     `msg_id`.",
                 )?;
                 // The client may have given up, or have an answer already.
                 state

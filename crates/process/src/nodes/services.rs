@@ -126,7 +126,7 @@ fn error(code: u64, text: &str) -> String {
 }
 
 fn unsupported() -> String {
-    error(NOT_SUPPORTED, "this service does not know that type of request")
+    error(NOT_SUPPORTED, "this service doesn't support that request type")
 }
 
 /// `seq-kv`. Its states are numbered by the updates that led to them.

@@ -17,7 +17,7 @@ impl LiveStore for Cluster {
         Box::pin(async move {
             match self.act(&action_of(ClientId::YOU, operation.clone(), via)).await {
                 Ok(Some(answer)) => http_answer(&operation, &Answer::from(&answer)),
-                Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
+                Ok(None) => CurlAnswer::unavailable("the cluster didn't respond".to_string()),
                 // Not 503: a retry would not help.
                 Err(error) if error.is::<UnsupportedCommand>() => {
                     CurlAnswer { status: 403, body: error.to_string() }
@@ -28,7 +28,7 @@ impl LiveStore for Cluster {
     }
 
     fn list(&self, _: Listing) -> BoxFuture<'_, CurlAnswer> {
-        let body = "the keys of this cluster can't be listed".to_string();
+        let body = "this cluster doesn't support listing keys".to_string();
         Box::pin(ready(CurlAnswer { status: 501, body }))
     }
 

@@ -96,7 +96,7 @@ pub fn wait_for_pipes(
 fn needs_wsl() -> io::Error {
     io::Error::new(
         ErrorKind::Unsupported,
-        "This command starts processes, which Kvorum can't control on Windows: run it in WSL, the \
-         Windows Subsystem for Linux.",
+        "This command starts processes that Kvorum can't control on Windows. Run it in WSL \
+         (Windows Subsystem for Linux) instead.",
     )
 }

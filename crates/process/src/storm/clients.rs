@@ -210,8 +210,8 @@ impl<'a> Clients<'a> {
         }
         let [answered, requests] = [counts.answered, counts.requests()].map(grouped);
         let sentence = format!(
-            "{answered} of {requests} requests were answered, but --availability asks for a share \
-             of {required}"
+            "{answered} of {requests} requests were answered, but --availability requires a \
+             ratio of at least {required}"
         );
         Err(Failure {
             is_timeout: counts.unanswered > 0,
@@ -256,7 +256,8 @@ impl<'a> Clients<'a> {
         let beat = self.storm.beat.max(self.interval() * MIN_ATTEMPTS_PER_BEAT);
         let limit = beat * self.storm.plan.patience;
         timeout(limit, work).await.map_err(|_| {
-            let sentence = format!("{what}, though clients tried for {} s", limit.as_secs());
+            let sentence =
+                format!("{what}, even though clients kept trying for {} s", limit.as_secs());
             Failure {
                 is_timeout: true,
                 ..Failure::new(Property::Liveness.name(), self.storm.now(), sentence)

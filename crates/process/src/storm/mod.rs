@@ -135,7 +135,7 @@ async fn run_phases(clients: &Clients<'_>, nemesis: &Nemesis<'_>) -> Result<(), 
     let faults = async {
         clients.must_be_served("before the first fault").await?;
         scenarios::play_rounds(nemesis).await;
-        clients.must_be_served("after all faults were restored").await?;
+        clients.must_be_served("after all faults were cleared").await?;
         is_over.set(true);
         Ok(())
     };
@@ -249,7 +249,7 @@ impl Storm {
     fn crash(&self, offset: &mut usize) -> Option<Failure> {
         events(&self.journal().read_from(offset), "ended").find_map(|event| match event.what {
             TraceEventKind::Ended { node, said } => {
-                let sentence = format!("n{node} ended by itself: {said}");
+                let sentence = format!("n{node} exited unexpectedly: {said}");
                 Some(Failure::new(Property::Program.name(), event.at, sentence))
             }
             _ => None,

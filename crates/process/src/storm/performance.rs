@@ -56,7 +56,7 @@ impl fmt::Display for Performance {
         if let Some((each, all)) = self.messages_per_operation().zip(self.server_messages) {
             writeln!(f, "messages per operation: {each:.2} ({} between servers)", grouped(all))?;
         }
-        self.latency.iter().try_for_each(|latency| writeln!(f, "latency of answers: {latency}"))?;
+        self.latency.iter().try_for_each(|latency| writeln!(f, "response latency: {latency}"))?;
         self.stable_latency.iter().try_for_each(|latency| writeln!(f, "stable latency: {latency}"))
     }
 }

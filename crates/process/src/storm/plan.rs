@@ -78,15 +78,20 @@ impl Plan {
         let is_program = system == System::Program;
         ensure!(
             is_program || self.workload == Workload::LinKv,
-            "etcd has only the workload lin-kv."
+            "Only the lin-kv workload can run on etcd."
         );
         ensure!(
             self.workload != Workload::LinKv || self.concurrency <= ClientId::MOST_NAMED,
-            "The workload lin-kv can have {} clients, not {}. Lower --concurrency.",
+            "The lin-kv workload supports at most {} clients, but you asked for {}. Lower \
+             --concurrency.",
             ClientId::MOST_NAMED,
             self.concurrency
         );
-        let engine = if is_program { "A storm in real time" } else { "A storm on etcd" };
+        let engine = if is_program {
+            "A fault-injection run in real time"
+        } else {
+            "A fault-injection run on etcd"
+        };
         self.faults.check(engine, |fault| supports(system, fault)).map_err(Error::msg)
     }
 }
@@ -108,6 +113,6 @@ pub fn read_duration(text: &str) -> Result<Duration, String> {
         Ok(Some(Command::Wait(Wait::For(span)))) if span.as_micros() > 0 => {
             Ok(Duration::from_micros(span.as_micros()))
         }
-        _ => Err("write a duration such as 60s, 2m or 60".to_string()),
+        _ => Err("expected a duration such as 60s, 2m, or 60".to_string()),
     }
 }

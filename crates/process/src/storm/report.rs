@@ -169,24 +169,23 @@ impl Report {
         let hints = [
             (
                 follows(Fault::KILL) && storm.has_saved_nothing(),
-                "Nodes were killed before this failure, and the program has written nothing into \
-                 $KVORUM_DATA. If it is not meant to survive a restart, leave kills out: --faults \
-                 no-kill",
+                "Nodes were killed before this failure, and the program didn't save anything in \
+                 $KVORUM_DATA. If it isn't meant to survive a restart, use --faults no-kill.",
             ),
             (
                 storm.spares_nodes(),
-                "No node was killed, because the program has written nothing into $KVORUM_DATA. \
-                 To test restarts anyway: --faults kill",
+                "No node was killed because the program didn't save anything in $KVORUM_DATA. To \
+                 test restarts anyway, use --faults kill.",
             ),
             (
                 follows(Fault::Wipe),
-                "Disks were wiped before this failure. Even a correct Raft does not survive every \
-                 wipe.",
+                "Disks were wiped before this failure. Even a correct Raft implementation can \
+                 fail when nodes lose their data.",
             ),
             (
                 storm.is_recording_full.get(),
-                "The faults ended early, because the recording is full. Run more storms with \
-                 other seeds.",
+                "Fault injection stopped early because the recording is full. For more coverage, \
+                 run the test again with different seeds.",
             ),
         ];
         notes.extend(
@@ -208,7 +207,7 @@ fn overload(storm: &Storm) -> Option<MissingEvidence> {
     if storm.plan.rate.is_some() && load.stalled >= MIN_SHORTAGE {
         return Some(MissingEvidence {
             reason: format!(
-                "the cluster was late, but Kvorum itself fell behind for {} s",
+                "the cluster timed out, but Kvorum itself fell behind for {} s",
                 load.stalled.as_secs()
             ),
             advice: "The machine is overloaded. Lower --rate or the number of nodes, or stop \
@@ -218,13 +217,13 @@ fn overload(storm: &Storm) -> Option<MissingEvidence> {
     let Sample { span, waited } = load.shortage()?;
     Some(MissingEvidence {
         reason: format!(
-            "the cluster was late, but its processes waited for a processor for {} of the last {} \
-             s",
+            "the cluster timed out, but its processes were waiting for a CPU for {} of the last \
+             {} s",
             waited.as_secs(),
             span.as_secs()
         ),
-        advice: "The machine is overloaded. Stop other programs, use fewer nodes, or look for a \
-            busy loop in yours.",
+        advice: "The machine is overloaded. Stop other programs, use fewer nodes, or check your \
+                 code for a busy loop.",
     })
 }
 
@@ -232,9 +231,10 @@ fn overload(storm: &Storm) -> Option<MissingEvidence> {
 fn stale_answers(storm: &Storm) -> Option<String> {
     let count = Some(storm.programs()?.router.stale_answers()).filter(|count| *count > 0)?;
     Some(format!(
-        "`seq-kv` gave {} before this failure, as it may: a node can miss the writes of others. \
-         To read the latest state, first write a new value to any key, or use `lin-kv`.",
-        counted(count, "stale answer", "stale answers")
+        "`seq-kv` returned {} before this failure. That's allowed, since it doesn't guarantee \
+         that a node sees other nodes' latest writes. To read the latest state, first write a \
+         new value to any key, or use `lin-kv`.",
+        counted(count, "stale response", "stale responses")
     ))
 }
 
@@ -252,22 +252,22 @@ fn missing_evidence(clients: &Clients<'_>) -> Option<MissingEvidence> {
     if answered < MIN_ANSWERS && answered * 100 < requests * MIN_ANSWERED_PERCENT {
         return Some(MissingEvidence {
             reason: format!("only {answered} of {} requests were answered", grouped(requests)),
-            advice: "Find out why the nodes refuse requests or stay silent, or let the storm last \
-                longer.",
+            advice: "Find out why the nodes are rejecting or ignoring requests, or run the test \
+                     for longer.",
         });
     }
     if let Some(kind) = clients.unanswered_type().filter(|_| storm.follows_maelstrom()) {
         return Some(MissingEvidence {
-            reason: format!("no `{kind}` was answered"),
+            reason: format!("no `{kind}` request succeeded"),
             advice: "As in Maelstrom, each type of request must succeed at least once.",
         });
     }
     let missing: Vec<_> = storm.missing_faults().iter().map(Fault::to_string).collect();
     if !missing.is_empty() {
         return Some(MissingEvidence {
-            reason: format!("these faults did not happen: {}", missing.join(", ")),
-            advice: "Faults of the network need several nodes that send each other messages. \
-                Choose others with --faults.",
+            reason: format!("these faults were never injected: {}", missing.join(", ")),
+            advice: "Network faults require multiple nodes that send messages to each other. \
+                     Choose different faults with --faults.",
         });
     }
     storm.journal().look(|cluster| cluster.undecided())
@@ -291,12 +291,12 @@ impl Counts {
         self.answered + self.refused + self.unanswered
     }
 
-    /// `12 requests: 9 answered, 2 refused, 1 unanswered`.
+    /// `12 requests: 9 answered, 2 rejected, 1 unanswered`.
     pub fn requests_in_words(&self) -> String {
         let all = counted(self.requests(), "request", "requests");
         let [answered, refused, unanswered] =
             [self.answered, self.refused, self.unanswered].map(grouped);
-        format!("{all}: {answered} answered, {refused} refused, {unanswered} unanswered")
+        format!("{all}: {answered} answered, {refused} rejected, {unanswered} unanswered")
     }
 }
 

@@ -55,10 +55,12 @@ impl Traffic {
         let (missing, target) = match (self.has_entries, self.has_vote_requests) {
             (true, true) => return None,
             (true, false) => ("a vote request", "an election"),
-            (false, _) => ("a leader's entries", "a leader or an election"),
+            (false, _) => ("log replication from a leader", "a leader or an election"),
         };
-        let mut note =
-            format!("No message was recognized as {missing}, so no fault was aimed at {target}.");
+        let mut note = format!(
+            "No message was recognized as {missing}, so Kvorum couldn't target {target} with \
+                 faults."
+        );
         let types = self.unrecognized.iter().map(|(name, count)| match name.as_str() {
             "" => format!("without a type ({})", grouped(*count)),
             name => format!("`{name}` ({})", grouped(*count)),
@@ -67,7 +69,10 @@ impl Traffic {
         if !types.is_empty() {
             note += &format!(" These messages were not recognized: {types}.");
         }
-        Some(note + " If the program is a Raft, name its messages and fields with --mapping.")
+        Some(
+            note + " If the program implements Raft, use --mapping to identify its messages and \
+                    fields.",
+        )
     }
 }
 

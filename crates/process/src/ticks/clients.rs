@@ -52,7 +52,9 @@ impl Clients {
             ClientOp::Write(command) => Operation::Write(command),
         };
         let mut body = protocol::request(&operation).ok_or_else(|| {
-            format!("it can't be asked for `{operation}`: Maelstrom's protocol has no delete.")
+            format!(
+                "can't send `{operation}` because Maelstrom's protocol has no delete operation."
+            )
         })?;
         if matches!(client_op, ClientOp::Write(_)) && !self.begun.insert(request) {
             return Ok(None);
@@ -74,7 +76,8 @@ impl Clients {
         let place = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
         let attempt = place.and_then(|place| self.attempts.get_mut(usize::try_from(place).ok()?));
         let attempt = attempt.filter(|attempt| client == format!("c{}", attempt.request));
-        let attempt = attempt.ok_or("has no `in_reply_to` with a `msg_id` of this client")?;
+        let attempt =
+            attempt.ok_or("has no `in_reply_to` that matches a `msg_id` from this client")?;
         let outcome = parse_outcome(&attempt.operation, body)?;
         if attempt.to != at {
             return Ok(Some(relay(attempt.to)));
@@ -99,8 +102,8 @@ fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome, St
         Ok(value) => Ok(AnswerOutcome::Executed(Some(value))),
         Err(why) => Err(format!("has a value that no client has written ({why})")),
     };
-    let answer =
-        parse_answer(operation, body).map_err(|_| format!("is no answer to `{operation}`"))?;
+    let answer = parse_answer(operation, body)
+        .map_err(|_| format!("is not a valid response to `{operation}`"))?;
     match (answer, operation) {
         (TraceAnswer::Written, Operation::Write(Command::Cas { old, .. })) => {
             executed(old.to_string())
@@ -114,7 +117,7 @@ fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome, St
             let value = &body["value"];
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             if value.is_null() || text == old.as_str() {
-                return Err("is error 22 without the other `value` that the key has".into());
+                return Err("reports error 22 but doesn't include the key's actual `value`".into());
             }
             executed(text)
         }

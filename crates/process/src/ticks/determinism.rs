@@ -41,9 +41,9 @@ impl DeterminismCheck {
         };
         Err(format!(
             "line {number} of its output differs between two runs with the same input, so the \
-             program is not deterministic. It must take time from `now` and chance from `seed`, \
-             go through sets and maps in a fixed order, and forget everything at `init`.\n  \
-             before: {}\n  now:    {}",
+             program is not deterministic. It must get the time from `now`, derive random \
+             numbers from `seed`, iterate over sets and maps in a fixed order, and reset its \
+             in-memory state on `init`.\n  before: {}\n  now:    {}",
             near(then),
             near(now)
         ))

@@ -75,7 +75,9 @@ fn read(folder: &Path, prefix: &str, files: &mut Files, room: &mut usize) -> io:
         *room = room.checked_sub(size).ok_or_else(|| {
             let (megabytes, count) =
                 (MAX_FOLDER_BYTES / 1_000_000, MAX_FOLDER_BYTES / MIN_FILE_BYTES);
-            io::Error::other(format!("it has more than {megabytes} MB, or more than {count} files"))
+            io::Error::other(format!(
+                "it contains more than {megabytes} MB or more than {count} files"
+            ))
         })?;
         if metadata.is_dir() {
             read(&entry.path(), &format!("{name}/"), files, room)?;

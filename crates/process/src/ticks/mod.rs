@@ -131,7 +131,7 @@ impl Engine for ProcessEngine {
     ) -> StepOutput {
         let cluster = &mut *lock(&self.cluster);
         if cluster.protocol_error.is_some() {
-            return StepOutput::failed("the command ends");
+            return StepOutput::failed("Kvorum is stopping");
         }
         // A new run begins.
         if matches!(event, Event::Start { .. }) && context.now == Time::ZERO {

@@ -127,7 +127,7 @@ impl Node {
         step: &mut Step<'_>,
     ) -> Result<(), StepError> {
         self.process.take_if(|_| !self.is_reusable);
-        self.folder.restore(saved).map_err(io_error("its folder can't be written"))?;
+        self.folder.restore(saved).map_err(io_error("can't write to its data folder"))?;
         if self.process.is_none() {
             let process = ProcessIo::start(program, self.folder.path());
             self.process = Some(process.map_err(|why| StepError::Fatal(format!("{why:#}")))?);
@@ -190,7 +190,7 @@ impl Node {
             format!(r#"{{"id":{number},"src":{src},"dest":"{id}","now":{now},"body":{body}}}"#);
         self.life.input = self.life.input.then(step.input.as_bytes());
         let mut process =
-            self.process.take().ok_or(StepError::Fatal("it has no process.".into()))?;
+            self.process.take().ok_or(StepError::Fatal("its process isn't running.".into()))?;
         process.send_line(&step.input);
         let result = self.read_step(&mut process, step);
         let printed = process.take_printed();
@@ -209,7 +209,7 @@ impl Node {
         self.process = Some(process);
         // It is unknown whether the step saved or sent first. The program gets the benefit of the
         // doubt.
-        let saved = self.folder.change().map_err(io_error("its folder can't be copied"))?;
+        let saved = self.folder.change().map_err(io_error("can't copy its data folder"))?;
         step.effects.splice(..0, saved.map(|files| self.effect(EffectKind::Save(files))));
         Ok(())
     }
@@ -260,7 +260,10 @@ impl Node {
                 step.shared.clients.answer(id, (&message.dest, &message.body), relay)?
             }
             Address::Service(_) => {
-                return Err("goes to a service, and simulated time has none".into());
+                return Err(
+                    "is addressed to a service, but services aren't available in simulated time"
+                        .into(),
+                );
             }
         };
         step.effects.extend(does.map(|does| self.effect(does)));
@@ -276,13 +279,13 @@ impl Node {
                 Ok(false)
             }
             Some("init_ok") => {
-                Err("has no `\"ticks\": true`, so the program runs only in real time \
-                    (docs/test-your-system/simulated-time.md has what to add)"
+                Err("doesn't include `\"ticks\": true`, so the program runs only in real time \
+                     (see docs/test-your-system/simulated-time.md for what to add)"
                     .into())
             }
             Some("done") if self.life.has_asked_for_ticks => {
                 let done = DoneMessage::deserialize(body)
-                    .map_err(|why| format!("can't be read ({why})"))?;
+                    .map_err(|why| format!("can't be parsed ({why})"))?;
                 if self.life.due != done.next_tick {
                     self.life.due = done.next_tick;
                     step.effects.push(self.timer(step.context));
@@ -291,7 +294,7 @@ impl Node {
                 Ok(true)
             }
             Some("done") => Err("ends the first step without an `init_ok`".into()),
-            _ => Err(format!("goes to {KVORUM}, but is neither `init_ok` nor `done`")),
+            _ => Err(format!("is addressed to {KVORUM} but is neither `init_ok` nor `done`")),
         }
     }
 }

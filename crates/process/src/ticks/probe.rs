@@ -30,8 +30,8 @@ pub fn asks_for_ticks(program: &NodeCommand) -> Result<bool> {
             // is reported there.
             Err(StepError::Ended(_)) => return Ok(false),
             Err(StepError::Fatal(_)) => bail!(
-                "`{program}` does not answer `init`. It must print `init_ok` as one line of JSON, \
-                 and flush stdout."
+                "`{program}` didn't respond to `init`. It must print `init_ok` as one line of \
+                 JSON and flush stdout."
             ),
         }
     }

@@ -82,7 +82,7 @@ impl ProcessIo {
             if self.output.len() > MAX_STDOUT_BYTES {
                 let megabytes = MAX_STDOUT_BYTES / 1_000_000;
                 return Err(StepError::Fatal(format!(
-                    "it writes more than {megabytes} MB in one step."
+                    "it wrote more than {megabytes} MB in one step."
                 )));
             }
             self.receive()?;
@@ -144,8 +144,8 @@ impl ProcessIo {
             return Err(self.ended());
         }
         Err(StepError::Fatal(format!(
-            "it has not written `done` within {} s of real time. Look for an endless loop, or for \
-             output that is not flushed.",
+            "it didn't print `done` within {} s of real time. Check for an infinite loop or \
+             unflushed output.",
             self.timeout.as_secs()
         )))
     }
@@ -161,8 +161,8 @@ impl ProcessIo {
             self.printed.push(b'\n');
         }
         StepError::Ended(match status {
-            Some(status) => format!("its process has ended ({status})"),
-            None => "its process has closed stdout".to_owned(),
+            Some(status) => format!("its process exited ({status})"),
+            None => "its process closed stdout".to_owned(),
         })
     }
 }

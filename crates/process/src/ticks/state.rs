@@ -26,7 +26,7 @@ impl DoneMessage {
     pub(super) fn memory(self, before: &ProgramValue) -> Result<ProgramValue, String> {
         let roles = ["follower", "candidate", "leader"];
         if self.state.as_deref().is_some_and(|state| !roles.contains(&state)) {
-            return Err("has a `state` that is not follower, candidate or leader".into());
+            return Err("has a `state` other than follower, candidate, or leader".into());
         }
         let log = self.whole_log(before.get("log"))?;
         let voted_for = self.voted_for.as_deref().map_or(ProgramValue::Null, ProgramValue::text);
@@ -48,7 +48,9 @@ impl DoneMessage {
         let known = before.and_then(ProgramValue::as_list).unwrap_or_default();
         let kept = known.get(..self.log_kept).ok_or_else(|| {
             let (kept, known) = (self.log_kept, known.len());
-            format!("has `log_kept` {kept}, but the log reported since `init` has {known} entries")
+            format!(
+                "sets `log_kept` to {kept}, but the log reported since `init` has {known} entries"
+            )
         })?;
         if before.is_some() && entries.is_empty() && kept.len() == known.len() {
             return Ok(before.cloned());

@@ -54,10 +54,10 @@ pub enum Breach {
 
 impl fmt::Display for Breach {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("The program was stopped: ")?;
+        f.write_str("The program was stopped because ")?;
         let variable = match self {
             Self::Time { handler: Some(name), seconds } => {
-                write!(f, "one call of `{name}` took more than {seconds} s.")?;
+                write!(f, "a call to `{name}` took more than {seconds} s.")?;
                 STEP_VARIABLE
             }
             Self::Time { handler: None, seconds } => {
@@ -65,10 +65,10 @@ impl fmt::Display for Breach {
                 STEP_VARIABLE
             }
             Self::Memory { megabytes } => {
-                write!(f, "its runs need more than {megabytes} MB of memory.")?;
+                write!(f, "running it took more than {megabytes} MB of memory.")?;
                 MEMORY_VARIABLE
             }
         };
-        write!(f, " {variable} sets this limit.")
+        write!(f, " Set {variable} to change this limit.")
     }
 }

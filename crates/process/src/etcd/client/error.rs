@@ -30,25 +30,24 @@ impl fmt::Display for ClientError {
         match self {
             Self::NoMajority => write!(
                 f,
-                "no leader with a majority can be reached, so nothing was changed; /cluster shows \
-                 the members"
+                "no leader with a majority can be reached, so nothing was changed; see /cluster \
+                 for each member's status"
             ),
             Self::NotSent(why) => write!(f, "{why}; nothing was changed"),
-            Self::Unanswered(why) => write!(f, "{why}; /cluster shows whether a majority runs"),
+            Self::Unanswered(why) => write!(f, "{why}; check /cluster to see if a majority is up"),
             Self::UnknownFate(why) => write!(
                 f,
-                "{why}: the write may or may not have happened, so read the key before you repeat \
-                 it"
+                "{why}: the write may or may not have happened, so read the key before you retry"
             ),
             Self::MissingRevision => {
-                write!(f, "etcd has compacted its history while the keys were read: try again")
+                write!(f, "etcd compacted its history while the keys were being read; try again")
             }
             Self::Full(why) => {
                 write!(f, "{why}. If this write filled the database, it may have been stored")
             }
             Self::TooLarge => write!(
                 f,
-                "this request is above the limit of etcd (its --max-request-bytes); nothing was \
+                "this request exceeds etcd's size limit (--max-request-bytes), so nothing was \
                  changed"
             ),
             Self::Denied(why) | Self::Refused(why) | Self::Unreadable(why) => f.write_str(why),

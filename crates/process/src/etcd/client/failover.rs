@@ -172,7 +172,7 @@ impl Client {
     ) -> Result<Value, ApiError> {
         let url = self.url(target.node);
         let url =
-            url.ok_or_else(|| ApiError::Unreachable("it is not among the endpoints".into()))?;
+            url.ok_or_else(|| ApiError::Unreachable("no endpoint is known for this node".into()))?;
         tokio::select! {
             biased;
             answer = self.api.ask(&url, path, body, target.time_limit) => answer,

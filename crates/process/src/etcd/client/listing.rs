@@ -113,8 +113,8 @@ impl Reader<'_> {
         self.bytes += text.len();
         if self.bytes > MAX_BYTES {
             return Err(ClientError::Unreadable(format!(
-                "a listing can have at most {} MB: use /keys with `limit`, or \
-                 `etcdctl snapshot save`",
+                "the listing exceeds the {} MB limit; use /keys with `limit`, or run `etcdctl \
+                 snapshot save`",
                 MAX_BYTES / 1_000_000
             )));
         }

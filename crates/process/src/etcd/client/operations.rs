@@ -16,7 +16,7 @@ impl Client {
         target: &Target,
     ) -> Result<TraceAnswer, ClientError> {
         let (path, body) = api_request(operation)
-            .ok_or_else(|| ClientError::Refused("a client can't change the members".into()))?;
+            .ok_or_else(|| ClientError::Refused("a client can't change the membership".into()))?;
         match self.send_raw(target, path, &body).await {
             Ok(answer) => parse_response(operation, &answer),
             // A learner serves only stale reads.
@@ -78,7 +78,7 @@ fn found_value(range: &Value) -> Result<Option<String>, ClientError> {
     let value = value_of(pair)?;
     match store::Value::new(value.as_str()) {
         Ok(_) => Ok(Some(value)),
-        Err(why) => Err(ClientError::Unreadable(format!("{why}: read it with etcdctl"))),
+        Err(why) => Err(ClientError::Unreadable(format!("{why}; use etcdctl to read it"))),
     }
 }
 
@@ -94,6 +94,6 @@ fn no_text(subject: &str, pair: &Value) -> ClientError {
     let key = String::from_utf8(decoded(pair, "key"))
         .unwrap_or_else(|key| key.as_bytes().escape_ascii().to_string());
     ClientError::Unreadable(format!(
-        "{subject} `{key}` is not UTF-8, and Kvorum serves only text: read it with etcdctl"
+        "{subject} `{key}` is not UTF-8, and Kvorum only supports text; use etcdctl to read it"
     ))
 }

@@ -69,7 +69,7 @@ impl Judge for Broadcast {
         let Some((first, earlier)) = missing.next() else { return Ok(()) };
         let (node, count, all) = (call.node, missing.count() + 1, self.acknowledged.len());
         let sentence = format!(
-            "{node} still lacks {count} of {all} acknowledged messages, the first being {first}"
+            "{node} is still missing {count} of {all} acknowledged messages, starting with {first}"
         );
         Err(WrongAnswer { sentence, earlier: Some(earlier.clone().into()) })
     }
@@ -100,12 +100,12 @@ impl Broadcast {
             Some(Value::Array(messages)) => messages.as_slice(),
             // Go writes an empty slice as null.
             Some(Value::Null) => &[],
-            _ => return Err(format!("{node} answers a read without the list `messages`")),
+            _ => return Err(format!("{node} responded to a read without a `messages` list")),
         };
         let mut is_present = vec![false; self.sent.len()];
         for message in messages {
             let invented =
-                || format!("{node} has the message {}, which nobody sent", excerpt(message));
+                || format!("{node} returned the message {}, which nobody sent", excerpt(message));
             is_present[self.sent_message(message).ok_or_else(invented)?] = true;
         }
         Ok(is_present)

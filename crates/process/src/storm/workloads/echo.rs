@@ -17,6 +17,6 @@ impl Judge for Echo {
         if sent == echoed {
             return Ok(());
         }
-        Err(format!("{} echoes {} instead of {sent}", call.node, excerpt(echoed)).into())
+        Err(format!("{} echoed {} instead of {sent}", call.node, excerpt(echoed)).into())
     }
 }

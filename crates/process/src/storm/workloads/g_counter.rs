@@ -36,7 +36,8 @@ impl Judge for Counter {
         if value <= possible {
             return Ok(());
         }
-        Err(self.flaw(format!("{node} reads {value}, but clients have added at most {possible}")))
+        Err(self
+            .flaw(format!("{node} returned {value}, but clients have added at most {possible}")))
     }
 
     fn refused(&mut self, request: &Value) {
@@ -53,7 +54,7 @@ impl Judge for Counter {
             return Ok(());
         }
         Err(self.flaw(format!(
-            "{node} still reads {value}, but the acknowledged additions sum to {sum}"
+            "{node} still returns {value}, but the acknowledged additions sum to {sum}"
         )))
     }
 }
@@ -66,5 +67,5 @@ impl Counter {
 
 fn value(Call { node, answer, .. }: &Call) -> Result<u64, String> {
     let value = answer.body["value"].as_u64();
-    value.ok_or_else(|| format!("{node} answers a read without a whole number in `value`"))
+    value.ok_or_else(|| format!("{node} responded to a read without a whole number in `value`"))
 }

@@ -84,7 +84,7 @@ impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (request, answer) =
             (excerpt(&self.request), excerpt(&exact::canonical(&self.answer.written)));
-        write!(f, "at {} {} answers {request} with {answer}", self.at, self.node)
+        write!(f, "at {}, {} responded to {request} with {answer}", self.at, self.node)
     }
 }
 
@@ -102,7 +102,7 @@ pub(in crate::storm) async fn greet(
     if answer.is_some_and(|answer| is_success(&request, &answer.body)) {
         return Ok(());
     }
-    let predicate = format!("has not acknowledged the request {}", request["type"]);
+    let predicate = format!("didn't acknowledge the {} request", request["type"]);
     let sentence = format!("it {predicate}.");
     storm.journal().count_problem(node.0, &sentence);
     storm.journal().record(TraceEventKind::Problem { node: node.0, sentence });
@@ -133,8 +133,8 @@ pub(in crate::storm) async fn call(
                 return Ok(None);
             }
             let is_timeout = error.is_none();
-            let answer = error.map_or("nothing that counts".into(), |error| excerpt(&error.body));
-            let sentence = format!("{node} answers {} with {answer}", excerpt(&request));
+            let answer = error.map_or("no valid response".into(), |error| excerpt(&error.body));
+            let sentence = format!("{node} was sent {} and returned {answer}", excerpt(&request));
             return Err(Failure { is_timeout, ..Failure::new(property, storm.now(), sentence) });
         }
     };
@@ -145,7 +145,7 @@ pub(in crate::storm) async fn call(
         judge.borrow_mut().answered(&call)
     } else {
         let kind = excerpt(&call.answer.body["type"]);
-        Err(format!("{node} answers with the type {kind}").into())
+        Err(format!("{node} responded with the unexpected type {kind}").into())
     };
     judged.map_err(|flaw| failure(storm, &call, flaw))?;
     Ok(Some(call))
@@ -171,7 +171,7 @@ pub(in crate::storm) async fn read_all_nodes(
     let until = Instant::now() + storm.beat * storm.plan.convergence;
     let readers = (0..storm.nodes.len()).map(async |index| {
         let route = clients.route(index);
-        let silence = format!("{} did not answer after all faults were restored", route.node);
+        let silence = format!("{} didn't respond after all faults were cleared", route.node);
         loop {
             let is_last = Instant::now() >= until;
             let answered = final_call(clients, judge, route);

@@ -156,7 +156,7 @@ pub(in crate::storm) async fn read_all_keys(
                     clients.before_retry().await;
                 }
             };
-            clients.with_liveness_timeout("no node answered a final read", answered).await?;
+            clients.with_liveness_timeout("no node responded to a final read", answered).await?;
         }
         Ok(())
     });

@@ -20,9 +20,9 @@ impl Judge for UniqueIds {
     fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
         let id = exact::fields(&call.answer.written)
             .remove("id")
-            .ok_or_else(|| format!("{} answers without `id`", call.node))?;
+            .ok_or_else(|| format!("{} responded without an `id`", call.node))?;
         self.0.insert(id.clone(), call.clone()).map_or(Ok(()), |earlier| {
-            let sentence = format!("the id {} is generated twice", excerpt(&id));
+            let sentence = format!("the ID {} was generated twice", excerpt(&id));
             Err(WrongAnswer { sentence, earlier: Some(earlier.into()) })
         })
     }
