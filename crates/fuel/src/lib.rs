@@ -6,7 +6,8 @@
 //! and bulk copies and fills cost one unit per 32 bytes. The module traps when it runs out, so the
 //! host refills the counter before each call.
 //!
-//! Use [`metered`] to add the counter, or [`confined`] to limit the module's memory as well.
+//! Use [`metered`] to add the counter to a trusted module. For untrusted modules, use [`confined`],
+//! which also charges fuel for function calls and limits memory.
 
 use std::error::Error;
 

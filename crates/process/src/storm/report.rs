@@ -265,7 +265,7 @@ fn missing_evidence(clients: &Clients<'_>) -> Option<MissingEvidence> {
     let missing: Vec<_> = storm.missing_faults().iter().map(Fault::to_string).collect();
     if !missing.is_empty() {
         return Some(MissingEvidence {
-            reason: format!("these faults were never injected: {}", missing.join(", ")),
+            reason: format!("these faults never occurred: {}", missing.join(", ")),
             advice: "Network faults require multiple nodes that send messages to each other. \
                      Choose different faults with --faults.",
         });

@@ -59,7 +59,7 @@ impl Traffic {
         };
         let mut note = format!(
             "No message was recognized as {missing}, so Kvorum couldn't target {target} with \
-                 faults."
+             faults."
         );
         let types = self.unrecognized.iter().map(|(name, count)| match name.as_str() {
             "" => format!("without a type ({})", grouped(*count)),
