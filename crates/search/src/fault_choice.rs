@@ -125,13 +125,15 @@ impl FaultChoice {
     pub fn check(&self, engine: &str, supports: impl Fn(Fault) -> bool) -> Result<(), String> {
         if let Some(fault) = self.only.iter().flatten().find(|fault| self.leaves_out(**fault)) {
             return Err(format!(
-                "--faults has both `{fault}` and `no-{fault}`. Remove one of them."
+                "--faults includes both `{fault}` and `no-{fault}`. Remove one of them."
             ));
         }
         match Fault::all().find(|fault| self.allows(*fault, false) && !supports(*fault)) {
             Some(fault) => {
                 let supported = names(Fault::all().filter(|fault| supports(*fault)));
-                Err(format!("{engine} can't use the fault {fault}. It can use {supported}."))
+                Err(format!(
+                    "{engine} doesn't support the `{fault}` fault. It supports {supported}."
+                ))
             }
             None => Ok(()),
         }
@@ -182,8 +184,9 @@ impl FromStr for FaultChoice {
         let named = |word: &str| {
             Fault::all().find(|fault| fault.name() == word).ok_or_else(|| {
                 format!(
-                    "`{word}` is not a fault. Choose from {}, separated by commas; `no-kill` \
-                     leaves one out, and `none` all",
+                    "`{word}` is not a fault. Choose from {}, separated by commas. To exclude a \
+                     fault, prefix it with `no-`, as in `no-kill`. To turn off all faults, use \
+                     `none`",
                     names(Fault::all())
                 )
             })

@@ -43,7 +43,7 @@ impl SearchJudgments {
         for (property, mut judgment) in judgments {
             if has_bad_luck && property == Property::Liveness.name() {
                 judgment =
-                    Judgment::not_judged("a run stalled by chance", "Let the test last longer.");
+                    Judgment::not_judged("a run stalled by chance", "Run the test for longer.");
             }
             let known = earlier.iter().find(|(known, _)| *known == property);
             if let (
@@ -77,7 +77,10 @@ impl SearchJudgments {
     pub fn inconclusive(&self) -> Option<MissingEvidence> {
         let property = self.essential?;
         let missing = judgment_of(&self.judgments, property)?.missing_evidence()?;
-        Some(MissingEvidence { reason: format!("no run has judged {property}"), ..*missing })
+        Some(MissingEvidence {
+            reason: format!("none of the runs could check {property}"),
+            ..*missing
+        })
     }
 }
 

@@ -1,20 +1,29 @@
-//! Swarm testing: random clusters under random faults, to find a run that the judges reject.
+//! Searches for bugs by injecting random faults into simulated clusters until a checker reports a
+//! violation.
 //!
-//! Everything about a run follows from its seed: the size, the workload, the network, the kinds of
-//! faults and their times. A run has only some of the kinds, since one fault can hide what another
-//! would show (Groce et al., "Swarm Testing", 2012). In some runs every new leader is attacked.
-//! Optionally, the faults of some runs target a rule (`aim.rs`). The faults are followed by a quiet
-//! period in which nearly everything is repaired: a leader must then be elected within a bounded
-//! time, and all stores must agree. `programs.rs` has the differences for nodes that run programs,
-//! and `bursts.rs` the short trials for programs that don't implement Raft. [`SteeredSearch`] adds
-//! runs that build on each other, for bugs that need a long history.
+//! Each run, called a trial, is generated from a seed. The seed determines the cluster size, the
+//! workload, the network conditions, and the schedule of faults. A trial uses only some kinds of
+//! faults, because one fault can hide a bug that another would expose (Groce et al., "Swarm
+//! Testing", 2012). Some trials attack every new leader, and a search can also target the situation
+//! that a particular Raft rule guards against (`aim.rs`). A trial ends with a quiet period in which
+//! nearly all faults are repaired. The cluster then has a limited time to elect a leader and bring
+//! all of its stores into agreement.
 //!
-//! Storms on real processes share the list of faults (`fault_choice.rs`) and the [`scenarios`] with
-//! these trials.
+//! `kvorum swarm` and the app run one independent trial per seed, because links and scripts
+//! identify a trial by its seed. `kvorum test` uses [`SteeredSearch`], which also builds on earlier
+//! runs to reach bugs that take a long sequence of events to trigger. Even a correct Raft
+//! implementation can stall by chance, so the steered search ignores a stall unless it persists or
+//! recurs (`stalls.rs`). Other searches don't make this exception.
 //!
-//! `kvorum test` uses the steered search. `kvorum swarm` and the page play one trial for each seed,
-//! because seeds are stored in links and scripts. Only the steered search excuses a stall that
-//! neither lasts nor recurs (`stalls.rs`).
+//! Start with [`Search`], and then read `setup.rs` to see how a trial is generated. The other main
+//! modules are:
+//!
+//! - `shrink.rs` reduces a failing run to a small counterexample.
+//! - `causes/` finds the lines in a user's program that led to a failure.
+//! - `programs.rs` adapts trials to nodes that run a user's program.
+//! - `bursts.rs` provides short trials for programs that don't implement Raft.
+//! - `fault_choice.rs` and [`scenarios`] define the faults and scenarios, which are also used to
+//!   test real processes.
 
 mod activity;
 mod aim;
@@ -126,7 +135,7 @@ impl std::fmt::Display for Finding {
         match self {
             Self::Broken(at, violation) => write!(f, "at {at}: {violation}"),
             Self::Stuck => {
-                write!(f, "{QUIET} after all faults were repaired, the nodes still do not agree")
+                write!(f, "the nodes still do not agree {QUIET} after all faults were repaired")
             }
         }
     }

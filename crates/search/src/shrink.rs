@@ -1,13 +1,18 @@
-//! Shrinks a run that breaks a property: to the fewest nodes, then the fewest actions, then the
-//! shortest text and the fewest events.
+//! Reduces a run that violates a property to a counterexample that's small enough to read.
 //!
-//! A run is a function of its configuration and its timed actions. So shrinking means to leave out
-//! actions, to simplify them or to move them earlier, and to test whether the property still breaks
-//! (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). While a run
-//! is shrunk, its actions are identified by time only, since the number of events before them
-//! changes with everything that is left out. If the failure needs an action between two
-//! events of one instant, actions also keep their places within their instants. The effort is
-//! bounded in events, so no clock is needed.
+//! A run is fully determined by its configuration and its timed actions. The shrinker can therefore
+//! remove actions, simplify them, or move them earlier, and then replay the run to see whether it
+//! still violates the property (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
+//! Input", 2002). It minimizes the number of nodes first, then the number of actions, and finally
+//! the sum of the script's length and the number of events.
+//!
+//! A recording stores both the time of each action and the number of events before it. Removing an
+//! action changes those counts, so the shrinker normally schedules actions by time alone. If the
+//! failure depends on an action falling between two simultaneous events, each action also keeps its
+//! position among the events that share its timestamp.
+//!
+//! The entry point is [`shrink()`]. Its budget, [`Effort`], is measured in simulated events, so the
+//! shrinker doesn't need a clock.
 
 use std::collections::BTreeMap;
 

@@ -165,7 +165,7 @@ impl Cluster {
         let words = if self.speaks_raft() {
             "there is no leader"
         } else {
-            "no message of the program looks like Raft, so no leader is known"
+            "the leader is unknown because none of the program's messages look like Raft"
         };
         UnmetExpectation(words.to_string())
     }

@@ -67,7 +67,7 @@ impl fmt::Display for Phase {
             Belief::Unknown if self.has_campaigned => write!(f, "had run for election")?,
             Belief::Unknown => write!(f, "had an unknown role")?,
             Belief::Follower => write!(f, "was a follower")?,
-            Belief::NoLeader => write!(f, "knew no leader")?,
+            Belief::NoLeader => write!(f, "had no known leader")?,
             Belief::Follows(leader) => write!(f, "followed {leader}")?,
             Belief::Leads => write!(f, "acted as the leader")?,
         }
@@ -75,8 +75,8 @@ impl fmt::Display for Phase {
             write!(f, " for {}", span_text(span, self.is_rough))?;
         }
         match (self.has_campaigned && self.belief != Belief::Unknown, self.term) {
-            (true, Some(term)) => write!(f, ", and ran for election up to term {term}")?,
-            (true, None) => write!(f, ", and ran for election")?,
+            (true, Some(term)) => write!(f, " and ran for election up to term {term}")?,
+            (true, None) => write!(f, " and ran for election")?,
             (false, Some(term)) => write!(f, " in term {term}")?,
             (false, None) => {}
         }

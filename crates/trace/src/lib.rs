@@ -1,16 +1,23 @@
-//! Shows a real cluster (etcd or any program) with the same types and sentences as a simulated one.
+//! Reconstructs the state of a real cluster, such as etcd or your own program, so that Kvorum can
+//! display and check it with the same types and wording that it uses for a simulated cluster.
 //!
-//! An observer writes a [`trace`], one event per line. [`Cluster`] deduces the known state at an
-//! instant from it (`deduction.rs` does so for messages), and [`Observation`] keeps the history, so
-//! that a page can rewind while the cluster keeps running. State that was not observed stays
-//! unknown. This crate needs no browser or network: `kvorum_process` watches the processes and
-//! their traffic.
+//! The input is a [`trace`], which lists observed events, one per line. [`Cluster`] uses these
+//! events to work out the state at a given moment, and treats anything that wasn't observed as
+//! unknown. [`Observation`] keeps the history, which lets you rewind in the app while the cluster
+//! keeps running. This crate doesn't need a browser or a network, because `kvorum_process` does the
+//! work of watching the processes and their traffic.
 //!
-//! `dialect/` interprets a program's messages, and `capabilities.rs` lists the commands that each
-//! kind of system supports. `twin.rs` starts a simulated cluster beside a real one. `expect.rs`
-//! checks a script's expectations, `judges/` checks the properties, and `readers/` converts logs
-//! and other tools' output to traces. `leadership/` finds out from logs why the leader changed,
-//! and `knowledge.rs` what each node knew. `simulated.rs` writes the trace of a simulated run.
+//! Start with `trace.rs` for the format, and then read `cluster.rs`. The other main modules are:
+//!
+//! - `readers/` converts logs and the output of other tools into traces.
+//! - `simulated.rs` writes a trace of a simulated run.
+//! - `dialect/` recognizes the Raft messages that a program sends.
+//! - `deduction.rs` infers the state of the nodes from their messages.
+//! - `judges/` checks Raft's properties, and `expect.rs` checks a script's expectations.
+//! - `leadership/` uses logs to explain why the leader changed.
+//! - `knowledge.rs` tracks what each node knew about the leader.
+//! - `capabilities.rs` defines which commands each kind of system supports.
+//! - `twin.rs` starts a simulated cluster alongside a real one.
 
 mod capabilities;
 mod causes;

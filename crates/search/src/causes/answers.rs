@@ -58,18 +58,23 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     let word = |value: Option<&Value>| {
         value.map_or("null".to_owned(), |value| format!("{:?}", value.as_str()))
     };
-    let mut background =
-        format!("{} answered {}, but its own log gives {}", step.node(), word(answer), word(right));
+    let mut background = format!(
+        "{} responded with {}, but according to its own log, the value is {}",
+        step.node(),
+        word(answer),
+        word(right)
+    );
     let Some(write) = writes.iter().rfind(|write| write.explains(answer)) else {
         return Some(Explanation::new(Some(background), []));
     };
     let fault = match (write.is_repeated, write.before == write.after) {
         (true, _) => "which repeats an earlier request, had taken effect again",
-        (_, true) => "which must change nothing, had taken effect",
+        (_, true) => "which should have changed nothing, had taken effect",
         _ => "had not taken effect",
     };
     let comma = if write.before == write.after { "," } else { "" };
-    background += &format!(": as if entry {} (`{}`){comma} {fault}", write.index, write.command);
+    background +=
+        &format!(". It's as if entry {} (`{}`){comma} {fault}", write.index, write.command);
     // Of a repeated request, the snapshot must remember the first execution.
     let first = writes.iter().find(|other| std::ptr::eq(other.command, write.command))?;
     // The store has the key, and the table of executed requests has not.
@@ -142,7 +147,8 @@ pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
     });
     let (past, line, request, arrival) = unearned.last()?;
     let background = format!(
-        "{} answered request {request} at {}, although another entry had replaced it",
+        "{} responded to request {request} at {}, even though the request's entry had been \
+         overwritten",
         past.step.node(),
         past.at
     );

@@ -124,7 +124,7 @@ pub(super) fn inherited(history: &History, harm: Option<u32>) -> Option<Explanat
 }
 
 fn lack_of(peer: NodeId, index: u64) -> String {
-    format!("{peer} does not have its entry {index}")
+    format!("{peer} doesn't have the leader's entry {index}")
 }
 
 /// Finds the step in which a leader has got a number that this fact contradicts.
@@ -221,12 +221,13 @@ fn raised(
 fn kept_at_election(election: &PastStep, number: &PeerNumber) -> Explanation {
     let PastStep { step, memory, at, .. } = election;
     let origin = if number.is_in(step, step.memory.as_ref()) {
-        "left from an earlier term"
+        "left over from an earlier term"
     } else {
-        "although no follower has confirmed anything"
+        "although no follower had confirmed anything"
     };
     let (node, path, value) = (step.node(), number.path.join("."), number.value);
-    let background = format!("{node} became the leader at {at} with `{path}` at {value}, {origin}");
+    let background =
+        format!("{node} became the leader at {at} with `{path}` set to {value}, {origin}");
     let (evaluations, others) = (election.evaluations(), numbers_of_peers(step, memory));
     let skips = |evaluation: &&Evaluation| {
         evaluation.value.as_deref() == Some("false") && evaluation.site.controls == [number.name()]

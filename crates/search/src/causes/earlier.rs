@@ -57,7 +57,7 @@ fn unsaved_copy(history: &History, index: Index) -> Option<Explanation> {
     // A program of the first exercises saves nothing at all.
     history.own().find(saves)?;
     let (node, at) = (appending.step.node(), appending.at);
-    let background = format!("{node} appended entry {index} at {at}, and has not saved it");
+    let background = format!("{node} appended entry {index} at {at} but hasn't saved it");
     let cause = appending.last_change_of(&name_of(&appending.step, StateField::Log)?);
     Some(Explanation::new(Some(background), cause))
 }
@@ -91,12 +91,12 @@ fn unreset_tally(history: &History, misstep: &Misstep, harm: Option<u32>) -> Opt
         };
         now.filter(|now| Some(*now) != then && has_peer(now))?;
         let background =
-            format!("{node} began this election at {at}, with earlier votes in `{tally}`");
+            format!("{node} started this election at {at} with earlier votes still in `{tally}`");
         return Some(Explanation::new(Some(background), [campaign.cause(change)]));
     }
     // The reset belongs after the other changes of the function that raises the term.
     let last = campaign.end_of_change(&name_of(step, StateField::Term)?)?;
-    let background = format!("{node} began this election at {at}, and left `{tally}` as it was");
+    let background = format!("{node} started this election at {at} without resetting `{tally}`");
     Some(Explanation::new(Some(background), [last]))
 }
 
@@ -111,7 +111,7 @@ fn unnoted_vote(history: &History) -> Option<Explanation> {
     }
     // A program that never notes its own vote may hide the field from the layout.
     let omission = match name_of(step, StateField::Vote) {
-        Some(vote) => format!("without noting its own in `{vote}`"),
+        Some(vote) => format!("but didn't record its own vote in `{vote}`"),
         None => "which counts as a vote for itself".to_owned(),
     };
     let background = format!("{candidate} asked for votes at {}, {omission}", first.at);
@@ -191,7 +191,7 @@ fn place_of_save(past: &PastStep, field: StateField) -> Option<Explanation> {
         is_false && evaluation.parent == change.parent && evaluation.site.controls.is_empty()
     };
     let skip = later.iter().find(may_skip).map(|skip| Cause::of(&past.step.source, skip));
-    let last = Cause { part: "no save follows this".to_owned(), ..last };
+    let last = Cause { part: "nothing is saved after this".to_owned(), ..last };
     Some(Explanation::new(None, [last].into_iter().chain(skip)))
 }
 
@@ -234,10 +234,10 @@ fn role_without_timer(history: &History) -> Option<Explanation> {
     }
     let (node, role) = (past.step.node(), past.step.after.stance?);
     if matches!(past.step.event, Event::Start { .. }) {
-        let background = format!("{node} started at {}, and set no timer then", past.at);
+        let background = format!("{node} started at {} without setting a timer", past.at);
         return Some(Explanation::new(Some(background), restored(past).causes));
     }
-    let background = format!("{node} became a {role} at {}, and set no timer then", past.at);
+    let background = format!("{node} became a {role} at {} without setting a timer", past.at);
     let cause = past.last_change_of(&name_of(&past.step, StateField::Role)?);
     Some(Explanation::new(Some(background), cause))
 }
@@ -273,7 +273,7 @@ fn restart(past: &PastStep) -> Option<Explanation> {
         .filter(|evaluation| evaluation.parent.is_none() || reads_disk(evaluation));
     let at_restart = |evaluation| {
         let cause = Cause::of(source, evaluation);
-        let part = format!("at a restart, {}", cause.part);
+        let part = format!("on restart, {}", cause.part);
         Cause { part, ..cause }
     };
     Some(Explanation::new(None, own.map(at_restart)))

@@ -72,9 +72,8 @@ fn left_behind(history: &History, past: &PastStep, harm: Option<u32>) -> Option<
     );
     let (name, _) = memory.nested_fields().filter(|(name, _)| read.contains(name)).find(is_left)?;
     let (node, at) = (past.step.node(), past.at);
-    let background = format!(
-        "{node} restored a snapshot up to entry {last} at {at}, and left `{name}` as it was"
-    );
+    let background =
+        format!("{node} restored a snapshot up to entry {last} at {at} without updating `{name}`");
     Some(Explanation::new(Some(background), [past.cause(raise)]))
 }
 

@@ -136,7 +136,7 @@ impl History {
             .iter()
             .filter(|evaluation| !evaluation.site.is_in_helper && names(evaluation) > 0);
         let cause = Cause::of(&sender.step.source, own.max_by_key(names)?);
-        Some(sender.dated(Cause { part: "this made the message".to_owned(), ..cause }))
+        Some(sender.dated(Cause { part: "this built the message".to_owned(), ..cause }))
     }
 
     /// The steps of the node that went wrong, the latest first.

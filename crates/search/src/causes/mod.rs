@@ -103,12 +103,12 @@ impl Cause {
         let part = match (site.kind, &evaluation.value, site.mutates.first()) {
             (SiteKind::Condition, Some(value), _) => format!("this condition was {value}"),
             (SiteKind::Return, Some(value), _) => format!("this returned {value}"),
-            (SiteKind::Return, None, _) => "this made the result".to_owned(),
+            (SiteKind::Return, None, _) => "this produced the result".to_owned(),
             (.., Some(name)) => format!("this changed `{name}`"),
             (_, Some(value), _) if site.kind == SiteKind::Value || !site.assigns.is_empty() => {
-                format!("this gave {value}")
+                format!("this evaluated to {value}")
             }
-            (SiteKind::Value, ..) => "this made the value".to_owned(),
+            (SiteKind::Value, ..) => "this produced the value".to_owned(),
             _ => "this ran".to_owned(),
         };
         let line = site.first_line;

@@ -37,16 +37,18 @@ pub(super) fn stale_read(
     let (reason, topics) = if !own.is_leader() {
         ("is not the leader".to_owned(), topics.field(StateField::Role, MAIN))
     } else if let Some(PastStep { step, at, .. }) = rival {
-        let reason =
-            format!("answers as the leader of term {term}, which {} ended at {at}", step.node());
+        let reason = format!(
+            "is responding as the leader of term {term}, but {} took over at {at}",
+            step.node()
+        );
         (reason, topics.with(PEERS, SIDE).numbers(MAIN).focus(Focus::Tally))
     } else {
-        let reason = format!("has not yet committed an entry of its term {term}");
+        let reason = format!("hasn't yet committed an entry from its own term ({term})");
         (reason, topics.field(StateField::Commit, MAIN).field(StateField::Term, SIDE))
     };
     let background = format!(
-        "entry {committed} was committed before the read arrived, but the commit index of {node} \
-         is {known}: it {reason}"
+        "entry {committed} was committed before the read arrived, but {node}'s commit index is \
+         only {known}. {node} {reason}"
     );
     if rival.is_some()
         && let Some(count) = counts::inherited(history, harm)

@@ -85,11 +85,14 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
     let (peer, has) = (follower.step.node(), matching(follower));
     let background = if has < oldest {
         format!(
-            "{peer} hears from the leader {id}, but stays at {has} of its {} entries",
+            "{peer} hears from leader {id} but is stuck at {has} of the leader's {} entries",
             log.len()
         )
     } else {
-        format!("the leader {id} sends {peer} a snapshot, although {peer} has all of its entries")
+        format!(
+            "leader {id} sends {peer} a snapshot, although {peer} already has the entries that it \
+             covers"
+        )
     };
     if let Some(belief) = counts::overestimated(history, leader, peer, has) {
         return belief.prefaced(&background);
@@ -152,7 +155,7 @@ fn uncommitted_entry(history: &History, leader: &PastStep) -> Option<Explanation
     let causes =
         [refusal].into_iter().chain(inputs(refusal)).map(|evaluation| past.cause(evaluation));
     let background =
-        format!("the leader {id} gets responses, but does not commit entry {}", committed + 1);
+        format!("leader {id} receives responses but does not commit entry {}", committed + 1);
     Some(Explanation::new(Some(background), causes))
 }
 
@@ -162,7 +165,7 @@ fn waiting_request(history: &History, leader: &PastStep) -> Option<Explanation> 
     let own = || history.backwards().filter(|past| past.step.node() == id);
     let arrival = own().find(|past| matches!(past.step.event, Event::Request { .. }))?;
     let background =
-        format!("the leader {id} got a request at {}, and has not answered it", arrival.at);
+        format!("leader {id} received a request at {} but hasn't responded to it", arrival.at);
     // The first response after it shows what the answer waits for.
     let responses = own().take_while(|past| !std::ptr::eq(*past, arrival));
     let response = responses.filter(|past| matches!(past.step.event, Event::Receive { .. })).last();

@@ -48,7 +48,7 @@ fn leaderless_commit(history: &History, index: Index) -> Option<Explanation> {
         history.backwards().filter(commits).last().filter(|past| !past.step.after.is_leader())?;
     let (node, at) = (past.step.node(), past.at);
     let background =
-        format!("{node} took entry {index} for committed at {at}, before any leader did");
+        format!("{node} marked entry {index} as committed at {at}, before any leader did");
     let cause = past.last_change_of(&name_of(&past.step, StateField::Commit)?);
     Some(Explanation::new(Some(background), cause))
 }
@@ -65,7 +65,10 @@ fn misled_voter(history: &History, leader: NodeId, index: Index) -> Option<Expla
     };
     let past = history.backwards().find(is_it)?;
     let (voter, at) = (past.step.node(), past.at);
-    let background = format!("{voter} voted for {leader} at {at}, although it has entry {index}");
+    let background = format!(
+        "{voter} voted for {leader} at {at}, although {voter} has entry {index} and {leader} \
+         doesn't"
+    );
     let request = history.origin_of_message(past);
     let reasons = past.dated_causes(None, &Topics::new(&past.step).numbers(MAIN));
     Some(Explanation::new(Some(background), request.into_iter().chain(reasons)))
@@ -85,7 +88,7 @@ fn uncommitted_answer(history: &History, index: Index) -> Option<Explanation> {
         Some((past, step.effects.iter().find(|effect| answers(&effect.does))?.line))
     })?;
     let (node, at) = (past.step.node(), past.at);
-    let background = format!("{node} answered at {at}, when entry {index} was not committed");
+    let background = format!("{node} responded at {at}, when entry {index} was not committed");
     let line = past.origin(line).map_or(line, |origin| origin.line);
     Some(Explanation::new(Some(background), past.decision_for(line).map(|cause| past.dated(cause))))
 }
@@ -100,6 +103,6 @@ fn last_save(history: &History) -> Option<Explanation> {
     let background =
         format!("{} restarts with the data that it saved at {}", past.step.node(), past.at);
     let cause = past.statement_for(line)?;
-    let cause = past.dated(Cause { part: "this saved that data".to_owned(), ..cause });
+    let cause = past.dated(Cause { part: "this saved the data".to_owned(), ..cause });
     Some(Explanation::new(Some(background), [cause]))
 }

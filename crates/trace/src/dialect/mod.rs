@@ -62,8 +62,8 @@ impl Dialect {
                 _ => {
                     let part = excerpt(part, 40);
                     return Err(format!(
-                        "the mapping has `{part}`, but only `types`, `fields` and `first_index` \
-                         exist"
+                        "the mapping has an unknown key, `{part}`. The valid keys are `types`, \
+                         `fields`, and `first_index`"
                     ));
                 }
             }
@@ -75,7 +75,10 @@ impl Dialect {
         for (meaning, names) in section("types", types, &TYPES)? {
             for name in names {
                 if self.types.insert(name.clone(), meaning).is_some_and(|other| other != meaning) {
-                    return Err(format!("`types` gives `{}` two meanings", excerpt(&name, 40)));
+                    return Err(format!(
+                        "`types` assigns `{}` to two different message types",
+                        excerpt(&name, 40)
+                    ));
                 }
             }
         }
@@ -111,15 +114,15 @@ fn section<T: Copy>(
         let Some((_, meant)) = known.iter().find(|(name, _)| normalized(name) == sought) else {
             let names: Vec<_> = known.iter().map(|(name, _)| *name).collect();
             return Err(format!(
-                "`{title}` has `{key}`, but a key must be one of {}; your program's name is the \
-                 value",
+                "`{title}` has an unknown key, `{key}`. Each key must be one of {}, and its value \
+                 is the name that your program uses",
                 names.join(", ")
             ));
         };
         let list = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
         let name = |value| Some(normalized(&fields::word(value)?)).filter(|name| !name.is_empty());
         let names = list.iter().map(name).collect::<Option<Vec<_>>>();
-        let names = names.ok_or_else(|| format!("`{key}` needs a name, or a list of names"))?;
+        let names = names.ok_or_else(|| format!("`{key}` must be a name or a list of names"))?;
         Ok((*meant, names))
     };
     rows.iter().map(row).collect()

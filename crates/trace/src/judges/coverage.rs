@@ -6,7 +6,7 @@ use super::{JUDGED_PROPERTIES, Judges};
 use crate::message::RaftMessage;
 use crate::trace::System;
 
-const REPORTS: Unit = Unit::new("repeated report of a node", "repeated reports of nodes");
+const REPORTS: Unit = Unit::new("follow-up status report", "follow-up status reports");
 
 /// The evidence so far.
 #[derive(Clone, Debug, Default)]
@@ -61,15 +61,15 @@ impl Judges {
             return self.linearizability.gave_up();
         }
         Some(MissingEvidence {
-            reason: "the clients have used more data than the judge remembers".to_string(),
-            advice: "Test with fewer keys, or shorter values.",
+            reason: "the clients used more data than the checker can track".to_string(),
+            advice: "Test with fewer keys or shorter values.",
         })
     }
 
     /// Why some answers were not checked, if some were not.
     pub(super) fn unchecked_answers(&self) -> Option<MissingEvidence> {
         let old_data = || MissingEvidence {
-            reason: "a client has found a value from before the trace".to_string(),
+            reason: "a client saw a value from before the trace began".to_string(),
             advice: "Use new keys, or start the cluster without its old data.",
         };
         self.gave_up().or_else(|| (!self.inherited.is_empty()).then(old_data))
@@ -95,34 +95,39 @@ impl Judges {
         }
         let (absence, advice) = match system {
             System::Endpoints | System::WritableEndpoints => (
-                "the messages and the other clients of this cluster are not seen",
+                "Kvorum can't see this cluster's messages or its other clients",
                 "Import its logs, or let Kvorum start the cluster.",
             ),
             System::Logs if self.knows_all_lines => (
                 match property {
                     _ if self.has_unclear_writer => "it is unclear which node wrote some lines",
-                    Property::ElectionSafety => "Kvorum found no won election with its term",
-                    Property::OneVote => "Kvorum found no {} with its voter and term",
+                    Property::ElectionSafety => {
+                        "Kvorum found no election with a known winner and term"
+                    }
+                    Property::OneVote => "Kvorum found no {} with a known voter and term",
                     Property::Monotonic => "Kvorum found no terms that can be compared",
                     _ => "Kvorum found no {}",
                 },
-                "Import the whole log of each node. docs/test-your-system/logs.md says what logs \
-                 can show.",
+                "Import each node's complete log. See docs/test-your-system/logs.md for what can \
+                 be checked from logs.",
             ),
             System::Logs => (
                 "Kvorum found no {}",
-                "Import the logs of all nodes, and describe lines that were not understood with \
-                 --patterns (docs/test-your-system/logs.md).",
+                "Import the logs from every node, and use --patterns to describe any lines that \
+                 Kvorum didn't recognize (see docs/test-your-system/logs.md).",
             ),
-            _ if is_about_clients => {
-                ("no {} was seen", "Let clients write and read, and get answers.")
-            }
+            _ if is_about_clients => (
+                "no {} was seen",
+                "Make sure that clients send reads and writes and get responses.",
+            ),
             System::Program => (
                 "no {} was recognized in the messages",
-                "If the program is a Raft on several nodes, let it run longer, or name its \
-                 messages with --mapping.",
+                "If the program runs Raft on several nodes, let it run longer, or use --mapping to \
+                 identify its messages.",
             ),
-            System::Etcd => ("no {} was seen", "Let a cluster of several nodes run longer."),
+            System::Etcd => {
+                ("no {} was seen", "Use a cluster with several nodes, and let it run longer.")
+            }
         };
         let (count, unit) = self.evidence(property);
         Judgment::of_count(count, unit, absence, advice)

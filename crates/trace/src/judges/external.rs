@@ -9,14 +9,17 @@ use super::{EventStamp, Judges, TraceViolation};
 /// The properties beyond the core's, with their meanings. The last is the fallback for unknown
 /// names.
 const OTHER_PROPERTIES: [(&str, &str); 5] = [
-    ("echo", "Each answer repeats its request."),
-    ("unique-ids", "No id is generated twice."),
-    ("broadcast", "No node invents a message, and in the end each has all acknowledged ones."),
+    ("echo", "Each response echoes its request."),
+    ("unique-ids", "No ID is generated twice."),
+    (
+        "broadcast",
+        "No node invents a message, and every node eventually has all acknowledged messages.",
+    ),
     (
         "g-counter",
-        "No node reads more than was added, and in the end each reads the acknowledged sum.",
+        "No node reads more than was added, and every node eventually reads the acknowledged sum.",
     ),
-    ("other", "The writer of the trace has judged a property that this version does not know."),
+    ("other", "The trace reports on a property that this version of Kvorum doesn't recognize."),
 ];
 
 /// The verdict that a property holds.
@@ -28,7 +31,7 @@ pub(super) fn verdict_on(name: &str) -> Verdict {
     }
     let (property, means) =
         OTHER_PROPERTIES.into_iter().find(|row| row.0 == name).unwrap_or(OTHER_PROPERTIES[4]);
-    Verdict { property, title: "The answers are right", means, section: "", broken: None }
+    Verdict { property, title: "Responses are correct", means, section: "", broken: None }
 }
 
 impl Judges {

@@ -97,8 +97,8 @@ impl TraceViolation {
     pub(super) fn words(&self) -> String {
         let excuse = |node| {
             format!(
-                ". The disk of {node} was wiped before, and even a correct Raft may not survive \
-                 that"
+                ". {node}'s disk was wiped earlier, which can break even a correct Raft \
+                 implementation"
             )
         };
         format!("{}{}", self.sentence, self.wiped.map(excuse).unwrap_or_default())
@@ -150,7 +150,7 @@ const JUDGED_PROPERTIES: [(Property, &str); 8] = [
     ),
     (
         Property::Linearizability,
-        "For the clients observed, all answers could come from a single store.",
+        "For the clients observed, all responses could come from a single store.",
     ),
 ];
 
@@ -251,7 +251,7 @@ impl Judges {
             text: if candidate == node {
                 format!("{node} asks the others for their votes, so it has voted for itself.")
             } else {
-                format!("{node} answers yes to the RequestVote of {candidate}.")
+                format!("{node} grants {candidate}'s vote request.")
             },
         };
         let facts = vec![vote(before, first), vote(when, candidate)];
@@ -271,9 +271,9 @@ impl Judges {
             node: Some(node),
             title: format!("{node} leads term {term}"),
             text: if self.reads_log_files {
-                format!("A line of the logs names {node} as the leader of term {term}.")
+                format!("A log line names {node} as the leader of term {term}.")
             } else {
-                format!("{node} sends or answers as the leader of term {term}.")
+                format!("{node} acts as the leader of term {term}.")
             },
         };
         let facts = vec![leads(before, first), leads(when, node)];
@@ -377,8 +377,8 @@ impl Judges {
 impl ConflictingFact {
     /// A client's answer. `words` is the operation in script syntax.
     pub(super) fn answer(when: EventStamp, words: &str, answer: &dyn Display) -> Self {
-        let title = format!("`{words}` is answered: {answer}");
-        let text = "A client of this cluster got this answer.".to_string();
+        let title = format!("`{words}` returns: {answer}");
+        let text = "A client received this response.".to_string();
         Self { when, node: None, title, text }
     }
 

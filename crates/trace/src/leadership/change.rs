@@ -108,23 +108,23 @@ impl LeaderChange {
             let unknown = match self.kind {
                 ChangeKind::SecondLeader => "why this term has two leaders",
                 ChangeKind::Campaigns => "whether the cluster has a leader",
-                _ => "which node led before, if any",
+                _ => "which node, if any, was the previous leader",
             };
             return Some(unknown.to_string());
         };
         Some(match (self.kind, first_timeout, self.ahead().next()) {
-            (ChangeKind::Campaigns, ..) => format!("whether {from} still leads"),
-            (_, Some(_), _) => format!("why {from} was not heard"),
+            (ChangeKind::Campaigns, ..) => format!("whether {from} is still the leader"),
+            (_, Some(_), _) => format!("why {from} seemed unresponsive"),
             (_, None, Some(peer)) => format!("why {peer} had a higher term"),
             (ChangeKind::GivenUp { .. }, None, None) => format!("why a node gave up on {from}"),
-            (_, None, None) => format!("why {from} lost the leadership"),
+            (_, None, None) => format!("why {from} lost leadership"),
         })
     }
 
     /// The sentence about an election, with this word for its winner.
     pub(super) fn election_sentence(&self, winner: &str) -> String {
         let verb = match (self.from, self.is_earlier) {
-            (None, false) => "leads".to_string(),
+            (None, false) => "becomes the leader".to_string(),
             (None, true) => "has been elected by now".to_string(),
             (from, false) if from == self.to => "is elected again".to_string(),
             (from, true) if from == self.to => "has been elected again by now".to_string(),
@@ -146,7 +146,10 @@ impl LeaderChange {
         let addition = self.causes_of(SymptomKind::AddedPeer).next();
         match addition.map(|clue| (clue.node, clue.symptom.peer)) {
             Some((leader, Some(peer))) => {
-                format!(" {leader} had just added {peer}, whose higher term deposed it.")
+                format!(
+                    " {leader} had just added {peer}, whose higher term forced {leader} to step \
+                     down."
+                )
             }
             _ => String::new(),
         }
@@ -162,20 +165,24 @@ impl fmt::Display for LeaderChange {
                 return f.write_str(&self.election_sentence(&winner.unwrap_or_default()));
             }
             ChangeKind::SteppedDown(leader) => {
-                write!(f, "{leader} no longer leads, and Kvorum finds no new leader")?
+                write!(f, "{leader} is no longer the leader, and Kvorum found no new leader")?
             }
             ChangeKind::GivenUp { follower, leader } => {
-                write!(f, "{follower} has lost its leader {leader}, and Kvorum finds no new one")?
+                write!(f, "{follower} has lost its leader, {leader}, and Kvorum found no new one")?
             }
             ChangeKind::Campaigns => {
-                write!(f, "A node tries to be elected, and Kvorum finds no win")?
+                write!(f, "A node runs for election, but Kvorum found no winner")?
             }
         }
         if let Some(outage) = self.leaderless {
-            write!(f, "; {outage}")?;
+            let subject = if outage.node.is_some() { "" } else { "the cluster went " };
+            write!(f, "; {subject}{outage}")?;
         }
         if let OpenElections { count: count @ 2.., last_term } = self.open_elections {
-            write!(f, "; at least {count} elections, up to term {last_term}, show no winner")?;
+            write!(
+                f,
+                "; at least {count} elections, up to term {last_term}, have no known winner"
+            )?;
         }
         write!(f, ".{}", self.addition_sentence())
     }
@@ -185,7 +192,7 @@ impl fmt::Display for Outage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let span = span_text(self.span, self.is_rough);
         match self.node {
-            Some(node) => write!(f, "{node} knew no leader for {span}"),
+            Some(node) => write!(f, "{node} had no known leader for {span}"),
             None => write!(f, "{span} without a leader"),
         }
     }

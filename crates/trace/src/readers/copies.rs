@@ -89,7 +89,8 @@ fn drop_cut_words(text: &str) -> Option<Original> {
         whole.push('\n');
     }
     let lines = counted(count, "line", "lines");
-    let note = format!("a pager has cut off the end of {lines}: use `journalctl --no-pager`.");
+    let note =
+        format!("a pager cut off the end of {lines}. Export the log with `journalctl --no-pager`.");
     (count > 0).then_some(Original { text: whole, note: Some(note) })
 }
 
@@ -132,6 +133,6 @@ fn join_wrapped(text: &str) -> Option<Original> {
     let mut joined = String::with_capacity(text.len());
     join(&mut |piece| joined += piece);
     let note =
-        format!("{count} lines were wrapped after {width} characters, and are joined again.");
+        format!("{count} lines were wrapped after {width} characters, so Kvorum rejoined them.");
     Some(Original { text: joined, note: Some(note) })
 }

@@ -40,16 +40,18 @@ impl<'a> LineNotes<'a> {
 
     pub(super) fn sentences(&self, files: &[LogFile<'_>]) -> Vec<String> {
         let sentence = |(treatment, tally): (&Treatment, &Tally<'_>)| {
-            let words = match treatment {
-                Treatment::Cut => "Left out as cut off",
-                Treatment::NoWriter => "Left out, because the writer is unknown",
-                Treatment::NoGroup => "Left out, because the Raft group is unknown",
-                Treatment::Repeated => "Left out as repeated",
-                Treatment::Dated => "Dated by the lines nearby, because the date is cut or missing",
-                Treatment::Moved => "Moved, because the parts of the file are out of order",
+            let (verb, detail) = match treatment {
+                Treatment::Cut => ("Skipped", "that had been cut off"),
+                Treatment::NoWriter => ("Skipped", "from an unknown node"),
+                Treatment::NoGroup => ("Skipped", "from an unknown Raft group"),
+                Treatment::Repeated => ("Skipped", "that had already appeared"),
+                Treatment::Dated => {
+                    ("Used nearby lines to date", "with a missing or incomplete date")
+                }
+                Treatment::Moved => ("Moved", "because parts of the file are out of order"),
             };
             let (count, first) = (counted(tally.count, "line", "lines"), tally.first);
-            format!("{words}: {count}, beginning with {}", lines::quoted(first, files))
+            format!("{verb} {count} {detail}, beginning with {}", lines::quoted(first, files))
         };
         self.0.iter().map(sentence).collect()
     }

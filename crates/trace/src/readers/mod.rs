@@ -33,16 +33,17 @@ const MAX_QUOTED_LINES: usize = 3;
 const MAX_SEARCHED_LINES: usize = 500;
 
 /// Why JSON in another layout is not read, as a part of a sentence.
-pub const ONE_OBJECT_A_LINE: &str = "Kvorum reads JSON with one object in each line: \
-    convert an array with `jq -c '.[]'`, and indented objects with `jq -c .`";
+pub const ONE_OBJECT_A_LINE: &str = "Kvorum reads JSON with one object per line. Convert an array \
+    with `jq -c '.[]'`, or indented objects with `jq -c .`";
 
 /// The note for [`Omissions::lacks_fractions`].
 pub const WHOLE_SECONDS: &str =
-    "Most lines have whole seconds, so times and durations may be off by a second.";
+    "Most timestamps have only whole seconds, so times and durations may be off by a second.";
 
 /// The note on a violation among nodes whose ids another Raft group may have too.
-const SHARED_IDS: &str = "Several Raft groups may share these ids, and each counts its own terms. \
-    If the lines come from more than one, the violation means nothing: import each group alone.";
+const SHARED_IDS: &str = "Several Raft groups may share these IDs, and each group has its own \
+    terms. If the lines come from more than one group, ignore this violation and import each group \
+    separately.";
 
 /// A log file, with the name that error messages use for it.
 #[derive(Clone, Copy, Debug)]
@@ -112,13 +113,10 @@ pub enum ImportError {
 impl fmt::Display for ImportError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unknown => write!(
-                f,
-                "no line was recognized that tells the role, the term or a message of a node"
-            ),
+            Self::Unknown => write!(f, "no recognized line shows a node's role, term, or messages"),
             Self::Line { file, line, why } => write!(f, "{file}, line {line}: {why}"),
             Self::NoSuchRun(1) => write!(f, "the files contain only one run"),
-            Self::NoSuchRun(runs) => write!(f, "the files contain the runs 1 to {runs}"),
+            Self::NoSuchRun(runs) => write!(f, "the files contain runs 1 to {runs}"),
         }
     }
 }

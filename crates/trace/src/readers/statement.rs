@@ -276,7 +276,9 @@ impl<'a> ParsedLogs<'a> {
         facts: impl IntoIterator<Item = Fact>,
     ) {
         if let Some(name) = self.names.get(MAX_NODES) {
-            let why = format!("`{name}` is one more than the {MAX_NODES} nodes that can be shown");
+            let why = format!(
+                "Kvorum can show at most {MAX_NODES} nodes, and `{name}` would exceed that limit"
+            );
             return self.refuse(place, why);
         }
         let statements = facts.into_iter().map(|fact| Statement { place, at, speaker, fact });

@@ -89,8 +89,12 @@ impl LearnedNames {
 /// Says what each unusual name was taken for.
 impl fmt::Display for LearnedNames {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = self.unusual().into_iter().map(|(name, key)| format!("`{name}` for {key}"));
-        write!(f, "By what the messages do, Kvorum took {}.", names.collect::<Vec<_>>().join(", "))
+        let names = self.unusual().into_iter().map(|(name, key)| format!("`{name}` as {key}"));
+        write!(
+            f,
+            "Based on how the messages are used, Kvorum interpreted {}.",
+            names.collect::<Vec<_>>().join(", ")
+        )
     }
 }
 

@@ -130,7 +130,7 @@ impl fmt::Display for Group<'_> {
         match self.key {
             "" => write!(f, "{} alone, because several processes share an id", self.name),
             "group" => write!(f, "the Raft group {}", self.name),
-            key => write!(f, "the Raft group of {key} {}", self.name),
+            key => write!(f, "the Raft group for {key} {}", self.name),
         }
     }
 }

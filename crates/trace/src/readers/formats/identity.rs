@@ -250,8 +250,8 @@ impl Identities {
         for (source, clues) in all.iter().enumerate().filter(|(_, clues)| clues.is_node) {
             let note = match self.unlisted_address(clues) {
                 Some(address) => format!(
-                    "The members are listed by other addresses than {address}, so those that it \
-                     may be are left out."
+                    "{address} isn't in the member list, so Kvorum left out any members that might \
+                     be the same node under another address."
                 ),
                 None if self.writers[source].is_none()
                     && clues.own.is_empty()
@@ -259,8 +259,8 @@ impl Identities {
                 {
                     let label = self.writers[source].insert(clues.label.clone());
                     format!(
-                        "The lines of {label} don't tell its address, so what other nodes say \
-                         about it is left out."
+                        "Kvorum couldn't determine the address of {label}, so it ignored what \
+                         other nodes logged about that node."
                     )
                 }
                 None => continue,

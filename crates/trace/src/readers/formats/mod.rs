@@ -71,7 +71,8 @@ impl Format {
         let mut logs = self.read_in_order(files, newest_first.clone());
         for (file, _) in files.iter().zip(newest_first).filter(|(_, is_reversed)| *is_reversed) {
             let name = if file.name.is_empty() { "The file" } else { file.name };
-            logs.notes.push(format!("{name} has its newest line first: it was read from its end."));
+            logs.notes
+                .push(format!("{name} has its newest line first, so Kvorum read it in reverse."));
         }
         logs
     }
@@ -95,11 +96,11 @@ impl Format {
     pub(super) const fn names(&self) -> (&'static str, &'static str) {
         match self {
             Self::Simple => ("a simple trace", "a program"),
-            Self::RaftTrace => ("a trace of etcd's raft library", "etcd's raft library"),
-            Self::Hashicorp => ("logs of hashicorp/raft", "hashicorp/raft (from logs)"),
-            Self::Etcd(_) => ("logs of etcd", "etcd (from logs)"),
-            Self::Course(_) => ("logs of MIT's course 6.5840", "a lab of 6.5840 (from logs)"),
-            Self::Table(_) => ("logs with your patterns", "a program (from logs)"),
+            Self::RaftTrace => ("a trace from etcd's raft library", "etcd's raft library"),
+            Self::Hashicorp => ("hashicorp/raft logs", "hashicorp/raft (from logs)"),
+            Self::Etcd(_) => ("etcd logs", "etcd (from logs)"),
+            Self::Course(_) => ("MIT 6.5840 lab logs", "a lab of 6.5840 (from logs)"),
+            Self::Table(_) => ("logs matching your patterns", "a program (from logs)"),
         }
     }
 

@@ -193,7 +193,9 @@ fn pieces(part: &str) -> Result<Vec<Piece>, String> {
         };
         let Some((_, hole)) = PLACEHOLDERS.iter().find(|(known, _)| *known == name) else {
             let all = PLACEHOLDERS.map(|(name, _)| format!("{{{name}}}")).join(", ");
-            return Err(format!("there is no placeholder {{{name}}}; there are {all} and {{*}}"));
+            return Err(format!(
+                "there is no placeholder {{{name}}}. The valid placeholders are {all}, and {{*}}"
+            ));
         };
         if words.is_empty() && !pieces.is_empty() {
             return Err(format!("{{{name}}} needs a word or a space before it"));

@@ -69,7 +69,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
                 Err(why) => why,
             },
             Some(Err(error)) if error.is_eof() && lines::is_last(place, files) => continue,
-            Some(Err(error)) => format!("it is not valid JSON, in column {}", error.column()),
+            Some(Err(error)) => format!("invalid JSON at column {}", error.column()),
         };
         return reader.logs.refuse(place, why);
     }
@@ -151,12 +151,12 @@ impl<'a> SimpleReader<'a, '_> {
             Some("started") => facts.push(Fact::Starts { is_empty: false }),
             Some("stopped") => return Ok(vec![Fact::Ends]),
             Some(_) => {
-                let all = "follower, pre-candidate, candidate, leader, started or stopped";
+                let all = "follower, pre-candidate, candidate, leader, started, or stopped";
                 return Err(format!("`state` must be {all}"));
             }
         }
         if report.term.is_none() && report.role == Some(Role::Leader) {
-            return Err("a leader needs its `term`".to_string());
+            return Err("a `leader` line must include `term`".to_string());
         }
         let words = field(line, &["print", "msg"]).and_then(word);
         facts.extend(words.map(|words| Fact::Prints(lines::printable(&words))));
@@ -171,14 +171,20 @@ impl<'a> SimpleReader<'a, '_> {
         let number = self.clients.len() + 1;
         let client = self.clients.entry(name).or_insert(Client { number, waits: None });
         if let Some(answer) = line.get("answer") {
-            let waited = client.waits.take().ok_or("this client has no request that waits")?;
+            let waited = client
+                .waits
+                .take()
+                .ok_or("this line has an `answer`, but the client has no pending request")?;
             let (request, node, operation) = waited;
             let answer = parse_answer(&operation, answer)?;
             return Ok((node, vec![Fact::Answered { request, answer }]));
         }
         let name = |key| line.get(key).and_then(word);
         let (Some(request), Some(node)) = (name("request"), name("node")) else {
-            return Err("a client's line needs `request` and `node`, or `answer`".to_string());
+            return Err(
+                "a `client` line must include either `answer` or both `request` and `node`"
+                    .to_string(),
+            );
         };
         let action = format!("as c{} {request}", client.number);
         let Some(Action::Request { operation, .. }) = action_of(&action) else {
@@ -191,7 +197,7 @@ impl<'a> SimpleReader<'a, '_> {
     }
 }
 
-const NO_REQUEST: &str = "`request` must be like `get x`, `set x 1`, `cas x 1 2` or `delete x`";
+const NO_REQUEST: &str = "`request` must look like `get x`, `set x 1`, `cas x 1 2`, or `delete x`";
 
 fn parse_answer(operation: &Operation, answer: &Value) -> Result<TraceAnswer, String> {
     let command = match operation {
@@ -199,10 +205,12 @@ fn parse_answer(operation: &Operation, answer: &Value) -> Result<TraceAnswer, St
         Operation::Read { .. } if answer.is_null() || word(answer).is_some() => {
             return Ok(TraceAnswer::Value(word(answer)));
         }
-        Operation::Read { .. } => return Err("the answer to `get` must be a value or null".into()),
+        Operation::Read { .. } => {
+            return Err("the `answer` for a `get` must be a value or null".into());
+        }
         Operation::Change(_) => return Err(NO_REQUEST.to_string()),
     };
-    Ok(match (command, answer.as_bool().ok_or("the answer to a write must be true or false")?) {
+    Ok(match (command, answer.as_bool().ok_or("the `answer` for a write must be true or false")?) {
         (Command::Set { .. } | Command::Cas { .. }, true) => TraceAnswer::Written,
         (Command::Set { .. }, false) => TraceAnswer::Failed("refused".to_string()),
         (Command::Cas { .. }, false) => TraceAnswer::Differed,

@@ -84,7 +84,7 @@ impl Patterns {
             table.add(row.text).map_err(|why| format!("line {}: {why}", row.line))?;
         }
         if table.rows.is_empty() {
-            Err("there is no pattern in this file".to_string())
+            Err("this file contains no patterns".to_string())
         } else {
             Ok(table)
         }
@@ -93,7 +93,7 @@ impl Patterns {
     fn add(&mut self, row: &str) -> Result<(), String> {
         let (word, rest) = row.split_once(char::is_whitespace).unwrap_or((row, ""));
         if word.eq_ignore_ascii_case("clock") {
-            let wrong = "`clock` needs a unit such as 1s, 1ms, 100us or 1ns";
+            let wrong = "`clock` needs a unit such as 1s, 1ms, 100us, or 1ns";
             self.unit = Some(unit(rest.trim()).ok_or(wrong)?);
             return Ok(());
         }
@@ -103,14 +103,16 @@ impl Patterns {
                 lines::printable(word),
                 meanings().map(|meaning| meaning.0).collect::<Vec<_>>().join(", "),
             );
-            return Err(format!("a row can't begin with `{word}`, only with {all} or clock"));
+            return Err(format!(
+                "`{word}` is not a keyword. A row must begin with {all}, or clock"
+            ));
         };
         let pattern = Pattern::parse(rest)?;
         if let Some(hole) = needed.iter().find(|hole| !pattern.has(**hole)) {
-            return Err(format!("a pattern for `{word}` needs {{{}}}", hole.name()));
+            return Err(format!("a pattern for `{word}` must include {{{}}}", hole.name()));
         }
         if self.rows.len() == MAX_ROWS {
-            return Err(format!("a table can have {MAX_ROWS} patterns at most"));
+            return Err(format!("a file can contain at most {MAX_ROWS} patterns"));
         }
         self.rows.push((meaning, pattern));
         Ok(())

@@ -102,7 +102,8 @@ impl<'a> Writers<'a> {
             let label = host.map_or(format!("{}{part}", files[*file].title()), str::to_string);
             writers.extend(logs.mentioned(&label));
         }
-        let note = "No line that was used names its writer, so one node may appear as several.";
+        let note = "None of the imported lines say which node wrote them, so one node may appear \
+            as several.";
         if has_several {
             logs.notes.push(note.to_string());
         }

@@ -29,8 +29,8 @@ const MIN_DATE_MICROS: u64 = 1_000_000_000 * SECOND;
 /// wrong time.
 const MAX_ELECTION_DELAY: u64 = 60 * SECOND;
 
-const NO_TIMES: &str = "The lines have no times. They are shown 300 ms apart, and the order of \
-    different nodes' lines is a guess.";
+const NO_TIMES: &str = "The lines have no timestamps, so they're shown 300 ms apart. The order of \
+    lines from different nodes is a guess.";
 
 /// The trace of one cluster.
 pub(super) struct MergedTrace {
@@ -105,19 +105,23 @@ impl TraceMerger<'_> {
         let behind = offsets.iter().filter(|(name, _)| roster.number(*name) > 0);
         let notes = behind.map(|(name, offset)| {
             let (node, seconds) = (roster.number(*name), offset / SECOND);
-            format!("The clock of n{node} is behind: its lines were moved by about {seconds} s.")
+            format!(
+                "n{node}'s clock is behind, so Kvorum shifted its timestamps by about {seconds} s."
+            )
         });
         let mut notes: Vec<_> = notes.chain(self.disorder(&steps)).collect();
         let members = if roster.is_complete() {
             vec![roster.members()]
         } else {
             let quorum = steps.iter().rev().find_map(|step| match step.statement.fact {
-                Fact::Quorum(votes) => Some(format!("{votes} by the last line that names it")),
+                Fact::Quorum(votes) => {
+                    Some(format!("{votes}, according to the last line that mentions it"))
+                }
                 _ => None,
             });
             let quorum = quorum.as_deref().unwrap_or("unknown");
             notes.push(format!(
-                "The list of members is unknown: there may be more nodes, and the quorum is \
+                "The list of members is unknown, so there may be more nodes. The quorum is \
                  {quorum}."
             ));
             nodes.iter().map(|(node, _)| TraceEventKind::Started { node: *node }).collect()
@@ -158,8 +162,9 @@ impl TraceMerger<'_> {
                 Some(term) if term > highest.0 => highest = (term, step.at),
                 Some(term) if term < highest.0 && step.at - highest.1 > MAX_ELECTION_DELAY => {
                     return Some(format!(
-                        "Term {term} gets its leader long after term {}. If the logs are in \
-                         different time zones, the order and the times between nodes are wrong.",
+                        "The leader of term {term} was elected long after the leader of term {}. \
+                         If the logs use different time zones, the order and timing of events \
+                         across nodes are wrong.",
                         highest.0
                     ));
                 }
