@@ -27,23 +27,25 @@ const MAX_LISTED_RUNS: usize = 5;
 /// The arguments of `kvorum import`.
 #[derive(Args)]
 pub(super) struct ImportArgs {
-    /// The logs or traces of one cluster: one file for each node, or files in which they are mixed
+    /// The logs or traces to import, all from the same cluster. Each file can contain the output of
+    /// one node or of several
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// A table of patterns for your own log lines
+    /// A file of patterns that tell Kvorum how to parse your log format
     #[arg(long, value_name = "FILE")]
     patterns: Option<PathBuf>,
-    /// The names in your program's JSON messages, if they are not the usual ones
+    /// A file that maps the names in your program's JSON messages to the ones Raft uses. You only
+    /// need this if your names are nonstandard
     #[arg(long, value_name = "FILE", conflicts_with = "patterns")]
     mapping: Option<PathBuf>,
-    /// Which run to take, from 1, if the files contain several; by default the first that fails, or
-    /// else the last
+    /// Which run to import if the files contain more than one, counting from 1. The default is the
+    /// first run that fails, or the last run if none fail
     #[arg(long, value_name = "NUMBER")]
     run: Option<usize>,
-    /// Where to save the trace, which the page can open
+    /// Save the trace to this file, which you can open in the app
     #[arg(long, value_name = "FILE", default_value = "imported.trace")]
     save: PathBuf,
-    /// Print one JSON object, as `replay` does for the trace
+    /// Print the result as a JSON object, in the same format that `kvorum replay` uses for traces
     #[arg(long)]
     json: bool,
 }
@@ -74,10 +76,10 @@ pub(super) fn import(args: &ImportArgs) -> CommandResult {
     drop(texts);
     let (name, bytes) = (args.save.display(), save(&import, &args.save)?);
     let saved = match bytes {
-        ..=MAX_TRACE_BYTES => format!("Saved {name}: drop it on the page."),
+        ..=MAX_TRACE_BYTES => format!("Saved {name}. To view it, drop the file onto the app."),
         _ => format!(
-            "Saved {name}, but it has {} MB. The page and `kvorum replay` open up to {} MB: \
-             import a shorter part for them.",
+            "Saved {name}, but it's {} MB, and the app and `kvorum replay` can only open traces \
+             up to {} MB. To view it, import a shorter section of the logs.",
             bytes.div_ceil(1 << 20),
             MAX_TRACE_BYTES >> 20
         ),
@@ -108,8 +110,8 @@ fn check_size(bytes: u64) -> Result<(), String> {
 
 fn too_long(size: &str) -> String {
     format!(
-        "The logs have {size}, and Kvorum imports up to {} MB. Cut out the time that matters, \
-         for example with `journalctl --since` and `--until`.",
+        "The logs total {size}, but Kvorum can import at most {} MB. Trim them to the period \
+         you're interested in, for example with `journalctl --since` and `--until`.",
         MAX_BYTES >> 20
     )
 }
@@ -130,19 +132,20 @@ fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
         if file.is_dir() {
             let folder = quoted(name.trim_end_matches(std::path::is_separator));
             return Err(format!(
-                "{name} is a folder. Name the logs in it: `kvorum import {folder}/*`"
+                "{name} is a folder. To import the logs inside it, run `kvorum import \
+                 {folder}/*`"
             ));
         }
         if name == "-" && !file.exists() {
-            return Err("`-` is no file. To import from a pipe, write /dev/stdin instead; on \
-                Windows, save the log in a file first."
+            return Err("`-` isn't a file. To import from a pipe, use /dev/stdin instead. On \
+                Windows, save the log to a file first."
                 .to_owned());
         }
         if file
             .extension()
             .is_some_and(|extension| ["gz", "xz", "zst", "zip"].iter().any(|end| extension == *end))
         {
-            return Err(format!("{name}: this file is compressed: unpack it first"));
+            return Err(format!("{name}: this file is compressed, so you need to unpack it first"));
         }
         let text = files::read_up_to(file, left).map_err(|why| format!("{name}: {why}"))?;
         let text = text.ok_or_else(|| too_long(&format!("over {} MB", MAX_BYTES >> 20)))?;
@@ -163,20 +166,26 @@ fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String
     }
     match (why, &args.patterns) {
         (ImportError::Unknown, Some(table)) => {
-            format!("No pattern of {} fits a line that a node has written.", table.display())
+            format!(
+                "None of the patterns in {} match a line written by a node. See \
+                 docs/test-your-system/logs.md for how to write patterns.",
+                table.display()
+            )
         }
         (ImportError::Unknown, None) => match own() {
             Some(log) if !trace::is_own(log.text) => format!(
-                "Nothing was imported: {} has known lines, but Kvorum can tie no event in them to \
-                 a node.",
+                "Nothing was imported. Kvorum recognized some lines in {}, but couldn't tell \
+                 which node any of the events came from.",
                 log.name
             ),
-            Some(log) => format!("{} is a trace already: check it with `kvorum replay`.", log.name),
+            Some(log) => {
+                format!("{} is already a trace. Use `kvorum replay` to check it.", log.name)
+            }
             None => no_logs().unwrap_or_else(|| {
                 format!(
-                    "Nothing was imported: {why}. Kvorum knows the logs of etcd, of hashicorp/raft \
-                     and of MIT's course; for other lines, write a table for --patterns \
-                     (docs/test-your-system/logs.md)."
+                    "Nothing was imported: {why}. Kvorum can read logs from etcd, hashicorp/raft, \
+                     and MIT's Raft lab. For other formats, write a patterns file and pass it to \
+                     --patterns (see docs/test-your-system/logs.md)."
                 )
             }),
         },
@@ -197,7 +206,7 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
     text.extend(import.notes.iter().map(|note| format!("{note}\n")));
     let Omissions { lines, runs, .. } = omissions;
     if !runs.is_empty() {
-        text += "The report is about this run alone. --run NUMBER chooses another:\n";
+        text += "The report covers only this run. To choose a different one, use --run NUMBER:\n";
         for (run, title) in runs.iter().take(MAX_LISTED_RUNS) {
             text += &format!("  run {run}, from {title}\n");
         }
@@ -206,7 +215,7 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
         }
     }
     if !lines.is_empty() {
-        text += "Among the lines that gave no event:\n";
+        text += "Here are some of the lines that didn't produce an event:\n";
         text.extend(lines.iter().map(|line| format!("  {line}\n")));
     }
     text

@@ -11,8 +11,8 @@ use kvorum_sim::program::module::{ModuleRef, Part};
 
 use crate::output::Progress;
 
-const NO_HOOKS: &str =
-    "Kvorum can't mark the statements of this code, so findings may lack their lines";
+const NO_HOOKS: &str = "Kvorum can't instrument this code, so failures may be reported without \
+    line numbers";
 
 /// A module that is loaded, and what a calm run has shown of it.
 pub(crate) struct LoadedLab {
@@ -40,12 +40,12 @@ pub(crate) fn target(words: &[String]) -> Option<&Path> {
 pub(crate) fn refuse_part(words: &[String], part: Option<Part>) -> Result<()> {
     match words {
         [word] if part.is_some() && !Path::new(word).exists() => {
-            bail!("There is no folder {word}.")
+            bail!("The folder {word} doesn't exist.")
         }
         [folder, part] if Path::new(folder).is_dir() && read_part(part).is_ok() => {
-            bail!("To choose a part of the lab, write --part {part}")
+            bail!("To choose a part of the lab, use --part {part}")
         }
-        _ if part.is_some() => bail!("--part is only for a folder with a lab in Go."),
+        _ if part.is_some() => bail!("--part only applies to a folder containing a Go lab."),
         _ => Ok(()),
     }
 }
@@ -60,16 +60,16 @@ pub(crate) fn program_of(
     let program = survey.program;
     ensure!(
         part.is_none() || program.part != Part::LinKv,
-        "A program for Maelstrom has no --part."
+        "--part doesn't apply to Maelstrom programs. Run the command without it."
     );
     ensure!(
         node_count.is_none() || program.part == Part::LinKv,
-        "--node-count is only for programs for Maelstrom. For a lab, write --nodes."
+        "--node-count only applies to Maelstrom programs. For a lab, use --nodes."
     );
     ensure!(
         part != Some(Part::Snapshots) || !survey.predates_snapshots,
-        "This lab ends with part C: its ApplyMsg lacks SnapshotValid, Snapshot, SnapshotTerm or \
-         SnapshotIndex."
+        "This lab has no part D because its ApplyMsg is missing SnapshotValid, Snapshot, \
+         SnapshotTerm, or SnapshotIndex. Use --part C instead."
     );
     let node_count = node_count.or(program.node_count);
     Ok(ModuleRef { part: part.unwrap_or(program.part), node_count, ..program })
@@ -109,8 +109,8 @@ pub(crate) fn read_part(text: &str) -> Result<Part, String> {
     let letter = text.strip_prefix(['2', '3']).unwrap_or(text);
     let part = Part::OF_LAB.into_iter().find(|part| part.name().eq_ignore_ascii_case(letter));
     part.ok_or_else(|| {
-        "write A for elections, B for the log, C for persistence or D for snapshots; 3A and 2A \
-         work too"
+        "expected A for elections, B for the log, C for persistence, or D for snapshots. You can \
+         also include the lab number, as in 3A or 2A"
             .into()
     })
 }

@@ -17,13 +17,13 @@ pub(super) fn to_text(trace: &Observation) -> String {
     let LeaderHistory { began_ms, resolution, changes, phases } = LeaderHistory::of(trace);
     let time = |at| time_column(began_ms, at, resolution);
     let clock = match began_ms {
-        _ if resolution == Resolution::NoTimes => "without times",
-        0 => "in seconds from the first line that was used",
-        _ => "in UTC if the logs name a zone",
+        _ if resolution == Resolution::NoTimes => "no timestamps available",
+        0 => "times are in seconds since the first imported line",
+        _ => "times are in UTC if the logs include a time zone",
     };
-    let mut text = format!("Changes of leader as far as the logs show them, {clock}:\n");
+    let mut text = format!("Leader changes found in the logs ({clock}):\n");
     if changes.is_empty() {
-        text = "The lines that were used prove no change of leader.\n".to_string();
+        text = "The imported lines don't show any leader changes.\n".to_string();
     }
     for change in &changes {
         text += &format!("{}{change}\n", time(change.at));
@@ -33,10 +33,10 @@ pub(super) fn to_text(trace: &Observation) -> String {
         );
     }
     for (node, phases) in phases.iter().filter(|(_, phases)| !phases.is_empty()) {
-        text += &format!("\nWhat {node} knew, by its own lines:\n");
+        text += &format!("\nWhat {node} knew, according to its own log:\n");
         let skipped = phases.len().saturating_sub(MAX_PHASES);
         if skipped > 0 {
-            text += &format!("({skipped} more before these, which --json lists)\n");
+            text += &format!("(use --json to see {skipped} more before these)\n");
         }
         for phase in &phases[skipped..] {
             text += &format!("{}{node} {phase}\n", time(phase.at));

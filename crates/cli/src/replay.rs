@@ -51,7 +51,7 @@ pub(super) fn replay(run: &str, program: Option<&str>, end: bool, json: bool) ->
     Ok(judgments::exit_status(!is_sound, false))
 }
 
-const IS_ANSWER: &str = "this is an answer: grade it with `kvorum grade`";
+const IS_ANSWER: &str = "this is a homework submission, so use `kvorum grade` to check it";
 
 /// Opens a link or a file, and plays it up to the instant that it names, or to its end.
 pub(super) fn open(run: &str, end: bool) -> Result<OpenedRun, String> {
@@ -85,7 +85,7 @@ pub(super) fn open(run: &str, end: bool) -> Result<OpenedRun, String> {
     let archive = read(run, &text)?;
     if let Err(why) = saved_modules::load(&archive) {
         let trace = embedded_trace(&text).ok_or_else(|| failed(&why))?;
-        eprintln!("{}. Without the module, the run is opened as a trace.", failed(&why));
+        eprintln!("{}. Opening the run as a trace instead.", failed(&why));
         let trace = Observation::of_file(&trace).map_err(|why| failed(&why))?;
         return Ok(of_trace(trace.at_end()));
     }
@@ -111,7 +111,7 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
     match runner.run_script(text) {
         Ok(()) => {}
         Err(Failure::Mistake(why)) => {
-            let why = format!("this is not a link, a saved run or a valid script: {why}");
+            let why = format!("this is not a link, a saved run, or a valid script: {why}");
             return Err(failed(&why));
         }
         Err(why) => eprintln!("{run}: {why}"),
@@ -191,8 +191,8 @@ fn to_json(playground: &Playground) -> Value {
 pub(super) fn difference(playground: &Playground) -> Option<String> {
     let event = grouped(playground.differs_from()?);
     Some(format!(
-        "this version of Kvorum plays the run differently, from event {event} on: each action is \
-         done at its time"
+        "this version of Kvorum replays the run differently starting at event {event}, so each \
+         action is performed at its recorded time"
     ))
 }
 
@@ -201,7 +201,7 @@ fn to_text(playground: &Playground) -> String {
     let mut text = format!("{}\ndigest {}\n", instant(playground), playground.digest());
     text.extend(difference(playground).map(|warning| format!("{warning}\n")));
     if playground.is_paper() {
-        text += "Raft as in the paper\n";
+        text += "Raft as described in the paper\n";
     }
     if view.summary.modified != RaftDeviation::No {
         text += &format!("modified: {}\n", view.summary.modified);
@@ -209,7 +209,8 @@ fn to_text(playground: &Playground) -> String {
     text.extend(view.nodes.iter().map(|node| node_line(node, true)));
     text += &judgments::to_text(&playground.judgments());
     if let Some(stall) = stall(playground) {
-        text += &format!("the stall:\n{}", lines_in_words(Vec::new(), &stall, None));
+        text +=
+            &format!("possible causes of the stall:\n{}", lines_in_words(Vec::new(), &stall, None));
     }
     let step = playground.wrong_step().or_else(|| playground.forbidden_step());
     text + &step.map(|step| explained(playground, &step).to_text()).unwrap_or_default()
@@ -359,12 +360,13 @@ impl fmt::Display for Report {
         if !self.without_order.is_empty() {
             writeln!(
                 f,
-                "After the operations before them, no order of these explains their answers:"
+                "Given the earlier operations, there is no way to order the following ones that \
+                 explains their responses:"
             )?;
         }
         for Bar { client, operation, began, ended, answer, .. } in &self.without_order {
-            let until = ended.map_or("on".to_string(), |at| format!("to {}", seconds(at)));
-            let answer = answer.as_deref().unwrap_or("no answer yet");
+            let until = ended.map_or("onward".to_string(), |at| format!("to {}", seconds(at)));
+            let answer = answer.as_deref().unwrap_or("no response yet");
             writeln!(f, "  from {} {until}  {client}: `{operation}`: {answer}", seconds(*began))?;
         }
         Ok(())

@@ -25,17 +25,19 @@ use super::{CommandResult, judgments, storm};
 
 #[derive(Args)]
 pub(super) struct RunArgs {
-    /// The scripts
+    /// The scripts to run
     #[arg(required_unless_present = "storm")]
     files: Vec<PathBuf>,
-    /// A program in JavaScript that the nodes run instead of Raft, in every cluster of the scripts
+    /// Run this JavaScript program instead of the built-in Raft in every cluster that the scripts
+    /// create
     #[arg(long, value_name = "FILE", conflicts_with = "on")]
     program: Option<PathBuf>,
-    /// Where to run them: `kvorum` for a simulated cluster (the default), `etcd` for real etcd
-    /// processes, or the command of a program that speaks Maelstrom's protocol
+    /// What to run the scripts on: `kvorum` for a simulated cluster, `etcd` for real etcd
+    /// processes, or a command that starts a program that speaks Maelstrom's protocol. The default
+    /// is `kvorum`
     #[arg(long, value_name = "ENGINE")]
     pub(super) on: Option<String>,
-    /// Run the program of `--on` in simulated time; it must ask for ticks
+    /// Run the program given by `--on` in simulated time. The program must ask for ticks
     #[arg(
         long,
         requires = "on",
@@ -44,7 +46,7 @@ pub(super) struct RunArgs {
     simulated: bool,
     #[command(flatten)]
     setup: nodes::ProcessArgs,
-    /// Print one JSON object per script, or for the storm, instead of text
+    /// Print a JSON object for each script or fault-injection run instead of text
     #[arg(long)]
     json: bool,
     /// Print more details
@@ -53,7 +55,8 @@ pub(super) struct RunArgs {
     /// Print a link to the end of each script's run, even if the script fails
     #[arg(long, conflicts_with = "on")]
     link: bool,
-    /// Save the run of a single script, or a storm, in a file that the page can open
+    /// Save the run to a file that you can open in the app. This works with a single script or with
+    /// --storm
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
     #[command(flatten)]
@@ -71,20 +74,22 @@ pub(super) fn run(args: &RunArgs) -> CommandResult {
     let target = save.map_or(SaveTarget::Nowhere, SaveTarget::File);
     let refusal = match on {
         _ if storm.is_given() && args.simulated => {
-            "For storms in simulated time, use: kvorum swarm --on PROGRAM"
+            "--storm cannot be used with --simulated. To inject faults in simulated time, run: \
+             kvorum swarm --on PROGRAM"
         }
         _ if storm.is_given() && !files.is_empty() => {
-            "Scripts cannot be used with --storm. Name the program with --on, in quotes if it has \
-             arguments: kvorum run --on \"go run .\" --storm 60s"
+            "Scripts cannot be used with --storm. To test a program, pass its command to --on, in \
+             quotes if it has arguments: kvorum run --on \"go run .\" --storm 60s"
         }
         _ if storm.is_given() => {
             return Ok(run_blocking(storm::run(on, setup, storm, save, *json)));
         }
-        _ if save.is_some() && files.len() > 1 => "--save works with only one script.",
-        Some(_) if *json => "--json cannot be used with --on, except for a storm.",
+        _ if save.is_some() && files.len() > 1 => "--save works with only one script at a time.",
+        Some(_) if *json => "--json cannot be used with --on unless you also use --storm.",
         _ if args.simulated => return run_simulated(args, on),
         None | Some("kvorum") if setup.is_given() => {
-            "--nodes, --latency, --patience and --mapping are for processes: name them with --on."
+            "--nodes, --latency, --patience, and --mapping only apply to real processes. Use --on \
+             to specify what to run."
         }
         None | Some("kvorum") => return run_simulated(args, None),
         Some("etcd") => return Ok(run_blocking(etcd::run(setup, files, target))),
@@ -113,7 +118,10 @@ fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
         let text = files::script(file);
         if engine.is_some() && text.as_deref().is_ok_and(has_program) {
             let file = file.display();
-            return Err(format!("{file}: The command `program` does not work with `--on`."));
+            return Err(format!(
+                "{file}: The `program` command cannot be used with `--on`. Remove it from the \
+                 script, or leave out `--on`."
+            ));
         }
         unread += usize::from(text.is_err());
         let result =
@@ -213,8 +221,8 @@ pub(super) fn process_engine(
 ) -> Result<Arc<ProcessEngine>, String> {
     if ["etcd", "kvorum"].contains(&command) {
         return Err(format!(
-            "`--on {command}` has no ticks. Name a program that asks for them, such as \"python3 \
-             raft.py\"."
+            "`--on {command}` doesn't support ticks, which processes need in order to run in \
+             simulated time. Specify a program that asks for ticks, such as \"python3 raft.py\"."
         ));
     }
     let engine =

@@ -97,7 +97,8 @@ impl Plan {
         engine.end_processes();
         let is_repeated = [new, used, events()] == [trial.events; 3];
         self.check_protocol()?;
-        let why = "The program is not deterministic: the runs of one seed differ.";
+        let why = "The program is not deterministic. It behaved differently in runs that used the \
+            same seed.";
         is_repeated.then_some(()).ok_or(why.to_owned())
     }
 
@@ -196,7 +197,7 @@ pub(super) fn extent_in_words(runs: u64, events: u64, lasted: Duration) -> Strin
 pub(super) fn undecided_note(judged: &SearchJudgments) -> Option<String> {
     let runs = Some(judged.undecided_runs).filter(|runs| *runs > 0)?;
     Some(format!(
-        "in {}, too many requests overlapped to judge their answers",
+        "in {}, too many requests overlapped for Kvorum to check linearizability",
         counted(runs, "run", "runs")
     ))
 }

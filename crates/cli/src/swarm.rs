@@ -36,16 +36,16 @@ use super::{BinaryName, CommandResult, files, judgments, run, wrong_step};
 /// The flags that control how findings are reported.
 #[derive(Args, Clone, Copy)]
 pub(super) struct FindingArgs {
-    /// Stop at the first finding
+    /// Stop at the first failing run
     #[arg(long)]
     first: bool,
-    /// Shrink the first finding; implies `--first`
+    /// Shrink the first failing run to a smaller example. Implies `--first`
     #[arg(long)]
     shrink: bool,
-    /// Print a link to the instant at which the property breaks; implies `--first`
+    /// Print a link that opens the run at the moment the property is violated. Implies `--first`
     #[arg(long, conflicts_with = "on")]
     link: bool,
-    /// Print one JSON object
+    /// Print the result as a JSON object instead of text
     #[arg(long)]
     json: bool,
 }
@@ -60,34 +60,37 @@ impl FindingArgs {
 /// The search as given on the command line.
 #[derive(Args)]
 pub(super) struct SearchArgs {
-    /// The range of seeds; the end is not included
+    /// The range of seeds to try. The upper bound is exclusive
     #[arg(long, default_value = "0..1000")]
     seeds: String,
-    /// A program in JavaScript that the nodes run instead of Raft
+    /// Run this JavaScript program on the nodes instead of the built-in Raft
     #[arg(long, value_name = "FILE", conflicts_with = "rules")]
     pub(super) program: Option<PathBuf>,
-    /// The command of a program that speaks Maelstrom's protocol and asks for ticks; the nodes run
-    /// it in simulated time
+    /// Run this command for each node, in simulated time. The program must speak Maelstrom's
+    /// protocol and ask for ticks
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["rules", "program"])]
     pub(super) on: Option<String>,
-    /// A file that tells which of the program's messages and fields are Raft's
+    /// A file that maps your program's message and field names to the ones Raft uses
     #[arg(long, value_name = "FILE", requires = "on")]
     mapping: Option<PathBuf>,
-    /// Save the first finding, or else the run of the first seed, in a file that the page can open
+    /// Save the first failing run to a file that you can open in the app. If nothing fails, the run
+    /// for the first seed is saved instead
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
-    /// A rule to switch off, or on if it is off by default. Can be repeated.
+    /// Turn off a Raft rule, or turn it on if it's off by default. You can use this option more
+    /// than once
     #[arg(long = "rule-off", value_name = "NAME")]
     rules: Vec<String>,
-    /// A rule that about half of the runs aim their faults at, as the search on the page does. Can
-    /// be repeated.
+    /// In about half of the runs, choose faults that are likely to exercise this rule, as the app's
+    /// search does. You can use this option more than once
     #[arg(long = "aim-at", value_name = "NAME")]
     aims: Vec<String>,
-    /// The property to break, or `any`. If you switch exactly one rule, the default is the property
-    /// that this breaks; otherwise, it is `any`.
+    /// Search for violations of this property, or use `any` to check them all. If you toggle
+    /// exactly one rule with `--rule-off`, the default is the property that the change is expected
+    /// to violate. Otherwise, the default is `any`
     #[arg(long, value_name = "NAME")]
     property: Option<String>,
-    /// The largest number of nodes that a cluster can start with, from 3 to 7
+    /// The maximum number of nodes that a cluster can start with, from 3 to 7
     #[arg(
         long,
         alias = "nodes",
@@ -95,10 +98,11 @@ pub(super) struct SearchArgs {
         value_parser = clap::value_parser!(u32).range(3..=7)
     )]
     most_nodes: u32,
-    /// Only these faults, separated by commas; `no-kill` leaves out all that end a process, and
-    /// `none` all that the list does not name. Drop, delay and duplicate stay on unless the list
-    /// names one of them or `none`. By default all; with `--rule-off`, all except disk, ask and
-    /// demote; with `--on`, all except ask.
+    /// A comma-separated list of faults to inject. Use `no-kill` to exclude every fault that ends a
+    /// process, or `none` to turn off every fault you haven't listed. The drop, delay, and
+    /// duplicate faults stay enabled unless you list one of them or `none`. By default, all faults
+    /// are enabled, except that `--rule-off` leaves out disk, ask, and demote, and `--on` leaves
+    /// out ask
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     faults: Vec<String>,
 }
@@ -182,11 +186,9 @@ pub(super) fn faults(
     defaults.retain(|kind| !has_processes || *kind != FaultKind::Ask);
     let (faults, background) = choice.for_trials(&defaults)?;
     if has_processes && faults.contains(&FaultKind::Ask) {
-        return Err(
-            "Processes can't use the fault ask: its clients delete keys, which Maelstrom's \
-             protocol does not support."
-                .into(),
-        );
+        return Err("The `ask` fault deletes keys, which Maelstrom's protocol doesn't support. \
+            Remove it from --faults."
+            .into());
     }
     Ok((faults, background))
 }
@@ -237,7 +239,10 @@ pub(super) fn swarm(args: &SearchArgs, output: FindingArgs, name: BinaryName) ->
         match &result.small {
             Some(Some((link, small))) => print_shrunk(small, output, link.as_deref(), args),
             Some(None) => {
-                say!("Nothing to shrink or link: the nodes do not agree, but no property breaks.")
+                say!(
+                    "The nodes disagree, but no property was violated, so there's nothing to \
+                     shrink or link to."
+                )
             }
             None => {}
         }
@@ -256,7 +261,8 @@ fn search(
     let total = run_all(plan, seeds, output.is_about_one());
     let first = total.findings.first().or(total.first.as_ref());
     let seed = first.map_or(seeds.start, |report| report.seed);
-    let located = |why: &str, seed| format!("{why}\nIt happened in: {}", args.line(name, seed));
+    let located =
+        |why: &str, seed| format!("{why}\nTo repeat this run, use: {}", args.line(name, seed));
     if let Some((seed, why)) = &total.protocol_error {
         return Err(located(why, *seed));
     }
@@ -363,7 +369,10 @@ fn print_findings(result: &SwarmResult, replay: impl Fn(u64) -> String) {
     if let Some((report, step)) =
         warning.and_then(|report| Some((report, report.wrong_step.as_ref()?)))
     {
-        say!("No property broke, but Raft forbids a step of this run:\n{}", replay(report.seed));
+        say!(
+            "No property was violated, but this run includes a step that Raft forbids:\n{}",
+            replay(report.seed)
+        );
         print(format_args!("{}", in_words(report.seed, step)));
     }
     if let Some(missing) = result.inconclusive() {
@@ -399,7 +408,7 @@ fn to_script(small: &ShrunkRun, args: &SearchArgs) -> String {
     let mut small = small.clone();
     small.recording.actions.retain(|timed| !matches!(timed.action, Action::Program { .. }));
     let time = if args.on.is_some() { " --simulated" } else { "" };
-    format!("{}# Play it with: kvorum run {subject}{time} FILE\n", small.script())
+    format!("{}# Run it with: kvorum run {subject}{time} FILE\n", small.script())
 }
 
 fn parse(seeds: &str) -> Option<Range<u64>> {

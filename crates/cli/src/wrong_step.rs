@@ -71,7 +71,10 @@ impl ExplainedStep {
 
     /// The step in the first line of a report.
     pub(super) fn to_headline(&self) -> String {
-        format!("Raft forbids a step in a cluster of {} nodes: {}", self.nodes, self.step)
+        format!(
+            "Raft forbids a step that was taken in a cluster of {} nodes: {}",
+            self.nodes, self.step
+        )
     }
 
     pub(super) fn to_text(&self) -> String {

@@ -14,21 +14,22 @@ use kvorum_trace::trace::System;
 /// The storm that is asked for, if any.
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "storm-flags")]
-#[command(next_help_heading = "Storms in real time")]
+#[command(next_help_heading = "Real-time fault injection")]
 pub(crate) struct StormArgs {
-    /// Send requests and cause random faults for this long, such as 60s or 2m, and judge the
-    /// answers
+    /// Send requests and inject random faults for this long, such as 60s or 2m, and check that the
+    /// responses are correct
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
     storm: Option<Duration>,
-    /// The seed of the faults; by default a new one
+    /// The random seed used to generate faults. By default, Kvorum picks a new seed each time
     #[arg(long, requires = "storm")]
     seed: Option<u64>,
-    /// The requests that clients send, as Maelstrom names them
+    /// The Maelstrom workload to run
     #[arg(long, value_enum, value_parser = WorkloadParser, default_value_t, requires = "storm")]
     workload: Workload,
-    /// Only these faults: kill, pause, partition, cut, drop, delay, duplicate, wipe, separated by
-    /// commas. `no-kill` leaves out kill, and `none` all that the list does not name. By default
-    /// all but wipe, and kill only for lin-kv
+    /// A comma-separated list of faults to inject. Choose from kill, pause, partition, cut, drop,
+    /// delay, duplicate, and wipe. To exclude a fault, prefix it with `no-`, as in `no-kill`. Use
+    /// `none` to turn off every fault you haven't listed. By default, all faults except wipe are
+    /// enabled, but kill applies only to the lin-kv workload
     #[arg(long, value_name = "LIST", requires = "storm")]
     faults: Vec<FaultChoice>,
 }
@@ -72,8 +73,8 @@ impl TypedValueParser for WorkloadParser {
         let known =
             self.possible_values().into_iter().flatten().map(|value| value.get_name().to_owned());
         let sentence = format!(
-            "Kvorum does not have the workload {}. Of Maelstrom's workloads it has {}, and lacks \
-             {}.\n",
+            "Kvorum doesn't support the {} workload. Choose one of these: {}. The following \
+             Maelstrom workloads aren't supported: {}.\n",
             value.display(),
             known.collect::<Vec<_>>().join(", "),
             Workload::MISSING.join(", ")

@@ -71,15 +71,17 @@ pub(super) async fn run(
     json: bool,
 ) -> Result<ExitCode> {
     let engine = engine.filter(|engine| *engine != "kvorum").context(
-        "--storm needs real processes: name them with --on etcd or --on \"python3 raft.py\". For \
-         storms in simulated time there is `kvorum swarm`.",
+        "--storm requires real processes. Specify what to run, such as --on etcd or --on \
+         \"python3 raft.py\". To inject faults in simulated time, use `kvorum swarm`.",
     )?;
     let subject = if engine == "etcd" {
         StormTarget::Etcd
     } else {
         StormTarget::Program(NodeCommand::parse(engine)?)
     };
-    let plan = args.plan(subject.system(), false)?.context("No storm was asked for.")?;
+    let plan = args
+        .plan(subject.system(), false)?
+        .context("Use --storm to specify how long to inject faults.")?;
     let scratch = Scratch::new()?;
     let target = subject.start(setup, &scratch).await?;
     if !json {
@@ -104,7 +106,10 @@ pub(super) async fn run_beside_page(
         if let Err(why) = print_result(&plan, &storm::play(target, &plan).await?, None) {
             eprintln!("error: {why:#}");
         }
-        say!("The storm is over, and the cluster goes on. Ctrl-C ends it.");
+        say!(
+            "Fault injection has finished, but the cluster is still running. Press Ctrl-C to stop \
+             it."
+        );
         anyhow::Ok(())
     };
     tokio::select! {
@@ -114,7 +119,7 @@ pub(super) async fn run_beside_page(
 }
 
 fn announce(plan: &Plan) {
-    say!("storm of {} with seed {}", span(plan.duration), plan.seed);
+    say!("injecting faults for {} with seed {}", span(plan.duration), plan.seed);
 }
 
 fn print_result(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
@@ -125,13 +130,13 @@ fn print_result(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Res
     match &report.inconclusive {
         _ if report.is_broken() => {
             let command = command_with(&[("--seed", Some(plan.seed))]);
-            say!("{}: repeat this seed with: {command}", bad("FAILED"));
+            say!("{}: to repeat the test with the same seed, run: {command}", bad("FAILED"));
         }
         Some(missing) => judgments::print_inconclusive(missing),
         None => say!("{}: no violation was found", good("ok")),
     }
     if let Some(file) = save_recording(plan, report, save)? {
-        say!("The recording is in {}. Drop it onto Kvorum's page to watch it.", file.display());
+        say!("Saved the recording to {}. To watch it, drop the file onto the app.", file.display());
     }
     Ok(judgments::exit_status(report.is_broken(), report.inconclusive.is_some()))
 }

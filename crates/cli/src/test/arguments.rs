@@ -26,58 +26,63 @@ const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 #[command(
     // As in Maelstrom, the last value of a repeated flag counts.
     args_override_self = true,
-    mut_arg("nodes", |flag| flag.help("The number of nodes, by default 5; in simulated time the \
-        largest number, from 3 to 7")),
-    mut_arg("latency", |flag| flag.help("The delay of each message in milliseconds, by default 10; \
-        implies --real-time")),
-    mut_arg("patience", |flag| flag.help("How long a client waits for an answer in milliseconds, \
-        by default 5000; implies --real-time"))
+    mut_arg("nodes", |flag| flag.help("The number of nodes. In real time, the default is 5, or 3 \
+        for etcd. In simulated time, this sets the maximum cluster size, from 3 to 7")),
+    mut_arg("latency", |flag| flag.help("Delay each message by this many milliseconds. The \
+        default is 10. Implies --real-time")),
+    mut_arg("patience", |flag| flag.help("How long a client waits for a response, in \
+        milliseconds. The default is 5000. Implies --real-time"))
 )]
 pub(crate) struct TestArgs {
-    /// A folder with a Raft in Go, a file with a program in JavaScript, or the command of a program
-    /// that speaks Maelstrom's protocol
+    /// What to test: a folder containing a Raft implementation in Go, a JavaScript file, or a
+    /// command that starts a program that speaks Maelstrom's protocol
     #[arg(required_unless_present = "bin", value_name = "TARGET")]
     target: Vec<String>,
-    /// How long to look for a failure, such as 20s or 5m; by default 60s
+    /// How long to search for a failure, such as 20s or 5m. The default is 60s, unless you use
+    /// --runs
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
     time_limit: Option<Duration>,
-    /// Play this many runs in simulated time, on one core, so that every machine gets the same
-    /// result
+    /// Stop after this many runs in simulated time. The search uses a single core so that it gives
+    /// the same result on every machine
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     pub(super) runs: Option<u32>,
-    /// The seed of the faults; by default 0 in simulated time, and a new one in real time
+    /// The random seed used to generate faults. The default is 0 in simulated time. In real time,
+    /// Kvorum picks a new seed for each test
     #[arg(long)]
     pub(super) seed: Option<u64>,
-    /// Only these faults, such as kill,partition; `no-pause` leaves one out, and `none` all that
-    /// the list does not name. By default, nodes are killed only if the program keeps data
+    /// A comma-separated list of faults to inject, such as kill,partition. To exclude a fault,
+    /// prefix it with `no-`, as in `no-pause`. Use `none` to turn off every fault you haven't
+    /// listed. By default, nodes are killed only if the program persists data
     #[arg(long, value_name = "LIST")]
     faults: Vec<FaultChoice>,
-    /// For a Go lab: test as far as this part, A, B, C or D, in one search; by default, each begun
-    /// part has its own
+    /// Test a Go lab up to and including this part (A, B, C, or D) in a single search. By default,
+    /// Kvorum runs a separate search for each part you've started
     #[arg(long, value_name = "LETTER", value_parser = read_part)]
     pub(super) part: Option<Part>,
-    /// Look only for violations of this property, in simulated time
+    /// Search only for violations of this property. Requires simulated time
     #[arg(long, value_name = "NAME", value_parser = read_property)]
     pub(super) property: Option<Property>,
-    /// Fail on a step that Raft forbids, even if no property breaks; in simulated time
+    /// Fail the test if the program takes a step that Raft forbids, even if no property is
+    /// violated. Requires simulated time
     #[arg(long)]
     pub(super) strict: bool,
-    /// The requests that clients send, as Maelstrom names them; all but lin-kv imply --real-time
+    /// The Maelstrom workload to run. Any workload other than lin-kv implies --real-time
     #[arg(long, short, value_enum, value_parser = WorkloadParser, default_value_t)]
     pub(super) workload: Workload,
-    /// Run the processes in real time, even if they ask for ticks
+    /// Run the program in real time, even if it supports simulated time
     #[arg(long)]
     real_time: bool,
     #[command(flatten)]
     pub(super) setup: ProcessArgs,
-    /// Save the run here, even if it passes; by default, a run that fails gets a new file in this
-    /// folder
+    /// Save the run to this file, even if the test passes. By default, a failing run is saved to a
+    /// new file in the current folder, or in Kvorum's cache if you're testing a Go lab
     #[arg(long, value_name = "FILE")]
     pub(super) save: Option<PathBuf>,
-    /// Print one JSON object instead of text
+    /// Print the result as a JSON object instead of text
     #[arg(long)]
     pub(super) json: bool,
-    /// Also write the result as JUnit XML, with one test case for each property
+    /// Also write the result to this file as JUnit XML, with one test case per property. An
+    /// existing file is replaced only if it's empty or holds an earlier JUnit report
     #[arg(long, value_name = "FILE")]
     pub(super) junit: Option<PathBuf>,
     #[command(flatten)]
@@ -142,9 +147,11 @@ impl TestArgs {
         let parser = Self::augment_args(Command::new("test"));
         let error = parser.try_get_matches_from(["test", &format!("--{name}-")]).err();
         Some(match error.as_ref().and_then(|error| error.get(ContextKind::SuggestedArg)) {
-            Some(meant) if meant.to_string() == *word => anyhow!("Write `{word}` before {first}."),
-            Some(meant) => anyhow!("`{word}` is no flag. Did you mean `{meant}`?"),
-            None if is_lab => anyhow!("`{word}` is no flag. `kvorum test --help` lists them."),
+            Some(meant) if meant.to_string() == *word => anyhow!("Put `{word}` before {first}."),
+            Some(meant) => anyhow!("Unknown flag `{word}`. Did you mean `{meant}`?"),
+            None if is_lab => anyhow!(
+                "Unknown flag `{word}`. Run `kvorum test --help` to see the available flags."
+            ),
             None => return None,
         })
     }

@@ -33,9 +33,10 @@ const MIN_RUNS: u32 = 60;
 const UNCONFIRMED: &str = "Test without reading the log.";
 
 /// The checks of the course's tests that no judge makes.
-const UNJUDGED: &str = "only the lab's own tests check speed, the number and size of RPCs, the \
-    size of the saved state, steady terms, races between goroutines, and that the log has no \
-    entries of your own (docs/test-your-system/go.md)";
+const UNJUDGED: &str = "run the lab's own tests too, because Kvorum doesn't check speed, the \
+    number and size of RPCs, or the size of the saved state. It also doesn't detect unnecessary \
+    term changes, races between goroutines, or extra log entries added by your code (see \
+    docs/test-your-system/go.md)";
 
 /// The properties that may break only in the fields that were taken for the log and the commit
 /// index.
@@ -50,7 +51,10 @@ const OF_FIELDS: [Property; 6] = [
 
 pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     if let Some(flag) = args.process_flag() {
-        bail!("{flag} is only for processes, but Go in a folder runs in simulated time.");
+        bail!(
+            "{flag} only applies to programs that run as separate processes. A folder of Go code \
+             runs inside the simulator, so remove this flag."
+        );
     }
     let lab = LoadedLab::open(target)?;
     interrupt::catch()?;
@@ -67,7 +71,7 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     let mut report = test_parts(args, &mut program, &parts)?;
     // The last part includes the others, so its runs count for them too.
     if let Some(reason) = too_few_runs(args, &report) {
-        let advice = "Let the test last longer with --time-limit.";
+        let advice = "Use --time-limit to run the test for longer.";
         report.inconclusive = Some(MissingEvidence { reason, advice });
     }
     if !report.has_failed() && chosen != Part::LinKv {
@@ -75,7 +79,9 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     }
     report.notes.extend(fields_in_words(&lab.survey.fields, program));
     if program.node_count.is_some() {
-        let note = "the report and the page give your n0 the highest number instead".to_owned();
+        let note = "the node that your program calls n0 appears as the highest-numbered node in \
+            this report and in the app"
+            .to_owned();
         report.notes.push(note);
     }
     if let Some((part, why)) = lab.survey.missing
@@ -83,8 +89,11 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
         && args.part.is_none_or(|asked| asked >= part)
     {
         report.inconclusive = Some(MissingEvidence {
-            reason: format!("{} passes, but {part} is not begun: {why}", lab.survey.program.part),
-            advice: "Choose the part that you work on with --part.",
+            reason: format!(
+                "{} passes, but you don't seem to have started {part}: {why}",
+                lab.survey.program.part
+            ),
+            advice: "Use --part to choose the part you're working on.",
         });
     }
     Ok(report)
@@ -113,7 +122,8 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
             continue;
         }
         if let Some(doubt) = report.inconclusive.take_if(|missing| missing.advice == UNCONFIRMED) {
-            let watch = report.open_command().map(|command| format!(". Watch that run: {command}"));
+            let watch =
+                report.open_command().map(|command| format!(". To watch that run, use: {command}"));
             notes.push(doubt.reason + &watch.unwrap_or_default());
             numbering = Numbering::without_log();
             match report.wrong_step {
@@ -139,8 +149,9 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
         match (busy_loop, &report.failure) {
             (Some(busy), None) => {
                 let last = tested.part;
-                notes
-                    .push(format!("with that loop made to sleep, nothing else broke up to {last}"));
+                notes.push(format!(
+                    "after making that loop sleep, Kvorum found no other failures through {last}"
+                ));
                 report = busy;
             }
             (Some(busy), Some(_)) => {
@@ -171,8 +182,9 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
 fn too_few_runs(args: &TestArgs, report: &TestReport) -> Option<String> {
     let needed = args.runs.map_or(MIN_RUNS, |runs| runs.min(MIN_RUNS));
     let (part, runs) = (report.part?, counted(report.runs, "run", "runs"));
-    (report.has_passed() && report.runs < needed.into())
-        .then(|| format!("{part}: only {runs} in its time, but a pass needs {needed}"))
+    (report.has_passed() && report.runs < needed.into()).then(|| {
+        format!("{part}: time ran out after only {runs}, but it takes at least {needed} to pass")
+    })
 }
 
 pub(super) fn is_unconfirmed(report: &TestReport) -> bool {
@@ -204,9 +216,9 @@ fn test_part(args: &TestArgs, program: ModuleRef, share: f64) -> Result<TestRepo
         report.repeat += &format!(" --part {}", part.name());
     }
     if let Some(earlier) = report.part {
-        report
-            .notes
-            .push(format!("the search of {part} found this run, but it needs only {earlier}"));
+        report.notes.push(format!(
+            "this failure was found while testing {part}, but it also occurs in {earlier}"
+        ));
     }
     report.part.get_or_insert(part);
     Ok(report)
@@ -227,19 +239,21 @@ fn fields_in_words(fields: &[(String, String)], program: ModuleRef) -> Option<St
     let all = [StateField::Vote, StateField::Log, StateField::Commit].into_iter();
     let all = all.take(if part.serves_clients() { 3 } else { 1 });
     let words = all.map(|field| match own_name(field) {
-        Some((_, name)) if is_used(field) => format!("`{name}` for the {field}"),
-        Some((_, name)) => format!("no field for the {field} (it can't follow `{name}`)"),
+        Some((_, name)) if is_used(field) => format!("uses `{name}` as the {field}"),
+        Some((_, name)) => format!("can't interpret `{name}` as the {field}"),
         None if field == StateField::Log => format!(
-            "no field for the {field} (it looks for a slice of structs with a term and an \
+            "can't find the {field} (expected a slice of structs with a term and an \
              `interface{{}}`)"
         ),
-        None => format!(
-            "no field for the {field} (it looks for an integer named `{}`)",
-            field.paper_name()
-        ),
+        None => {
+            format!("can't find the {field} (expected an integer named `{}`)", field.paper_name())
+        }
     });
-    let words = words.collect::<Vec<_>>().join(", ");
-    Some(format!("Kvorum took {words}"))
+    let words = match words.collect::<Vec<_>>().as_slice() {
+        [vote, log, commit] => format!("{vote}, {log}, and {commit}"),
+        others => others.join(", "),
+    };
+    Some(format!("Kvorum {words}"))
 }
 
 /// Adds to the report of a module's failure: the program's prints, its waiting goroutines, an
@@ -257,22 +271,23 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
             }
             let reason = match report.wrong_step {
                 Some(_) => format!(
-                    "a wrong step with a snapshot breaks {property} in your fields ({how}); no \
-                     applied entry or answer showed harm, so Kvorum searched on without reading \
-                     the log"
+                    "your fields violate {property} after a wrong step involving a snapshot \
+                     ({how}). This didn't affect any applied entry or response, so Kvorum \
+                     continued the search without reading the log"
                 ),
                 None => format!(
-                    "{property} seemed to break ({how}), but no applied entry or answer confirmed \
-                     that, so Kvorum stopped reading the log"
+                    "{property} appeared to be violated ({how}), but no applied entry or response \
+                     confirmed the violation, so Kvorum stopped reading the log"
                 ),
             };
             report.inconclusive = Some(MissingEvidence { reason, advice: UNCONFIRMED });
             report.failure = None;
             return;
         };
-        report
-            .notes
-            .push(format!("your fields show this first; if the run goes on, it breaks {later}"));
+        report.notes.push(format!(
+            "this problem first appears in your nodes' internal state. If the run continues, it \
+             violates {later}"
+        ));
     }
     if reads_log {
         let observed = run.observed_violation().map(|violation| violation.property);
@@ -326,7 +341,7 @@ fn replay(small: &ShrunkRun) -> ReplayedRun {
                 FactKind::Printed { node, words, .. } => {
                     prints.push((fact.at, format!("{node} | {words}")))
                 }
-                FactKind::Failed(node, why) => ended = Some(format!("{node} ends in {why}")),
+                FactKind::Failed(node, why) => ended = Some(format!("{node} failed: {why}")),
                 _ => {}
             }
         }
@@ -354,15 +369,15 @@ fn withdraw_guesses(judgments: &mut Judgments, confirmed: &[Option<Property>]) {
     };
     for (name, judgment) in judgments {
         if matches!(judgment, Judgment::Broken { .. }) && is_guess(*name) {
-            let reason = "the failure ended the test before this could be decided";
-            *judgment = Judgment::not_judged(reason, "Fix the failure, and test again.");
+            let reason = "another failure stopped the test before this property could be checked";
+            *judgment = Judgment::not_judged(reason, "Fix that failure and run the test again.");
         }
     }
 }
 
 fn waiting_goroutines(node: &Server) -> Option<String> {
     let places = waiting_places(node.program()?, node.memory()?)?;
-    Some(format!("the goroutines of {} wait in {places}", node.id()))
+    Some(format!("{}'s goroutines are waiting in {places}", node.id()))
 }
 
 fn faults_beyond_the_lab(small: &ShrunkRun) -> Option<String> {
@@ -374,7 +389,10 @@ fn faults_beyond_the_lab(small: &ShrunkRun) -> Option<String> {
     let beyond: std::collections::BTreeSet<_> = all.filter(|fault| !is_labs(fault)).collect();
     let names: Vec<_> = beyond.iter().map(Fault::to_string).collect();
     (!names.is_empty()).then(|| {
-        format!("this run needs faults that the lab's tester does not cause: {}", names.join(", "))
+        format!(
+            "this failure depends on faults that the lab's own tests don't inject: {}",
+            names.join(", ")
+        )
     })
 }
 

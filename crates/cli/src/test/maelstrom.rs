@@ -18,34 +18,36 @@ const RECOVERY: Duration = Duration::from_secs(10);
 const MAX_CONCURRENCY: u32 = 10_000;
 
 #[derive(Args)]
-#[command(next_help_heading = "Maelstrom's flags")]
+#[command(next_help_heading = "Maelstrom-compatible options")]
 pub(super) struct MaelstromArgs {
-    /// The program, tested with Maelstrom's defaults: no faults, no latency, 5 requests a second,
-    /// one client for each node, and no extra fields in answers. TARGET is then its arguments
+    /// Test this program with Maelstrom's defaults: no faults, no latency, 5 requests per second,
+    /// one client per node, and no extra fields allowed in responses. Any TARGET values are passed
+    /// to the program as arguments
     #[arg(long, value_name = "FILE")]
     pub(super) bin: Option<String>,
-    /// The mean number of requests in a second
+    /// The average number of requests per second
     #[arg(long, value_parser = read_rate)]
     rate: Option<f64>,
-    /// The number of clients, or with `n`, as in 2n, their number for each node
+    /// The number of clients. Add the suffix `n`, as in 2n, to set the number of clients per node
     #[arg(long, value_name = "COUNT", value_parser = read_concurrency)]
     concurrency: Option<Concurrency>,
-    /// Cause partitions as Maelstrom does, and no other faults
+    /// Partition the network the way Maelstrom does, without injecting any other faults
     #[arg(long, value_enum, value_name = "FAULT", conflicts_with = "faults")]
     nemesis: Option<Nemesis>,
-    /// The mean time from a partition to its end, and from there to the next; by default 10s
+    /// The average length of each partition, and of the gap between partitions. The default is 10s
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
     nemesis_interval: Option<Duration>,
-    /// The neighbors that the workload broadcast suggests; by default grid
+    /// The network topology to suggest to the nodes in the broadcast workload. The default is grid
     #[arg(long, value_enum, value_name = "SHAPE")]
     topology: Option<Topology>,
-    /// The share of requests that must be answered, from 0 to 1, or `total`
+    /// The fraction of requests that must be answered, from 0 to 1. Use `total` to require all of
+    /// them
     #[arg(long, value_name = "SHARE", value_parser = read_availability)]
     availability: Option<f64>,
-    /// How the delays vary around --latency; by default constant
+    /// How message delays are distributed around --latency. By default, the delay is constant
     #[arg(long, value_enum, value_name = "SHAPE")]
     latency_dist: Option<LatencyDistribution>,
-    /// Play up to this many storms, and report the first that does not pass
+    /// Run the test up to this many times, stopping at the first run that doesn't pass
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     pub(super) test_count: Option<u32>,
     /// Print the lines that the nodes write to stderr
@@ -57,16 +59,16 @@ pub(super) struct MaelstromArgs {
     /// Print each message when it is received
     #[arg(long)]
     log_net_recv: bool,
-    /// Has no effect: it is for workloads that Kvorum lacks
+    /// Ignored, because it only applies to workloads that Kvorum doesn't support
     #[arg(long, value_name = "MODELS")]
     consistency_models: Option<String>,
-    /// Has no effect: it is for workloads that Kvorum lacks
+    /// Ignored, because it only applies to workloads that Kvorum doesn't support
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     key_count: Option<u32>,
-    /// Has no effect: it is for workloads that Kvorum lacks
+    /// Ignored, because it only applies to workloads that Kvorum doesn't support
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     max_txn_length: Option<u32>,
-    /// Has no effect: it is for workloads that Kvorum lacks
+    /// Ignored, because it only applies to workloads that Kvorum doesn't support
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     max_writes_per_key: Option<u32>,
 }
@@ -115,7 +117,7 @@ impl MaelstromArgs {
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
         self.idle_flags().into_iter().filter(|(is_given, _)| *is_given).map(|(_, flag)| {
             format!(
-                "{flag} has no effect. In Maelstrom too, it is only for other workloads, such as \
+                "{flag} has no effect. Maelstrom uses it only for other workloads, such as \
                  txn-list-append."
             )
         })
@@ -177,7 +179,7 @@ impl MaelstromArgs {
 
 fn read_rate(text: &str) -> Result<f64, &'static str> {
     let rate = text.parse().ok().filter(|rate| *rate == 0.0 || (0.01..=100_000.0).contains(rate));
-    rate.ok_or("write a number from 0.01 to 100000, or 0 for no requests")
+    rate.ok_or("expected a number from 0.01 to 100000, or 0 to send no requests")
 }
 
 fn read_concurrency(text: &str) -> Result<Concurrency, String> {
@@ -187,7 +189,8 @@ fn read_concurrency(text: &str) -> Result<Concurrency, String> {
             Ok(Concurrency { clients, is_per_node: per_node.is_some() })
         }
         _ => Err(format!(
-            "write a number from 1 to {MAX_CONCURRENCY}, such as 10, or 2n for two at each node"
+            "expected a number from 1 to {MAX_CONCURRENCY}, such as 10, or 2n for two clients per \
+             node"
         )),
     }
 }
@@ -196,5 +199,5 @@ fn read_availability(text: &str) -> Result<f64, &'static str> {
     let share = if text == "total" { Some(1.0) } else { text.parse().ok() };
     share
         .filter(|share| (0.0..=1.0).contains(share))
-        .ok_or("write a number from 0 to 1, or `total`")
+        .ok_or("expected a number from 0 to 1, or `total`")
 }

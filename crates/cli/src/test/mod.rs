@@ -43,7 +43,7 @@ pub(super) fn test(args: &TestArgs) -> ExitCode {
     };
     let checked = args.junit.as_deref().map_or(Ok(()), check_junit).map_err(Error::msg);
     // A test that is killed must not leave the result of an earlier one behind.
-    let unfinished = "The test has not reached its end.";
+    let unfinished = "The test didn't finish.";
     if let Err(why) = checked.and_then(|()| junit::write_error(args, unfinished)) {
         eprintln!("error: {why:#}");
         return ExitCode::from(EXIT_ERROR);
@@ -70,16 +70,17 @@ pub(super) fn test(args: &TestArgs) -> ExitCode {
 fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
     let for_node = || {
         let command = format!("kvorum test node {}", args.target_name());
-        format!("If the file is a program for Node.js that speaks Maelstrom's protocol: {command}")
+        format!("If this is a Node.js program that speaks Maelstrom's protocol, run: {command}")
     };
     if let Some(word) = args.words().get(1) {
         bail!(
-            "`{word}` is no flag, and a program in JavaScript takes no arguments.\n{}",
+            "`{word}` isn't a known flag, and Kvorum can't pass arguments to a JavaScript \
+             program.\n{}",
             for_node()
         );
     }
     if let Some(flag) = args.process_flag() {
-        bail!("{flag} is only for processes.\n{}", for_node());
+        bail!("{flag} only applies to programs that run as separate processes.\n{}", for_node());
     }
     let program = files::program(file).map_err(|why| {
         if file.is_file() { anyhow!("{why}\n{}", for_node()) } else { anyhow!(why) }
@@ -94,31 +95,36 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
         words => StormTarget::Program(NodeCommand::new(words)?),
     };
     let obstacle = match (&subject, args.real_time_flag()) {
-        (_, Some(flag)) => format!("{flag} needs real time"),
+        (_, Some(flag)) => format!("{flag} requires real time"),
         (StormTarget::Program(program), None) if asks_for_ticks(program)? => {
             let dialect = nodes::dialect(args.setup.mapping.as_deref())?;
             let engine = ProcessEngine::new(program.clone(), dialect);
             interrupt::catch()?;
             return simulated::test(args, engine.source(), Some(engine));
         }
-        _ => "the program does not ask for ticks (docs/test-your-system/simulated-time.md)".into(),
+        _ => {
+            "the program doesn't ask for ticks (see docs/test-your-system/simulated-time.md)".into()
+        }
     };
     if let Some(flag) = args.simulated_time_flag() {
-        bail!("{flag} needs simulated time, but {obstacle}.");
+        bail!("{flag} requires simulated time, but {obstacle}.");
     }
     real_time::test(args, &subject)
 }
 
 fn asks_for_ticks(program: &NodeCommand) -> Result<bool> {
     let progress = Progress::begin();
-    progress.say(format_args!("waiting for the answer to `init`"));
+    progress.say(format_args!("waiting for a response to `init`"));
     ticks::asks_for_ticks(program)
 }
 
 /// Says on stderr which test begins. `extent` is how long it lasts: `for 60s`.
 fn announce(args: &TestArgs, clock: report::Clock, extent: &str) {
     let target = args.target_name();
-    eprintln!("Testing {target} in {clock} time, {extent}. Ctrl-C prints the result so far.");
+    eprintln!(
+        "Testing {target} in {clock} time {extent}. Press Ctrl-C to stop early and see the result \
+         so far."
+    );
 }
 
 /// Writes the result in all forms that were asked for, and returns the exit status.

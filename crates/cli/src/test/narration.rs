@@ -94,7 +94,7 @@ fn lag_in_words(evidence: Evidence, cluster: &Cluster) -> Option<String> {
     let next = applied_entries(cluster.server(node)?)? + 1;
     let role = if node == leader { "leader" } else { "follower" };
     Some(match cluster.module() {
-        Some(_) => format!("this {role} never applies the committed entry {next}"),
+        Some(_) => format!("this {role} never applies committed entry {next}"),
         None => format!("this {role} never commits entry {next}"),
     })
 }

@@ -33,15 +33,15 @@ pub(super) fn test(args: &TestArgs, subject: &StormTarget) -> Result<TestReport>
     ensure!(
         matches!(subject, StormTarget::Program(_))
             || args.maelstrom.message_log() == MessageLog::default(),
-        "--log-net-send and --log-net-recv print Maelstrom's messages, which etcd does not send. \
-         Use --save FILE, and watch its messages on the page."
+        "--log-net-send and --log-net-recv print Maelstrom messages, which etcd doesn't send. To \
+         see etcd's messages, save the run with --save FILE and open it in the app."
     );
     let mut passed = 0;
     loop {
         let mut storm = runtime()?.block_on(play(args, subject, &plan))?;
         let is_last = passed + 1 >= args.maelstrom.test_count.unwrap_or(1);
         if is_last || storm.is_broken() || storm.inconclusive.is_some() {
-            let earlier = counted(passed.into(), "storm has", "storms have");
+            let earlier = counted(passed.into(), "run", "runs");
             if passed > 0 {
                 storm.notes.push(format!("{earlier} passed before this one."));
             }
@@ -69,12 +69,13 @@ fn report(args: &TestArgs, plan: &Plan, storm: storm::Report) -> Result<TestRepo
     });
     ensure!(
         failure.is_some() || !storm.is_broken(),
-        "The storm broke {}, but its recording does not show that.",
+        "The run violated {}, but the violation doesn't appear in its recording.",
         storm.broken.join(", ")
     );
     if judgment_of(&judgments, Property::Liveness).is_none() {
-        let advice = "It is judged by the requests that follow the last fault.";
-        let judgment = Judgment::not_judged("the storm ended early", advice);
+        let advice = "Let the test finish, because liveness is checked using the requests sent \
+            after the last fault.";
+        let judgment = Judgment::not_judged("the run ended early", advice);
         judgments.push((Property::Liveness.name(), judgment));
     }
     let mut report = TestReport {

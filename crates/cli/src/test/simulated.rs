@@ -97,12 +97,12 @@ pub(super) fn test(
 
     let budget = Budget { time_limit: args.time_limit(), runs: args.runs };
     let mut report = search_and_report(args, &plan, budget).map_err(|why| match plan.engine {
-        Some(_) => anyhow!("{why}\nTo test without simulated time, add --real-time."),
+        Some(_) => anyhow!("{why}\nTo test in real time instead, add --real-time."),
         None => anyhow!(why),
     })?;
     if is_spared {
-        let note = "No node was killed, because the program saves nothing. To test restarts \
-            anyway: --faults kill";
+        let note = "No nodes were killed because the program doesn't persist any data. To test \
+            restarts anyway, use --faults kill.";
         report.notes.push(note.to_owned());
     }
     Ok(report)
@@ -139,10 +139,14 @@ pub(super) fn search_and_report(
         if let Some(limit) = limit.filter(|limit| began.elapsed() > *limit) {
             let limit = span(limit);
             report.notes.push(format!(
-                "shrinking was stopped after {limit}; repeating the test shrinks this run further"
+                "shrinking was stopped after {limit}. To shrink this run further, repeat the test \
+                 with the command below"
             ));
         }
-        let small = small.ok_or("The program is not deterministic: a failure does not repeat.")?;
+        let small = small.ok_or(
+            "The program is not deterministic. Kvorum found a failure but couldn't reproduce it \
+             by replaying the same run.",
+        )?;
         let run = RecordedRun::new(plan, end_of_shrunk(&small))?;
         add_failure(&mut report, &small, &run.contradictions(small.violation.property));
         if small.violation.property == Property::Liveness {
@@ -221,8 +225,8 @@ fn bad_luck_note(result: &SearchResult) -> Option<String> {
         0 => String::new(),
         votes => format!(", with {}", counted(votes, "split vote", "split votes")),
     };
-    let excuse = "these stalls ended by themselves, and most other seeds had none";
-    (result.chance_stalls > 0).then(|| format!("{runs} stalled by chance{cause}; {excuse}"))
+    let excuse = "The cluster recovered on its own, and it didn't stall with most other seeds";
+    (result.chance_stalls > 0).then(|| format!("{runs} stalled by chance{cause}. {excuse}"))
 }
 
 /// Why a search without a finding has tested too little to pass.
@@ -237,9 +241,9 @@ fn missing_evidence(
     if is_unanswered && plan.module().is_none_or(|module| module.part.serves_clients()) {
         let [acknowledged, writes] = [acknowledged, writes].map(grouped);
         return Some(MissingEvidence {
-            reason: format!("only {acknowledged} of {writes} writes were answered"),
-            advice: "Find out why the nodes refuse requests or stay silent, or let the test last \
-                longer.",
+            reason: format!("only {acknowledged} of {writes} writes were acknowledged"),
+            advice: "Check why the nodes are rejecting requests or not responding, or run the \
+                test for longer.",
         });
     }
     let is_default =
@@ -251,9 +255,10 @@ fn missing_evidence(
     let missing: Vec<_> = Fault::all().filter(is_missing).map(|fault| fault.to_string()).collect();
     if !missing.is_empty() {
         return Some(MissingEvidence {
-            reason: format!("these faults did not happen: {}", missing.join(", ")),
-            advice: "Let the test last longer, or choose others with --faults. Programs have no \
-                membership changes, transfers or snapshots.",
+            reason: format!("these faults never occurred: {}", missing.join(", ")),
+            advice: "Run the test for longer, or choose different faults with --faults. Kvorum \
+                can't trigger membership changes, leadership transfers, or snapshots in custom \
+                programs.",
         });
     }
     result.judged.inconclusive()

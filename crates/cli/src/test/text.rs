@@ -58,7 +58,8 @@ fn parts(report: &TestReport) -> (&'static str, String) {
         text = format!(" in {part}{text}");
     }
     if report.warning().is_some() {
-        text += "No property broke in these runs, so this step fails a test only with --strict.\n";
+        text += "No property was violated in these runs, so this step fails the test only if you \
+            use --strict.\n";
     }
     if let Some(step) = &report.wrong_step {
         text += &format!("\n{}", step.to_text());
@@ -70,7 +71,7 @@ fn parts(report: &TestReport) -> (&'static str, String) {
         match (judgment, &report.failure) {
             (Judgment::Holds { .. }, None) => text += &format!("{property}: {judgment}\n"),
             (Judgment::Broken { .. }, Some(first)) if first.property != *property => {
-                text += &format!("also broken: {property}\n");
+                text += &format!("also violated: {property}\n");
             }
             _ => {}
         }
@@ -107,7 +108,7 @@ fn unjudged(judgments: &Judgments) -> impl Iterator<Item = &'static str> {
 
 fn describe(failure: &Failure) -> String {
     let Failure { property, at, how, events, earlier_actions, sizes, stall } = failure;
-    let mut text = format!(": {property} breaks at {at}: {how}\n");
+    let mut text = format!(": {property} was violated at {at}: {how}\n");
     if let Some((before, after)) = sizes {
         let from = if before.actions > after.actions {
             format!(" (from {})", counted(before.actions as u64, "action", "actions"))
@@ -136,12 +137,13 @@ fn describe_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -
     text.extend(nodes.iter().map(|(node, state)| format!("  {node}  {state}\n")));
     if *split_votes > 0 {
         let votes = counted(*split_votes, "split vote", "split votes");
-        text += &format!("{votes}: several candidates ran in one term, and none got a majority\n");
+        text +=
+            &format!("{votes}: several candidates ran in the same term, and none won a majority\n");
     }
     text += &if repeated.is_empty() {
-        format!("no message repeats in the last {LAST_STRETCH}\n")
+        format!("no messages kept repeating in the last {LAST_STRETCH}\n")
     } else {
-        format!("these messages repeat in the last {LAST_STRETCH}:\n")
+        format!("these messages kept repeating in the last {LAST_STRETCH}:\n")
     };
     for RepeatedMessage { times, from, to, text: message } in repeated {
         text += &format!("{times:>6} times  {from} -> {to} {message}\n");
@@ -179,10 +181,10 @@ fn not_judged_yet(judgments: &Judgments) -> String {
 
 fn unreached(lines: &[SourceLine]) -> String {
     if lines.is_empty() {
-        return "Every line of the program has run.\n".to_owned();
+        return "Every line of the program was executed.\n".to_owned();
     }
     let count = counted(lines.len() as u64, "line", "lines");
-    let mut text = format!("No run has reached all of the code in {count}:\n");
+    let mut text = format!("The following {count} had code that was never executed:\n");
     let (quoted, others) = lines.split_at(lines.len().min(MAX_QUOTED_LINES));
     text.extend(quoted.iter().map(|line| format!("{:>6}:  {}\n", line.place(), line.text)));
     if !others.is_empty() {
@@ -199,11 +201,11 @@ fn unreached(lines: &[SourceLine]) -> String {
 fn next_steps(report: &TestReport) -> String {
     let mut lines = String::new();
     if let Some(command) = report.open_command() {
-        lines += &format!("\nWatch it on the page: {command}");
+        lines += &format!("\nWatch it in the app: {command}");
     }
     let label = match report.clock {
         Clock::Simulated => "Repeat it",
-        Clock::Real => "Repeat its faults",
+        Clock::Real => "Rerun with the same faults",
     };
     if report.failure.is_some() || report.wrong_step.is_some() {
         lines += &format!("\n{label}: {}", report.repeat);
