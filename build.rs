@@ -1,11 +1,13 @@
-//! Gives the program its page: `src/bin/kvorum.rs` contains the archive that `KVORUM_PAGE` names.
+//! Provides the copy of the browser app that's embedded in the `kvorum` binary. This script sets
+//! `KVORUM_PAGE` to the path of a zip archive, which `src/bin/kvorum.rs` includes at compile time.
 //!
-//! The page is built here only for an optimized build of the program itself, as `cargo install`
-//! makes it. That takes minutes, and nobody else should wait for it: a debug build serves `dist/`,
-//! and for somebody who uses the library there is no program. This script has no dependencies,
-//! which they would have to compile: it starts cargo again, for `xtask/src/build.rs`.
+//! Building the app takes several minutes, so it only happens for optimized builds of the binary
+//! itself, such as `cargo install`. Debug builds serve the app from `dist/`, and crates that use
+//! Kvorum as a library don't need the app at all. Those crates would still have to compile this
+//! script's dependencies, so it has none. Instead, it runs Cargo again and lets
+//! `xtask/src/build.rs` do the work.
 //!
-//! `tests/library/page_inside.rs` has the tests.
+//! The tests for this script are in `tests/library/page_inside.rs`.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -73,7 +75,7 @@ fn main() -> ExitCode {
 
 /// The archive for the program.
 fn archive() -> Result<PathBuf, String> {
-    let variable = |name| env::var_os(name).ok_or(format!("Cargo did not set {name}."));
+    let variable = |name| env::var_os(name).ok_or(format!("Cargo didn't set {name}."));
     let own = PathBuf::from(variable("OUT_DIR")?).join("page.zip");
     // The page belongs to this package too: its own build must not start another one.
     let has_binary =
@@ -100,8 +102,8 @@ fn archive() -> Result<PathBuf, String> {
 fn build(root: &Path, archive: &Path) -> Result<(), String> {
     if !has_wasm() {
         return Err(format!(
-            "The page needs Rust's target for WebAssembly. Install it, then try again: rustup \
-             target add {WASM_TARGET}"
+            "Building the app requires Rust's WebAssembly target. Install it with `rustup target \
+             add {WASM_TARGET}` and try again."
         ));
     }
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
@@ -114,11 +116,11 @@ fn build(root: &Path, archive: &Path) -> Result<(), String> {
     command.current_dir(root).env("CARGO_TARGET_DIR", archive.with_file_name("target"));
     command.args(["run", "--locked", "--package", "xtask", "--profile", "chores"]);
     command.args(["--", "page"]).arg(archive).env("CARGO_INCREMENTAL", "0");
-    let status = command.status().map_err(|why| format!("Cargo did not start: {why}"))?;
+    let status = command.status().map_err(|why| format!("Couldn't start Cargo: {why}"))?;
     if status.success() {
         Ok(())
     } else {
-        Err("The page could not be built; the reason is among the lines below.".to_string())
+        Err("Couldn't build the app. See the output below for details.".to_string())
     }
 }
 

@@ -1,9 +1,10 @@
-//! `fetch-driver NAME MAJOR FILE` downloads `chromedriver` or `msedgedriver` for a browser of that
-//! major version into a file.
+//! Downloads a WebDriver for the browser tests. Run it as `fetch-driver NAME MAJOR FILE`, where
+//! `NAME` is `chromedriver` or `msedgedriver`, `MAJOR` is the browser's major version, and `FILE`
+//! is where to save the driver.
 //!
-//! It is a program of its own because it needs TLS, which only a machine without a matching driver
-//! should have to compile. `KVORUM_DRIVER_MIRROR` names a server to use instead of Google's and
-//! Microsoft's.
+//! This is a separate binary so that you only have to compile its TLS dependencies if you don't
+//! already have a matching driver. Drivers come from Google or Microsoft unless you set
+//! `KVORUM_DRIVER_MIRROR` to the URL of another server.
 
 use std::path::Path;
 use std::sync::mpsc::channel;
@@ -45,9 +46,9 @@ async fn fetch(name: &str, major: &str, file: &Path, mirror: Option<Url>) -> Res
     // opening one.
     let session = manager.build().launch(capabilities(name, &downloads.join("no-browser"))?).await;
     let Ok(driver) = drivers.try_recv() else {
-        return session.map(drop).with_context(|| format!("{name} {major} can't be downloaded"));
+        return session.map(drop).with_context(|| format!("Couldn't download {name} {major}"));
     };
-    fs::rename(driver, file).with_context(|| format!("{} can't be written", file.display()))?;
+    fs::rename(driver, file).with_context(|| format!("Couldn't write {}", file.display()))?;
     // Windows can't remove the folder while the driver is still ending.
     let _ = fs::remove_dir_all(downloads);
     Ok(())
@@ -118,7 +119,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("chromedriver");
         let refusal = fetch("chromedriver", "32", &file, Some(mirror())).await.unwrap_err();
-        assert_eq!(refusal.to_string(), "chromedriver 32 can't be downloaded");
+        assert_eq!(refusal.to_string(), "Couldn't download chromedriver 32");
         assert!(!file.exists());
         fetch("chromedriver", "31", &file, Some(mirror())).await.unwrap();
         assert_eq!(fs::read_to_string(&file).unwrap(), DRIVER);

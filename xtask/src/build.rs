@@ -48,7 +48,7 @@ const RELEASE_FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-relo
 
 pub(crate) fn run(root: &Path) -> Result<()> {
     release_page(&prerequisites::to_build(root)?)?;
-    println!("built dist/, ready for any static host");
+    println!("built the app in dist/, ready to deploy to any static host");
     Ok(())
 }
 
@@ -76,12 +76,12 @@ fn release(toolbox: &Toolbox, folder: &Path, options: &[&str]) -> Result<()> {
     files.insert("index.html".to_owned(), page.into());
     if folder.exists() {
         fs::remove_dir_all(folder)
-            .with_context(|| format!("{} can't be emptied.", folder.display()))?;
+            .with_context(|| format!("Couldn't clear {}.", folder.display()))?;
     }
     fs::create_dir_all(folder)?;
     for (name, content) in files {
         fs::write(folder.join(&name), content)
-            .with_context(|| format!("{name} can't be written."))?;
+            .with_context(|| format!("Couldn't write {name}."))?;
     }
     run_command(finish.arg("page").arg(folder).args(options))
 }

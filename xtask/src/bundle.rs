@@ -63,9 +63,12 @@ fn element(
     files: &mut Files,
 ) -> Result<String> {
     let named = attribute(line, "href").or(attribute(line, "src"));
-    let file = root.join(named.context("It names no file.")?);
-    let name = file.file_name().and_then(|name| name.to_str()).context("Its file has no name.")?;
-    let (stem, kind) = name.rsplit_once('.').context("Its file has no kind.")?;
+    let file = root.join(named.context("The element needs an href or src attribute.")?);
+    let name = file
+        .file_name()
+        .and_then(|name| name.to_str())
+        .context("The element's path doesn't end in a file name.")?;
+    let (stem, kind) = name.rsplit_once('.').context("The file name has no extension.")?;
     let read = || fs::read(&file).with_context(|| format!("{} is missing.", file.display()));
     let mut by_content = || -> Result<String> {
         let content = read()?;
@@ -93,13 +96,13 @@ fn element(
                 ("{wasm}", &wasm),
                 ("{crossorigin}", "anonymous"),
             ];
-            let links = links.context("Trunk.toml has no pattern_script.")?.to_owned();
+            let links = links.context("Trunk.toml doesn't define pattern_script.")?.to_owned();
             values.iter().fold(links, |links, (place, value)| links.replace(place, value))
         }
         None if line.contains("<script ") => {
             format!("<script src=\"./{}\" type=\"module\"></script>\n", by_content()?)
         }
-        other => bail!("Nothing is known of {other:?}."),
+        other => bail!("Unsupported rel attribute: {other:?}."),
     })
 }
 

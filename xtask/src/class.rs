@@ -13,14 +13,13 @@ pub(crate) fn run(root: &Path, listen: SocketAddr) -> Result<()> {
     let free = TcpListener::bind(listen).with_context(|| {
         let other = if listen.port() == 8090 { 8080 } else { 8090 };
         format!(
-            "The class can't be served at {listen}. Use another port: cargo xtask class --listen \
-             {}",
+            "Couldn't listen on {listen}. Try another port: cargo xtask class --listen {}",
             SocketAddr::new(listen.ip(), other)
         )
     })?;
     drop(free);
     let toolbox = prerequisites::to_build(root)?;
-    println!("building the page for the class (a few minutes the first time)");
+    println!("building the app for your class (this takes a few minutes the first time)");
     release_page(&toolbox)?;
     let mut hub = serve::hub(&toolbox)?;
     hub.arg("--class").arg(root.join("dist")).args(["--listen", &listen.to_string()]);

@@ -14,7 +14,8 @@ use crate::{
 };
 
 #[derive(Parser)]
-#[command(name = "cargo xtask", about = "Kvorum's development tasks")]
+#[command(name = "cargo xtask", bin_name = "cargo xtask")]
+#[command(about = "Build, run, and test Kvorum from source")]
 struct Arguments {
     #[command(subcommand)]
     command: Command,
@@ -22,125 +23,130 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Serve the page at http://localhost:8080 and rebuild it after every change
+    /// Serve the app at http://localhost:8080 and rebuild it whenever a file changes
     #[command(override_help = format!("Usage: cargo xtask serve [OPTIONS]\n\n{}", serve::HELP))]
     Serve {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Lead a class: everyone on this network can follow your page and send requests to your
-    /// cluster
+    /// Host a class in which anyone on your network can watch your cluster and send it requests
     Class {
         /// The address to listen on
         #[arg(long, default_value = "0.0.0.0:8080")]
         listen: SocketAddr,
     },
-    /// Run a real etcd cluster, and show its nodes and their messages on the page
+    /// Run a real etcd cluster and watch its nodes and messages in the app
     Etcd(etcd::Options),
-    /// Build the page into dist/, for any static host
+    /// Build the app in dist/, ready to deploy to any static host
     Build,
-    /// Pack the downloads: the page, and the program `kvorum` for one system
+    /// Create release archives of the app and the `kvorum` binary for one platform
     #[command(disable_help_flag = true)]
     Release {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Test the playground with only Rust and Chrome; `test extended` runs all other checks
+    /// Run the playground tests, which need only Rust and Chrome. Use `test extended` for the other
+    /// checks
     #[command(after_help = test::list_of_steps())]
     Test {
-        /// `extended`, `thorough`, steps or test targets to run, and parts of the names of tests to
-        /// run in them: `e2e a_partition`
+        /// The suites (`extended` or `thorough`), steps, or test targets to run. Any other word
+        /// filters tests by name, as in `e2e a_partition`
         names: Vec<String>,
-        /// Leave this step out
+        /// Skip this step
         #[arg(long, value_name = "STEP")]
         skip: Vec<String>,
     },
-    /// Build the program for Windows, run its commands under Wine, and compare them with Linux
+    /// Build `kvorum` for Windows, run it under Wine, and compare its output with the Linux build
     Windows(windows::Options),
-    /// Measure speed and size, and write target/bench.json
+    /// Run the speed and size benchmarks, and save the results to target/bench.json
     #[command(after_help = bench::FIGURES_OF_START)]
     Bench {
-        /// Measure only how the page starts and how it plays on a cheap phone, and update these
-        /// figures
+        /// Measure only the app's startup time and its performance on a low-end phone. Other saved
+        /// results are kept
         #[arg(long, conflicts_with = "against")]
         start: bool,
-        /// Measure only `cargo xtask serve` in a fresh clone with empty caches, and update these
-        /// figures
+        /// Time only `cargo xtask serve`, using a fresh clone with empty caches. Other saved
+        /// results are kept
         #[arg(long, conflicts_with_all = ["against", "start"])]
         serve: bool,
-        /// Measure only `cargo xtask test` in a fresh clone with empty caches, and update these
-        /// figures
+        /// Time only `cargo xtask test`, using a fresh clone with empty caches. Other saved results
+        /// are kept
         #[arg(long, conflicts_with_all = ["against", "start", "serve", "lab"])]
         test: bool,
-        /// Measure only the Go lab in this folder, and update these figures
+        /// Benchmark only the Go lab in this folder. Other saved results are kept
         #[arg(long, value_name = "FOLDER", conflicts_with_all = ["against", "start", "serve"])]
         lab: Option<PathBuf>,
-        /// Compare with this tag, branch or commit instead, and write target/against.json
+        /// Compare the current version with this tag, branch, or commit, and save the results to
+        /// target/against.json instead
         #[arg(long, value_name = "REVISION")]
         against: Option<String>,
-        /// Compare only the pages, which saves building the command line and the tests of both
-        /// versions
+        /// Compare only the browser app, which avoids building the CLI and tests for both versions
         #[arg(long, requires = "against")]
         page: bool,
     },
-    /// Measure how many mechanical mutations of correct programs the search and the stages find
+    /// Mutate correct programs and count how many of the mutants are caught by the counterexample
+    /// search and the exercise checks
     #[command(disable_help_flag = true)]
     Mutations {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Fuzz everything that reads untrusted input, each target for a limited time
+    /// Fuzz all the code that parses untrusted input
     Fuzz {
-        /// Seconds for each target
+        /// How long to fuzz each target, in seconds
         #[arg(default_value_t = 20)]
         seconds: u32,
     },
-    /// Send random input to the release page to find errors, panics, hangs and lost focus
+    /// Send random input to a release build of the app to find errors, panics, hangs, and lost
+    /// keyboard focus
     Monkey {
-        /// The number of seeds
+        /// The number of seeds to try
         #[arg(default_value_t = 10)]
         seeds: u64,
-        /// Minutes for each seed
+        /// How long to run each seed, in minutes
         #[arg(default_value_t = 5)]
         minutes: u64,
-        /// The first seed
+        /// The seed to start from
         #[arg(long, default_value_t = 1)]
         first: u64,
-        /// Play this many steps with each seed instead, and end a seed at its first finding
+        /// Run each seed for this many steps instead of a fixed time, stopping early if it finds a
+        /// problem
         #[arg(long)]
         steps: Option<u64>,
-        /// Use the page that is already in dist/
+        /// Use the existing build in dist/ instead of rebuilding the app
         #[arg(long)]
         no_build: bool,
-        /// Replay the steps in this file instead, and shorten them while the finding remains
+        /// Replay the steps in this file and shrink them to a shorter sequence that still
+        /// reproduces the problem
         #[arg(long)]
         replay: Option<PathBuf>,
     },
-    /// Take screenshots of the page: all into target/screenshots/, and those of the documents into
-    /// docs/
+    /// Save screenshots of the app to target/screenshots/ and update the ones in docs/
     Screenshots {
-        /// Use the page that is already in dist/
+        /// Use the existing build in dist/ instead of rebuilding the app
         #[arg(long)]
         no_build: bool,
-        /// Update the reference pictures in tests/pictures/ instead
+        /// Update the reference screenshots in tests/pictures/ instead
         #[arg(long)]
         accept: bool,
     },
-    /// Trunk's hook: finish the page after a build
+    /// Post-process the app. Trunk runs this hook after each build
     #[command(hide = true, alias = "seal")]
     Postprocess,
-    /// Started by Trunk's hook: build the JavaScript engine and the editor into the folder that
-    /// Trunk serves
+    /// Build the JavaScript engine and the editor in the folder that Trunk serves. Trunk's hook
+    /// runs this command
     #[command(hide = true)]
     Engine,
-    /// Build the page with Rust alone, and pack it into this file: for the program that contains it
+    /// Build the app using only the Rust toolchain, and zip it for embedding in the binary
     #[command(hide = true)]
     Page { into: PathBuf },
 }
 
 /// The terminal sends Ctrl-C to the child processes too, so they end by themselves.
 fn interrupted() {
-    eprintln!("\nStopped. Finished work is kept: the same command continues from there.");
+    eprintln!(
+        "\nInterrupted. If you run the command again, it will reuse everything built so far."
+    );
     std::process::exit(130);
 }
 

@@ -17,7 +17,10 @@ pub fn fingerprint(content: &[u8]) -> String {
 ///
 /// Fails unless `from` occurs exactly once.
 pub fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
-    ensure!(text.matches(from).count() == 1, "The file must contain exactly one {from}.");
+    ensure!(
+        text.matches(from).count() == 1,
+        "Expected `{from}` to appear exactly once in the file."
+    );
     Ok(text.replace(from, to))
 }
 

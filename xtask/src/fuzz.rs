@@ -14,9 +14,9 @@ const TARGETS: [&str; 8] =
 
 pub(crate) fn run(root: &Path, seconds: u32) -> Result<()> {
     let steps = Steps::new(1 + TARGETS.len());
-    let toolbox = steps.run("tools", || prerequisites::to_fuzz(root))?;
+    let toolbox = steps.run("set up tools", || prerequisites::to_fuzz(root))?;
     for target in TARGETS {
-        steps.run(&format!("{target}: {seconds} s"), || {
+        steps.run(&format!("fuzz `{target}` for {seconds} s"), || {
             // No sanitizer: sanitizers need a nightly compiler, and there is no unsafe code.
             let mut command = toolbox.cargo(&[
                 "fuzz",

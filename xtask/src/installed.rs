@@ -33,7 +33,7 @@ impl Drop for Server {
 }
 
 pub fn check(root: &Path) -> Result<()> {
-    ensure!(cfg!(unix), "This check hides all tools but `cc`: run it on Linux or macOS.");
+    ensure!(cfg!(unix), "This check only works on Linux and macOS because it links with `cc`.");
     let toolbox = Toolbox::of(root, [].iter())?;
     let folder = toolbox.target()?.join("installed");
     // Leftovers of an earlier check would distort the measured time.
@@ -42,7 +42,7 @@ pub fn check(root: &Path) -> Result<()> {
     let linker = toolbox.file("cc")?;
     run_command(Command::new("ln").arg("-s").arg(linker).arg(folder.join("linker/cc")))?;
     let cargo = toolbox.file("cargo")?;
-    let path = [cargo.parent().context("Cargo is in no folder.")?, &folder.join("linker")];
+    let path = [cargo.parent().context("Couldn't find Cargo's folder.")?, &folder.join("linker")];
 
     let started = Instant::now();
     let mut install = Command::new(&cargo);
@@ -53,24 +53,28 @@ pub fn check(root: &Path) -> Result<()> {
     let installed = started.elapsed().as_secs();
 
     let programs: Vec<_> = fs::read_dir(folder.join("bin"))?.collect::<Result<_, _>>()?;
-    ensure!(programs.len() == 1, "More than one program was installed: {programs:?}");
+    ensure!(programs.len() == 1, "Expected exactly one installed binary, but found: {programs:?}");
     let program = programs[0].path();
     let mut command = Command::new(&program);
     command.env_clear().current_dir(&folder).args(["--no-open", "--port", "0"]);
     let mut server = Server(command.stdout(Stdio::piped()).spawn()?);
-    let output = BufReader::new(server.0.stdout.take().context("It has no output.")?);
-    let first = output.lines().next().context("It says nothing.")??;
-    let (_, host) = first.split_once("http://").context("It names no address.")?;
+    let output =
+        BufReader::new(server.0.stdout.take().context("Couldn't capture the server's output.")?);
+    let first = output.lines().next().context("The server exited without printing anything.")??;
+    let (_, host) = first.split_once("http://").context("The server didn't print its address.")?;
     let answer = http_get(host, "/set?key=myKey&value=myValue")?;
-    ensure!(answer.contains(r#"{"status":"success"}"#), "It answers: {answer}");
+    ensure!(answer.contains(r#"{"status":"success"}"#), "Unexpected response to a write: {answer}");
     let page = http_get(host, "/")?;
-    ensure!(page.contains(crate::postprocess::ACTIVE_CSP), "It has no release page: {page}");
+    ensure!(
+        page.contains(crate::postprocess::ACTIVE_CSP),
+        "The installed binary isn't serving a release build of the app: {page}"
+    );
     ensure!(
         page.contains(crate::postprocess::FIRST_PICTURE),
-        "Its page has no first picture: {page}"
+        "The installed app is missing its prerendered cluster view: {page}"
     );
     println!(
-        "installed in {installed} s, first answer after {:.1} s, {:.1} MB",
+        "installed in {installed} s, first response after {:.1} s, binary size {:.1} MB",
         started.elapsed().as_secs_f64(),
         fs::metadata(&program)?.len() as f64 / 1e6
     );

@@ -1,10 +1,15 @@
-//! Kvorum's development tasks, run as `cargo xtask COMMAND`: they install missing tools, announce
-//! their steps, and leave the work to cargo and a browser.
+//! Implements `cargo xtask`, the command that builds, serves, tests, and benchmarks Kvorum. Each
+//! task installs any missing tools and reports its progress, leaving most of the real work to Cargo
+//! and a browser.
 //!
-//! They are compiled into a folder of their own (the profile `chores`), so that they never wait for
-//! another build. Nothing happens until this package is compiled, so work that needs large
-//! libraries is left to tools that are built on demand (`tools/own.rs`). The public items are for
-//! one of them, `xtask/release`.
+//! Start reading at `cli.rs`, which defines the subcommands and dispatches them to their modules.
+//! The code that finds and installs external tools is in `tools/`.
+//!
+//! No task can start until this crate has compiled, so it keeps its dependencies small. Anything
+//! that needs a large library lives in a separate tool that's built on demand (see `tools/own.rs`).
+//! The public API exists for one of those tools, `xtask/release`. This crate also has its own Cargo
+//! profile, `chores`, which gives it a separate build folder so that it doesn't have to wait for
+//! other builds to finish.
 #![cfg(any(unix, windows))]
 
 mod bench;
@@ -38,7 +43,7 @@ use anyhow::{Context, Result};
 pub fn exit_code(result: Result<()>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
     let reasons: Vec<_> = error.chain().map(ToString::to_string).collect();
-    eprintln!("error: {}", reasons.join("\n  because: "));
+    eprintln!("error: {}", reasons.join("\n  caused by: "));
     ExitCode::FAILURE
 }
 

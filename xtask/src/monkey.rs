@@ -27,11 +27,11 @@ pub(crate) enum Limit {
 
 pub(crate) fn run(root: &Path, no_build: bool, play: &Play) -> Result<()> {
     let steps = Steps::new(if no_build { 2 } else { 3 });
-    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
+    let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
     if !no_build {
-        steps.run("page: release build into dist/", || release_page(&toolbox))?;
+        steps.run("build the app for release in dist/", || release_page(&toolbox))?;
     }
-    steps.run("monkey", || {
+    steps.run("run the monkey test", || {
         let mut command = driven(&toolbox, &browser)?;
         command.args(measurement("monkey"));
         match play {

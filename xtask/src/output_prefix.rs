@@ -101,7 +101,7 @@ pub(crate) struct DownloadFailed;
 
 impl fmt::Display for DownloadFailed {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
-        out.write_str("Cargo could not download a library: check the network, and run this again.")
+        out.write_str("Cargo couldn't download a dependency. Check your connection and try again.")
     }
 }
 
@@ -109,28 +109,29 @@ impl std::error::Error for DownloadFailed {}
 
 /// Runs a command to its end and passes on each line of its standard output and error, in order.
 pub(crate) fn for_each_line(command: &mut Command, mut each: impl FnMut(&str)) -> Result<()> {
-    let (reader, writer) = pipe().context("A pipe can't be created.")?;
-    let errors = writer.try_clone().context("A pipe can't be created.")?;
+    let (reader, writer) = pipe().context("Couldn't create a pipe.")?;
+    let errors = writer.try_clone().context("Couldn't create a pipe.")?;
     let mut child = command
         .stdin(Stdio::null())
         .stdout(writer)
         .stderr(errors)
         .spawn()
-        .with_context(|| format!("`{}` did not start.", command_line(command)))?;
+        .with_context(|| format!("Couldn't start `{}`.", command_line(command)))?;
     // Drop our copies of the write end: the reader sees the end only when all are closed.
     command.stdout(Stdio::null()).stderr(Stdio::null());
     let mut is_offline = false;
     for line in BufReader::new(reader).split(b'\n') {
         let line = line
-            .with_context(|| format!("The output of `{}` can't be read.", command_line(command)))?;
+            .with_context(|| format!("Couldn't read the output of `{}`.", command_line(command)))?;
         let line = String::from_utf8_lossy(&line);
         is_offline |= ["error: failed to download", "error: failed to get `"]
             .iter()
             .any(|phrase| line.contains(phrase));
         each(line.trim_end());
     }
-    let status =
-        child.wait().with_context(|| format!("Waiting for `{}` failed.", command_line(command)))?;
+    let status = child
+        .wait()
+        .with_context(|| format!("Couldn't get the exit status of `{}`.", command_line(command)))?;
     ensure!(status.success() || !is_offline, DownloadFailed);
     ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())

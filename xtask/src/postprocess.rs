@@ -31,8 +31,8 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     let folder = folder.context("Only Trunk can run this hook.")?;
     let edit = |change: fn(&str) -> Result<String>| {
         let file = folder.join("index.html");
-        let page = fs::read_to_string(&file).context("Trunk wrote no index.html.")?;
-        fs::write(&file, change(&page)?).context("index.html can't be written.")
+        let page = fs::read_to_string(&file).context("Trunk didn't produce index.html.")?;
+        fs::write(&file, change(&page)?).context("Couldn't write index.html.")
     };
     if has_hub {
         edit(with_hub)?;

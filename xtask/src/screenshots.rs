@@ -30,19 +30,19 @@ const DOCUMENTS: [(&str, &str); 12] = [
 
 pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
     let steps = Steps::new(if no_build { 2 } else { 3 });
-    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
+    let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
     if !no_build {
-        steps.run("page: release build into dist/", || release_page(&toolbox))?;
+        steps.run("build the app for release in dist/", || release_page(&toolbox))?;
     }
     if accept {
-        steps.run("pictures: update those in tests/pictures/ that look different now", || {
+        steps.run("update the reference screenshots in tests/pictures/", || {
             let mut command = driven(&toolbox, &browser)?;
             command.args(["--test", "e2e", "--", "known_states_look", "--nocapture"]);
             run_command(command.env("KVORUM_ACCEPT", "yes"))
         })?;
     } else {
         let folder = root.join("target/screenshots");
-        steps.run("pictures: save them in target/screenshots/ and docs/", || {
+        steps.run("save screenshots to target/screenshots/ and docs/", || {
             let mut command = driven(&toolbox, &browser)?;
             command.args(measurement("screenshots")).env("KVORUM_PICTURES", &folder);
             run_command(command.env("ETCD", toolbox.file("etcd")?))?;
@@ -54,10 +54,10 @@ pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
 }
 
 fn publish(folder: &Path, docs: &Path) -> Result<()> {
-    fs::create_dir_all(docs).context("The folder docs/ cannot be created.")?;
+    fs::create_dir_all(docs).context("Couldn't create docs/.")?;
     for (from, to) in DOCUMENTS {
         let size = fs::copy(folder.join(from), docs.join(to))
-            .with_context(|| format!("{from} cannot be copied to docs/{to}."))?;
+            .with_context(|| format!("Couldn't copy {from} to docs/{to}."))?;
         println!("{:>4} kB docs/{to}", size / 1_000);
     }
     Ok(())

@@ -25,7 +25,7 @@ use crate::tools::{Toolbox, WINDOWS_TARGET, run as run_command, rust};
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// Compare with this Linux program instead of building one
+    /// Compare against this Linux binary instead of building one
     #[arg(long, value_name = "FILE")]
     linux: Option<PathBuf>,
 }
@@ -43,9 +43,13 @@ pub(crate) fn check(toolbox: &Toolbox, features: Option<&str>) -> Result<Command
 }
 
 pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
-    ensure!(cfg!(target_os = "linux"), "This task compares Wine with Linux: run it on Linux.");
+    ensure!(
+        cfg!(target_os = "linux"),
+        "This task only runs on Linux because it uses the Linux binary as its reference."
+    );
     let given = options.linux.as_ref().map(|file| {
-        fs::canonicalize(file).with_context(|| format!("There is no program {}.", file.display()))
+        fs::canonicalize(file)
+            .with_context(|| format!("Couldn't find the binary {}.", file.display()))
     });
     let given = given.transpose()?;
     let toolbox = prerequisites::to_run_wine(root)?;
@@ -58,7 +62,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
         None => steps.run("build for Linux", || build(&toolbox, None))?,
     };
     let wine = steps.run("start Wine", || Wine::start(&folder))?;
-    steps.run("run the commands on both", || {
+    steps.run("run both binaries and compare the results", || {
         let linux = Runner::new(root, linux, None, folder.join("on-linux"))?;
         let windows = Runner::new(root, windows, Some(&wine), folder.join("on-wine"))?;
         compare_commands(&linux, &windows)?;
@@ -108,7 +112,7 @@ impl<'a> Runner<'a> {
 
     /// Runs a command to its end, and returns its output followed by its exit status.
     fn transcript(&self, line: &str) -> Result<String> {
-        let output = self.command(line).output().context("The program did not start.")?;
+        let output = self.command(line).output().context("Couldn't start the binary.")?;
         let text = String::from_utf8([output.stdout, output.stderr].concat())?;
         Ok(format!("{}{}", text.replace('\\', "/"), output.status))
     }
@@ -117,13 +121,15 @@ impl<'a> Runner<'a> {
     fn responses(&self, line: &str, paths: &[&str]) -> Result<String> {
         let mut server = Server(self.command(line).stdout(Stdio::piped()).spawn()?);
         // The pipe stays open until the end, because a server can't print into a closed one.
-        let mut lines =
-            BufReader::new(server.0.stdout.take().context("It has no output.")?).lines();
+        let mut lines = BufReader::new(
+            server.0.stdout.take().context("Couldn't capture the server's output.")?,
+        )
+        .lines();
         let host = lines
             .by_ref()
             .map_while(Result::ok)
             .find_map(|line| Some(line.split_once("http://")?.1.split('/').next()?.to_owned()));
-        let host = host.with_context(|| format!("`kvorum {line}` printed no address."))?;
+        let host = host.with_context(|| format!("`kvorum {line}` didn't print an address."))?;
         let responses =
             paths.iter().map(|path| http_get(&host, path)).collect::<Result<String>>()?;
         let is_dated = |line: &str| {
@@ -149,13 +155,16 @@ fn compare_servers(linux: &Runner, windows: &Runner) -> Result<()> {
 /// systems must not pass.
 fn compare(line: &str, expected: &[&str], linux: &str, windows: &str) -> Result<()> {
     if let Some(missing) = expected.iter().find(|text| !linux.contains(**text)) {
-        bail!("On Linux, the output of `kvorum {line}` lacks `{missing}`:\n{linux}");
+        bail!("On Linux, the output of `kvorum {line}` doesn't contain `{missing}`:\n{linux}");
     }
     if linux != windows {
         let equal = linux.lines().zip(windows.lines()).take_while(|(a, b)| a == b).count();
         let excerpt = |text: &str| text.lines().skip(equal).take(10).collect::<Vec<_>>().join("\n");
         let (number, linux, windows) = (equal + 1, excerpt(linux), excerpt(windows));
-        bail!("`kvorum {line}` differs from line {number} on.\nLinux:\n{linux}\nWine:\n{windows}");
+        bail!(
+            "The output of `kvorum {line}` first differs at line \
+             {number}.\nLinux:\n{linux}\nWine:\n{windows}"
+        );
     }
     println!("  same: kvorum {line}");
     for line in linux.lines().filter(|line| line.starts_with("digest")) {
@@ -170,9 +179,10 @@ fn check_refusals(windows: &Runner) -> Result<()> {
         let lines: Vec<_> = transcript.lines().collect();
         ensure!(
             matches!(lines[..], [sentence, "exit status: 2"] if sentence.contains("WSL")),
-            "`kvorum {line}` should name WSL in one sentence, and end with status 2:\n{transcript}"
+            "Expected `kvorum {line}` to print one line mentioning WSL and exit with status 2, \
+             but got:\n{transcript}"
         );
-        println!("  names WSL: kvorum {line}");
+        println!("  suggests WSL: kvorum {line}");
     }
     Ok(())
 }
@@ -209,8 +219,8 @@ mod tests {
     fn outputs_must_be_equal_and_contain_the_expected_text() {
         assert!(compare("run", &["ok"], "a\nok", "a\nok").is_ok());
         let error = compare("run", &["ok"], "ok\ndigest 1", "ok\ndigest 2").unwrap_err();
-        assert!(error.to_string().contains("line 2 on.\nLinux:\ndigest 1\nWine:\ndigest 2"));
+        assert!(error.to_string().contains("line 2.\nLinux:\ndigest 1\nWine:\ndigest 2"));
         let error = compare("run", &["ok"], "no such file", "no such file").unwrap_err();
-        assert!(error.to_string().contains("lacks `ok`"));
+        assert!(error.to_string().contains("doesn't contain `ok`"));
     }
 }

@@ -1,5 +1,10 @@
-//! Rewrites the modules that cargo has compiled for the page. The first page waits for this tool,
-//! so it uses wasm-bindgen's library: its command line (`xtask/bindgen`) also needs a web server.
+//! Post-processes the WebAssembly modules that Cargo builds for the app. The `bind` command
+//! generates the app's JavaScript bindings, and `meter` adds fuel metering to the JavaScript engine
+//! so that a user's program can't run forever.
+//!
+//! `cargo xtask serve` can't show the app until this tool has compiled. To keep that wait short,
+//! the tool uses wasm-bindgen as a library. The full wasm-bindgen CLI (`xtask/bindgen`) would also
+//! pull in a web server.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -21,7 +26,7 @@ fn main() -> Result<()> {
 fn bind(module: &Path, folder: &Path) -> Result<()> {
     let mut bindgen = Bindgen::new();
     bindgen.input_path(module).web(true)?.typescript(false).demangle(false);
-    bindgen.generate(folder).context("wasm-bindgen can't read the page.")
+    bindgen.generate(folder).context("wasm-bindgen couldn't process the app's WebAssembly module.")
 }
 
 /// Limits the time of the JavaScript engine with fuel.

@@ -1,4 +1,5 @@
-//! Messages between pages and the hub are either refused with a reason, or survive a round trip.
+//! Fuzzes the messages exchanged by the app and the Kvorum server. Each input must either be
+//! rejected with an error or survive a round trip.
 #![no_main]
 
 use std::fmt::Debug;

@@ -1,5 +1,5 @@
-//! Lessons, challenges, homework and progress are either refused with a reason, or survive a round
-//! trip.
+//! Fuzzes the parsers for lessons, challenges, homework, and saved progress. None of them may
+//! panic, and assignments and progress must survive a round trip.
 #![no_main]
 
 use kvorum_course::{Answer, Assignment, CourseFile, Part, Progress};

@@ -1,4 +1,4 @@
-//! The bytes of a log entry either fail to decode, or form a request that a store can execute.
+//! Fuzzes log entry decoding. Any input that decodes must be a request that the store can apply.
 #![no_main]
 
 use kvorum_raft::store::{Request, Store};

@@ -1,9 +1,10 @@
-//! The parser never panics, and the text of an action parses to the same action. Every completion
-//! is valid at its position, and resolving a command leaves no symbolic node name in it.
+//! Fuzzes the script parser, which must never panic. This target also checks that actions survive a
+//! round trip through text, that suggested completions are valid, and that resolving a command
+//! replaces all of its symbolic node names.
 #![no_main]
 
+use kvorum_script::{Command, complete, parse_command, parse_script, parse_statement};
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig};
-use kvorum_script::{Command, complete, parse_command, parse_statement, parse_script};
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let _ = parse_script(text);

@@ -1,9 +1,10 @@
-//! A disk record after a crash is either refused with a reason, or decodes to a write. Length and
-//! checksum are fixed up, so that the fuzzer gets past these checks.
+//! Fuzzes the decoder for disk records, which a crash may have corrupted. Each input must either be
+//! rejected with an error or decode to a write. Inputs are also tried with a valid length and
+//! checksum so that the fuzzer can get past those checks.
 #![no_main]
 
-use kvorum_sim::cluster::decode_write;
 use kvorum_determinism::digest::Digest;
+use kvorum_sim::cluster::decode_write;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _ = decode_write(bytes);

@@ -1,4 +1,5 @@
-//! Recordings, archives and links are either refused with a reason, or survive a round trip.
+//! Fuzzes the parsers for recordings, archives, and links. Each input must either be rejected with
+//! an error or survive a round trip.
 #![no_main]
 
 use kvorum_playground::{Archive, Bookmark};

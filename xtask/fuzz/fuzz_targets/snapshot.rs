@@ -1,5 +1,5 @@
-//! A snapshot is either refused with a reason, or restores a store. The checksum is fixed up, so
-//! that the fuzzer gets past that check.
+//! Fuzzes snapshot decoding. Each input must either be rejected with an error or produce a valid
+//! store. Inputs are also tried with a valid checksum so that the fuzzer can get past that check.
 #![no_main]
 
 use kvorum_determinism::digest::Digest;

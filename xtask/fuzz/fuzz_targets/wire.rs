@@ -1,5 +1,5 @@
-//! Splitting an etcd stream into frames preserves its bytes, and a trace is either refused or can
-//! be shown.
+//! Fuzzes the readers for etcd streams and traces. Splitting a stream into frames must preserve its
+//! bytes, and any trace that parses must render without panicking.
 #![no_main]
 
 use kvorum_playground::ViewSource;

@@ -30,7 +30,7 @@ enum File {
 impl Archive {
     /// Adds a file under a name with `/` between its folders.
     pub(crate) fn add(&mut self, name: &str, file: &Path) -> Result<()> {
-        let bytes = fs::read(file).with_context(|| format!("{} can't be read.", file.display()))?;
+        let bytes = fs::read(file).with_context(|| format!("Couldn't read {}.", file.display()))?;
         self.0.insert(name.to_owned(), File::Content { bytes, mode: 0o644 });
         Ok(())
     }
@@ -41,7 +41,7 @@ impl Archive {
 
     /// Adds an executable, and a symbolic link to it for each of `others`.
     pub(crate) fn add_program(&mut self, name: &str, file: &Path, others: &[&str]) -> Result<()> {
-        let bytes = fs::read(file).with_context(|| format!("{} can't be read.", file.display()))?;
+        let bytes = fs::read(file).with_context(|| format!("Couldn't read {}.", file.display()))?;
         self.0.insert(name.to_owned(), File::Content { bytes, mode: 0o755 });
         self.0.extend(others.iter().map(|other| (other.to_string(), File::Link(name.to_owned()))));
         Ok(())
@@ -50,7 +50,7 @@ impl Archive {
     /// Adds a folder recursively, except for hidden files: Trunk leaves some there while it works.
     pub(crate) fn add_folder(&mut self, beginning: &str, folder: &Path) -> Result<()> {
         let entries = fs::read_dir(folder);
-        for entry in entries.with_context(|| format!("{} can't be read.", folder.display()))? {
+        for entry in entries.with_context(|| format!("Couldn't read {}.", folder.display()))? {
             let path = entry?.path();
             let name = path.file_name().and_then(|name| name.to_str());
             let name = name
@@ -76,11 +76,12 @@ impl Archive {
 
     /// Packs a zip file, which every system opens with a double click.
     pub(crate) fn zip(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
-        let year = u16::try_from(time.year()).context("The time is before the year 0.")?;
+        let year =
+            u16::try_from(time.year()).context("The timestamp is earlier than the year 0.")?;
         let (month, day) = (time.month().into(), time.day());
         let (hour, minute, second) = time.to_hms();
         let time = DateTime::from_date_and_time(year, month, day, hour, minute, second)
-            .context("A zip file can only store times from 1980 to 2107.")?;
+            .context("A zip file can only store timestamps from 1980 to 2107.")?;
         let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Deflated)
@@ -100,7 +101,8 @@ impl Archive {
 
     /// Packs a `.tar.gz` file, which keeps the executable bits on Unix.
     pub(crate) fn tar_gz(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
-        let seconds = u64::try_from(time.unix_timestamp()).context("The time is before 1970.")?;
+        let seconds = u64::try_from(time.unix_timestamp())
+            .context("A tar file can't store timestamps earlier than 1970.")?;
         let mut writer = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));
         for (name, file) in &self.0 {
             let mut header = tar::Header::new_gnu();

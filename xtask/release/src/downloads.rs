@@ -35,32 +35,35 @@ const FORMER_NAMES: [&str; 2] = ["headless", "hub"];
 const PAGE_ARCHIVE: &str = "KVORUM_PAGE_ARCHIVE";
 
 const README: &str = include_str!("README.txt");
-const UNIX_NOTE: &str = "hub and headless are earlier names of the program.";
-const MACOS_NOTE: &str = "The program is not notarized. If macOS refuses to open it, type:
+const UNIX_NOTE: &str =
+    "The hub and headless files are links to kvorum, so its old names still work.";
+const MACOS_NOTE: &str = "\
+The binary isn't notarized. If macOS won't open it, run:
 
     xattr -d com.apple.quarantine kvorum";
 const WINDOWS_NOTE: &str = "\
-Commands that start processes, such as etcd and nodes, need WSL, the Windows
-Subsystem for Linux. Use the archive for Linux there.";
+Commands that start other processes, such as etcd and nodes, require the
+Windows Subsystem for Linux (WSL). To use them, run the Linux release in WSL.";
 
 /// What to pack, and where.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// Use the page that is already in dist/
+    /// Use the existing build in dist/ instead of rebuilding the app
     #[arg(long)]
     no_build: bool,
-    /// Use the program `kvorum` from this folder instead of building it, and put the page beside it
+    /// Use the `kvorum` binary in this folder instead of building one, and package the app
+    /// alongside it
     #[arg(long, value_name = "FOLDER")]
     programs: Option<PathBuf>,
-    /// Rust's name for the program's system, such as `x86_64-pc-windows-gnu`; by default, that of
-    /// this machine
+    /// The target triple to build for, such as `x86_64-pc-windows-gnu`. The default is this
+    /// machine's target, using musl on Linux
     #[arg(long)]
     target: Option<String>,
-    /// The folder for the archives
+    /// Write the archives to this folder
     #[arg(long, value_name = "FOLDER", default_value = "target/release-archives")]
     into: PathBuf,
-    /// Pack nothing: install the last commit with `cargo install` instead, with Rust alone, and see
-    /// whether it answers
+    /// Instead of creating archives, check that `cargo install` can build a working binary from the
+    /// latest commit using only the Rust toolchain
     #[arg(long, exclusive = true)]
     check_install: bool,
 }
@@ -75,7 +78,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let triple = options.programs.is_none().then_some(target.as_str());
     let toolbox = prerequisites::to_release(root, !options.no_build, triple)?;
     if !options.no_build {
-        println!("building the page (a few minutes)");
+        println!("building the app (this takes a few minutes)");
         release_page(&toolbox)?;
     }
     let page = page(&root.join("dist"))?;
@@ -96,7 +99,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     };
     let read = |name: &str| fs::read(root.join("dist").join(name));
     let handout =
-        kvorum_handout::pack(read, &Content::default()).context("dist/ can't be read.")?;
+        kvorum_handout::pack(read, &Content::default()).context("Couldn't read dist/.")?;
     let files = [
         (format!("{PROGRAM}-{VERSION}-page.zip"), packed),
         native,
@@ -107,28 +110,27 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
 
 /// Writes the archives, and their checksums as `sha256sum --check` reads them.
 fn write(folder: &Path, files: &[(String, Vec<u8>)]) -> Result<()> {
-    fs::create_dir_all(folder)
-        .with_context(|| format!("The folder {} can't be created.", folder.display()))?;
+    fs::create_dir_all(folder).with_context(|| format!("Couldn't create {}.", folder.display()))?;
     let mut sums = String::new();
     for (name, bytes) in files {
         sums += &format!("{}  {name}\n", digest(bytes));
-        fs::write(folder.join(name), bytes).with_context(|| format!("{name} can't be written."))?;
+        fs::write(folder.join(name), bytes).with_context(|| format!("Couldn't write {name}."))?;
         println!("{} ({:.1} MB)", folder.join(name).display(), bytes.len() as f64 / 1e6);
     }
     let file = folder.join("SHA256SUMS");
-    fs::write(&file, sums).context("The checksums can't be written.")?;
+    fs::write(&file, sums).context("Couldn't write the checksums.")?;
     println!("{}", file.display());
     Ok(())
 }
 
 /// The files of a release page.
 fn page(folder: &Path) -> Result<Archive> {
-    let hint = "`cargo xtask release` without --no-build builds one";
+    let hint = "Run `cargo xtask release` without --no-build to build it";
     let index = fs::read_to_string(folder.join("index.html"))
-        .with_context(|| format!("There is no page in {}: {hint}.", folder.display()))?;
+        .with_context(|| format!("Couldn't find the app in {}. {hint}.", folder.display()))?;
     ensure!(
         index.contains(ACTIVE_CSP) && folder.join(licences::FILE).exists(),
-        "The page in {} is not a release build: {hint}.",
+        "The app in {} isn't a release build. {hint}.",
         folder.display()
     );
     let mut page = Archive::default();
@@ -180,8 +182,8 @@ fn is_windows(target: &str) -> bool {
 /// Builds the binary for a target, with this page embedded. Returns its folder.
 fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf> {
     let archive = toolbox.target()?.join("page.zip");
-    fs::write(&archive, page).context("The page for the program can't be written.")?;
-    println!("building {PROGRAM} (this takes many minutes)");
+    fs::write(&archive, page).context("Couldn't write the app archive to embed in the binary.")?;
+    println!("building {PROGRAM} (this can take a long time)");
     let words = ["build", "--profile", PROFILE, "--locked", "--package", PROGRAM, "--bin", PROGRAM];
     let mut command = toolbox.cargo(&words)?;
     command.env(PAGE_ARCHIVE, archive).args(["--target", target]);
@@ -199,7 +201,7 @@ fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf>
 fn host_target() -> Result<String> {
     let text = output(Command::new("rustc").arg("-vV"))?;
     let host = text.lines().find_map(|line| line.strip_prefix("host: "));
-    let host = host.context("`rustc -vV` does not name this machine's target.")?;
+    let host = host.context("Couldn't find the host target in the output of `rustc -vV`.")?;
     Ok(host.replace("linux-gnu", "linux-musl"))
 }
 
@@ -209,12 +211,13 @@ fn time_of_commit(root: &Path) -> Result<OffsetDateTime> {
     let given = env::var("SOURCE_DATE_EPOCH").ok();
     let seconds = given.or_else(|| git(root, &["log", "-1", "--format=%ct"]));
     let seconds = seconds.context(
-        "git can't read the time of this commit. Set SOURCE_DATE_EPOCH to seconds since 1970.",
+        "Couldn't get the commit's timestamp from Git. Set SOURCE_DATE_EPOCH to a Unix timestamp \
+         (seconds since 1970).",
     )?;
     let time = seconds
         .trim()
         .parse()
         .ok()
         .and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok());
-    time.with_context(|| format!("`{seconds}` is not a number of seconds since 1970."))
+    time.with_context(|| format!("`{seconds}` isn't a valid Unix timestamp (seconds since 1970)."))
 }

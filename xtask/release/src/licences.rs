@@ -59,7 +59,8 @@ pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result
     let contained = contained(toolbox, packages, target)?;
     let arguments = ["metadata", "--locked", "--format-version", "1", "--filter-platform", target];
     let metadata: Value = serde_json::from_str(&output(&mut toolbox.cargo(&arguments)?)?)?;
-    let all = metadata["packages"].as_array().context("`cargo metadata` lists no packages.")?;
+    let all =
+        metadata["packages"].as_array().context("`cargo metadata` didn't list any packages.")?;
     // Packages without a source are our own.
     let others = all.iter().filter(|package| !package["source"].is_null());
     let libraries = others.map(Library::read).collect::<Result<Vec<_>>>()?;
@@ -75,9 +76,10 @@ pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result
             texts.entry((licence.name, text)).or_default().insert(library);
         }
     }
-    let own = fs::read_to_string(toolbox.root().join("LICENSE")).context("No LICENSE.")?;
+    let own = fs::read_to_string(toolbox.root().join("LICENSE"))
+        .context("Couldn't read the LICENSE file.")?;
     let c = if target.ends_with("musl") {
-        ", and musl's C library, by Rich Felker and others"
+        " and the musl C library (by Rich Felker and others)"
     } else {
         ""
     };
@@ -118,7 +120,7 @@ fn choose(offered: &str) -> Result<Vec<LicenseId>> {
         PREFERRED.iter().map(|name| Licensee::parse(name)).collect::<Result<_, _>>()?;
     let chosen = expression
         .minimized_requirements(&preferred)
-        .with_context(|| format!("`{offered}` includes no license that Kvorum accepts."))?;
+        .with_context(|| format!("`{offered}` requires a license that Kvorum doesn't accept."))?;
     Ok(chosen.into_iter().filter_map(|requirement| requirement.license.id()).collect())
 }
 
@@ -136,7 +138,8 @@ impl Library {
             version: text("version").context("A package has no version.")?,
             authors: authors.filter_map(person).collect(),
             repository: text("repository").filter(|address| address.starts_with("https://")),
-            licence: text("license").with_context(|| format!("{name} names no license."))?,
+            licence: text("license")
+                .with_context(|| format!("{name} doesn't specify a license."))?,
             folder: PathBuf::from(manifest)
                 .parent()
                 .context("A manifest has no parent folder.")?
@@ -172,7 +175,7 @@ impl Library {
         }
         if let Some(file) = specific.or(general) {
             let text = fs::read_to_string(&file)
-                .with_context(|| format!("{} can't be read.", file.display()))?;
+                .with_context(|| format!("Couldn't read {}.", file.display()))?;
             return Ok(text.replace("\r\n", "\n").trim().to_owned());
         }
         let authors = match &self.authors[..] {
@@ -198,8 +201,8 @@ fn to_html(
          <meta name=\"color-scheme\" content=\"light dark\">\n\
          <title>Licenses of Kvorum {VERSION}</title>\n<style>{STYLE}</style>\n<main>\n\
          <h1>Licenses of Kvorum {VERSION}</h1>\n<pre>{}</pre>\n<h2>Third-party software</h2>\n\
-         <p>Under the MIT license: the Rust standard library, by the Rust Project{c_library}. The \
-         other libraries:</p>\n",
+         <p>Kvorum uses the Rust standard library (by the Rust Project){c_library} under the MIT \
+         license. It also includes the following libraries:</p>\n",
         escaped(own.trim())
     );
     // Writing to a `String` can't fail.

@@ -1,5 +1,9 @@
-//! The tasks that only a release needs. `cargo xtask` builds and starts this tool, so a newcomer
-//! compiles none of its libraries.
+//! Prepares Kvorum for release. `cargo xtask` builds and runs this tool on demand. It's a separate
+//! crate so that you don't have to compile its dependencies just to try the app.
+//!
+//! Start with `page/mod.rs`, which turns the bundled app into a release build. To speed up startup,
+//! it uses `split/` to divide the WebAssembly module into a part that loads immediately and a part
+//! that loads later. `downloads.rs` then packages the app and the `kvorum` binary for distribution.
 
 mod archive;
 mod downloads;
@@ -25,13 +29,13 @@ const ZIP_EPOCH: i64 = 315_532_800;
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask")]
 enum Command {
-    /// Pack the downloads: the page, and the program `kvorum` for one system
+    /// Create release archives of the app and the `kvorum` binary for one platform
     Release(downloads::Options),
-    /// Turn the bundled page in a folder into a release
+    /// Prepare an already bundled app for release
     Page(page::Options),
-    /// Pack a page for the program that contains it
+    /// Zip the app so that it can be embedded in the binary
     Zip { folder: PathBuf, into: PathBuf },
-    /// Compress a page as a host does, and print its size as JSON
+    /// Compress the app as a web server would, and print its size as JSON
     Payload { folder: PathBuf, into: PathBuf },
 }
 
@@ -53,5 +57,5 @@ fn zip(folder: &Path, into: &Path) -> Result<()> {
     let mut archive = Archive::default();
     archive.add_folder("", folder)?;
     let packed = archive.zip(OffsetDateTime::from_unix_timestamp(ZIP_EPOCH)?)?;
-    fs::write(into, packed).with_context(|| format!("{} can't be written.", into.display()))
+    fs::write(into, packed).with_context(|| format!("Couldn't write {}.", into.display()))
 }

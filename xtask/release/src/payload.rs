@@ -19,8 +19,8 @@ pub(crate) fn run(dist: &Path, into: &Path) -> Result<()> {
     if into.exists() {
         fs::remove_dir_all(into)?;
     }
-    fs::create_dir_all(into).with_context(|| format!("{} cannot be created.", into.display()))?;
-    for entry in fs::read_dir(dist).context("dist/ is not readable.")? {
+    fs::create_dir_all(into).with_context(|| format!("Couldn't create {}.", into.display()))?;
+    for entry in fs::read_dir(dist).context("Couldn't read dist/.")? {
         let entry = entry?;
         let file = entry.path();
         let name = entry.file_name().to_string_lossy().into_owned();
@@ -28,12 +28,12 @@ pub(crate) fn run(dist: &Path, into: &Path) -> Result<()> {
         let kind = file.extension().unwrap_or_default().to_string_lossy().into_owned();
         if PAYLOAD.contains(&kind.as_str()) {
             let content =
-                fs::read(&file).with_context(|| format!("{} is not readable.", file.display()))?;
+                fs::read(&file).with_context(|| format!("Couldn't read {}.", file.display()))?;
             let packed = compressed(&content)?;
             fs::write(into.join(format!("{name}.br")), &packed)?;
             let size = packed.len();
             eprintln!(
-                "{size:>8} bytes compressed, {:>8} before: {}",
+                "{size:>8} bytes compressed, {:>8} uncompressed: {}",
                 content.len(),
                 file.display()
             );
@@ -51,7 +51,7 @@ fn compressed(content: &[u8]) -> Result<Vec<u8>> {
     let options = brotli::enc::BrotliEncoderParams { quality: 9, lgwin: 22, ..Default::default() };
     let mut packed = Vec::new();
     brotli::BrotliCompress(&mut &content[..], &mut packed, &options)
-        .context("brotli could not compress a file.")?;
+        .context("Couldn't compress a file with Brotli.")?;
     Ok(packed)
 }
 

@@ -27,35 +27,32 @@ const CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starting", 1
 /// `is_only_page`, the driver of this version measures both pages.
 pub(crate) fn run(root: &Path, revision: &str, is_only_page: bool) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
-    let (here, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
-    let there = here.beside(steps.run(&format!("get {revision}"), || check_out(&here, revision))?);
+    let (here, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+    let there =
+        here.beside(steps.run(&format!("check out {revision}"), || check_out(&here, revision))?);
     let versions = [&there, &here];
     let mut sizes = Vec::new();
-    for (version, title) in versions.into_iter().zip([revision, "this version"]) {
+    for (version, title) in versions.into_iter().zip([revision, "the current version"]) {
         sizes.push(steps.run(&format!("build {title}"), || build(&here, version))?);
     }
     let mut rounds = [Vec::new(), Vec::new()];
     for round in 1..=ROUNDS {
-        steps.run(
-            &format!("measure both versions alternately, round {round} of {ROUNDS}"),
-            || {
-                let mut seen = versions.map(|_| Report::new());
-                for (version, seen) in versions.into_iter().zip(&mut seen).filter(|_| !is_only_page)
-                {
-                    seen.extend(native(version)?);
+        steps.run(&format!("benchmark both versions, round {round} of {ROUNDS}"), || {
+            let mut seen = versions.map(|_| Report::new());
+            for (version, seen) in versions.into_iter().zip(&mut seen).filter(|_| !is_only_page) {
+                seen.extend(native(version)?);
+            }
+            for (case, _) in CASES.into_iter().filter(|(_, rounds)| round <= *rounds) {
+                for (version, seen) in versions.into_iter().zip(&mut seen) {
+                    let driver = if is_only_page { &here } else { version };
+                    seen.extend(frames(version, driver, &browser, case)?);
                 }
-                for (case, _) in CASES.into_iter().filter(|(_, rounds)| round <= *rounds) {
-                    for (version, seen) in versions.into_iter().zip(&mut seen) {
-                        let driver = if is_only_page { &here } else { version };
-                        seen.extend(frames(version, driver, &browser, case)?);
-                    }
-                }
-                for (rounds, seen) in rounds.iter_mut().zip(seen) {
-                    rounds.push(seen);
-                }
-                Ok(())
-            },
-        )?;
+            }
+            for (rounds, seen) in rounds.iter_mut().zip(seen) {
+                rounds.push(seen);
+            }
+            Ok(())
+        })?;
     }
     steps.finish();
     for (rounds, size) in rounds.iter_mut().zip(sizes) {
@@ -64,7 +61,7 @@ pub(crate) fn run(root: &Path, revision: &str, is_only_page: bool) -> Result<()>
     let [then, now] = rounds;
     let text = serde_json::to_string_pretty(&compared(&then, &now))?;
     fs::write(root.join("target/against.json"), format!("{text}\n"))
-        .context("target/against.json cannot be written.")?;
+        .context("Couldn't write target/against.json.")?;
     println!("{text}");
     Ok(())
 }

@@ -29,34 +29,38 @@ type Report = Map<String, Value>;
 /// The title of a step, and its work.
 type Measurement<'a> = (&'a str, &'a dyn Fn(&Toolbox, &Browser) -> Result<Report>);
 
-const SIZE: Measurement = ("page: release build and its size", &|toolbox, _| size(toolbox));
-const FIRST_SERVE: Measurement = ("serve: a fresh clone with empty caches", &serve);
-const LAB_TITLE: &str = "a lab in Go, in the terminal and on the page";
+const SIZE: Measurement = ("app: size of the release build", &|toolbox, _| size(toolbox));
+const FIRST_SERVE: Measurement = ("serve: startup time in a fresh clone with empty caches", &serve);
+const LAB_TITLE: &str = "Go lab: speed on the command line and in the app";
 
 /// The steps after [`SIZE`] use the page that it builds.
 const ALL: [Measurement; 16] = [
     ("native: events per second", &|toolbox, _| native(toolbox)),
-    ("native: commits per second, compared with the crate `raft`", &|toolbox, _| commits(toolbox)),
-    ("wasm: the core's speed in Chromium", &|toolbox, _| wasm(toolbox)),
+    ("native: commits per second, compared with the `raft` crate", &|toolbox, _| commits(toolbox)),
+    ("wasm: simulation speed in Chromium", &|toolbox, _| wasm(toolbox)),
     SIZE,
     (LAB_TITLE, &|toolbox, browser| {
         lab(toolbox, browser, &toolbox.root().join("tests/labs/fixed-leader"))
     }),
-    ("page: script time per frame", &|toolbox, browser| page(toolbox, browser, "frames")),
-    ("page: as one file", &|toolbox, browser| page(toolbox, browser, "handout")),
-    ("page: grading 200 practice submissions", &|toolbox, browser| {
+    ("app: script time per frame", &|toolbox, browser| page(toolbox, browser, "frames")),
+    ("app: standalone HTML file", &|toolbox, browser| page(toolbox, browser, "handout")),
+    ("app: grading 200 practice submissions", &|toolbox, browser| {
         page(toolbox, browser, "grading")
     }),
-    ("page: random input, and memory after repeated actions", &monkey),
-    ("page: search for a counterexample without each rule", &|toolbox, browser| {
+    ("app: responsiveness to random input, and memory use over time", &monkey),
+    ("app: counterexample search with each rule disabled in turn", &|toolbox, browser| {
         page(toolbox, browser, "searches")
     }),
-    ("native: a real etcd, with and without the hub", &|toolbox, _| etcd(toolbox)),
-    ("native: a class of sixty people for five minutes", &|toolbox, _| class(toolbox)),
-    ("native: a data folder, and 200 kills", &|toolbox, _| data(toolbox)),
-    ("the store: on the page, and beside etcd", &store),
+    ("native: etcd latency with and without Kvorum's proxy", &|toolbox, _| etcd(toolbox)),
+    ("native: five-minute load test with 60 participants", &|toolbox, _| class(toolbox)),
+    ("native: persistent storage, including recovery from 200 crashes", &|toolbox, _| {
+        data(toolbox)
+    }),
+    ("store: performance in the app and compared with etcd", &store),
     FIRST_SERVE,
-    ("test: a fresh clone with empty caches", &|toolbox, _| first_test::measure(toolbox)),
+    ("test: running time in a fresh clone with empty caches", &|toolbox, _| {
+        first_test::measure(toolbox)
+    }),
 ];
 
 pub(crate) fn run(root: &Path) -> Result<()> {
@@ -67,7 +71,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 /// that fails costs only its own figures.
 fn measure(root: &Path, mut report: Report, measurements: &[Measurement]) -> Result<()> {
     let steps = Steps::new(1 + measurements.len());
-    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
+    let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
     let mut failures = Vec::new();
     for (title, work) in measurements {
         match steps.run(title, || work(&toolbox, &browser)) {
@@ -85,21 +89,31 @@ fn measure(root: &Path, mut report: Report, measurements: &[Measurement]) -> Res
 
 /// The figures of [`start`], for the help of the command.
 pub(crate) const FIGURES_OF_START: &str = "\
-Times are medians of three visits.
-How the page starts, in milliseconds from its address, in a browser that has nothing of it:
-  first_picture_ms_throttled  until five cards are painted; 1.6 Mbit/s, 150 ms to the host and back
-  first_cards_ms_throttled    until the program has drawn them; the same connection
-  phone_first_cards_ms        until five cards are painted; 390x844, a processor six times slower
-  phone_program_ms            until the program has drawn them; the same phone
-On that phone, for at least 14 s in which five nodes play at the automatic speed and the rest of the program arrives:
-  phone_frame_ms_p95          the time between two frames: 95 % are shorter
-  phone_longest_task_ms       the longest task; 50 if none is longer
-What is loaded before the first cards, compressed:
-  payload_first_brotli_bytes";
+The --start option reports the following results. Each time is the median of three page loads.
+
+Startup times are in milliseconds from the start of navigation, with an empty browser cache.
+The throttled connection runs at 1.6 Mbit/s with a 150 ms round trip. The emulated phone has a
+390x844 screen and a CPU that's six times slower than this machine's.
+  first_picture_ms_throttled  time until the five node cards first appear, when throttled
+  first_cards_ms_throttled    time until the running app renders the cards, when throttled
+  phone_first_cards_ms        time until the five node cards first appear on the phone
+  phone_program_ms            time until the running app renders the cards on the phone
+
+Responsiveness is measured on the phone for at least 14 seconds, while a five-node cluster runs
+at Auto speed and the rest of the app loads.
+  phone_frame_ms_p95          95th percentile of the time between frames
+  phone_longest_task_ms       duration of the longest task, or 50 if none exceeds 50 ms
+
+Download size is measured after Brotli compression.
+  payload_first_brotli_bytes  bytes needed to render the first cards";
 
 /// Measures only the start of the page, and updates its figures in target/bench.json.
 pub(crate) fn start(root: &Path) -> Result<()> {
-    measure(root, read(root), &[SIZE, ("page: its start, and a cheap phone", &page_start)])
+    measure(
+        root,
+        read(root),
+        &[SIZE, ("app: startup time and performance on a low-end phone", &page_start)],
+    )
 }
 
 /// Measures only the first `cargo xtask serve`, and updates its figures in target/bench.json.
@@ -133,9 +147,9 @@ fn add(root: &Path, report: &mut Report, figures: Report) -> Result<()> {
     println!("{}", serde_json::to_string_pretty(&figures)?);
     report.extend(figures);
     let text = serde_json::to_string_pretty(report)?;
-    fs::create_dir_all(root.join("target")).context("The folder target/ cannot be created.")?;
+    fs::create_dir_all(root.join("target")).context("Couldn't create target/.")?;
     fs::write(root.join(REPORT), format!("{text}\n"))
-        .with_context(|| format!("{REPORT} cannot be written."))
+        .with_context(|| format!("Couldn't write {REPORT}."))
 }
 
 /// A cargo command with the profile of the archives. In a version without that profile, `release`
@@ -165,8 +179,9 @@ fn native(toolbox: &Toolbox) -> Result<Report> {
 /// The output of the CLI's command `bench`.
 fn simulation_speed(mut cli: Command) -> Result<Report> {
     let text = output(cli.args(["bench", "--json"]))?;
-    serde_json::from_str(&text)
-        .with_context(|| format!("`bench --json` did not print one JSON object:\n{text}"))
+    serde_json::from_str(&text).with_context(|| {
+        format!("Expected a single JSON object from `bench --json`, but got:\n{text}")
+    })
 }
 
 fn size(toolbox: &Toolbox) -> Result<Report> {

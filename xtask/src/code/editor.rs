@@ -19,8 +19,8 @@ pub(super) fn script(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let sources = toolbox.root().join(FOLDER);
     let Some(home) = installed(toolbox)? else {
         println!(
-            "The editor will be a plain text field. For CodeMirror, install npm \
-             (https://nodejs.org), and start this command again."
+            "Using a plain text field as the code editor. To get CodeMirror, install npm \
+             (https://nodejs.org) and run this command again."
         );
         return Ok(fs::read(sources.join("plain.js"))?);
     };
@@ -34,7 +34,7 @@ pub(super) fn script(toolbox: &Toolbox) -> Result<Vec<u8>> {
 pub fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>> {
     let Some(home) = installed(toolbox)? else { return Ok(Vec::new()) };
     let lock: Value = serde_json::from_slice(&fs::read(home.join(LOCK))?)?;
-    let all = lock["packages"].as_object().context("The lock file lists no packages.")?;
+    let all = lock["packages"].as_object().context("The lock file doesn't list any packages.")?;
     let contained = all.iter().filter(|(path, package)| !path.is_empty() && package["dev"] != true);
     Ok(contained.map(|(path, _)| home.join(path)).collect())
 }

@@ -27,14 +27,19 @@ pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let (built, metered) = (compile(toolbox, "engine")?, folder.path().join("engine.wasm"));
     run(OwnTool::Wasm.command(toolbox)?.arg("meter").args([&built, &metered]))?;
     let module = fs::read(metered)?;
-    ensure!(module.len() <= MAX_BYTES, "The engine is too large: {} bytes.", module.len());
+    ensure!(
+        module.len() <= MAX_BYTES,
+        "The JavaScript engine is too large ({} bytes).",
+        module.len()
+    );
     Ok(module)
 }
 
 /// The host needs no fuel of its own: it adds fuel to the modules that it runs.
 pub(super) fn go_host(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    let module = fs::read(compile(toolbox, "go_host")?).context("Cargo wrote no host for Go.")?;
-    ensure!(module.len() <= MAX_BYTES, "The host for Go is too large: {} bytes.", module.len());
+    let module = fs::read(compile(toolbox, "go_host")?)
+        .context("Couldn't read the compiled Go host module.")?;
+    ensure!(module.len() <= MAX_BYTES, "The Go host module is too large ({} bytes).", module.len());
     Ok(module)
 }
 

@@ -39,7 +39,7 @@ const PARTS: [Part; 4] = [
 ];
 
 fn go_glue(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    fs::read(toolbox.root().join("assets/go-glue.js")).context("assets/go-glue.js can't be read.")
+    fs::read(toolbox.root().join("assets/go-glue.js")).context("Couldn't read assets/go-glue.js.")
 }
 
 impl Part {
@@ -86,7 +86,7 @@ pub(crate) fn for_development(toolbox: &Toolbox) -> Result<Files> {
 pub(crate) fn deliver_later() -> Result<()> {
     let mut command = Command::new(env::current_exe()?);
     command.arg("engine").stdin(Stdio::null());
-    command.spawn().map(drop).context("The build of the JavaScript engine did not start.")
+    command.spawn().map(drop).context("Couldn't start building the JavaScript engine.")
 }
 
 /// `cargo xtask engine`: builds them into the folder that Trunk serves.
@@ -105,7 +105,7 @@ pub(crate) fn deliver(root: &Path) -> Result<()> {
         let unfinished = Path::new(&dist).join(format!(".{name}.{}", std::process::id()));
         fs::write(&unfinished, content)
             .and_then(|()| fs::rename(&unfinished, Path::new(&dist).join(&name)))
-            .with_context(|| format!("{name} can't be written."))?;
+            .with_context(|| format!("Couldn't write {name}."))?;
     }
     PrefixedOutput::of("engine").say("ready");
     Ok(())

@@ -64,12 +64,13 @@ impl HubProcess {
     fn add_engine(&mut self, toolbox: &Toolbox) {
         let output = PrefixedOutput::of("hub");
         output.say(
-            "building its own JavaScript engine; until then, a program runs only while its page \
-             is visible",
+            "building the server's JavaScript engine (until it's ready, custom programs only run \
+             while their browser tab is visible)",
         );
         let added = super::binary(toolbox, "kvorum-js", "js-engine").and_then(|engine| {
-            let input = self.process.stdin.as_mut().context("The hub has no input.")?;
-            writeln!(input, "{}", engine.display()).context("The hub has ended.")
+            let input =
+                self.process.stdin.as_mut().context("Couldn't write to the server's stdin.")?;
+            writeln!(input, "{}", engine.display()).context("The Kvorum server has exited.")
         });
         self.has_engine = added.is_ok();
         match added {
@@ -81,7 +82,7 @@ impl HubProcess {
 
 fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<HubProcess> {
     let output = PrefixedOutput::of("hub");
-    output.say("building the server that answers `curl`");
+    output.say("building the Kvorum server, which handles requests from `curl`");
     server.set_hub(Hub::Building);
     match start_hub(toolbox) {
         Ok((process, address)) => {
@@ -100,18 +101,19 @@ fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<HubProces
 fn start_hub(toolbox: &Toolbox) -> Result<(Child, SocketAddr)> {
     let mut command = Command::new(super::binary(toolbox, "kvorum-server", "dev-hub")?);
     command.stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut hub = command.spawn().context("The hub did not start.")?;
+    let mut hub = command.spawn().context("Couldn't start the Kvorum server.")?;
     let mut line = String::new();
-    BufReader::new(hub.stdout.as_mut().context("The hub has no output.")?).read_line(&mut line)?;
+    BufReader::new(hub.stdout.as_mut().context("Couldn't capture the server's output.")?)
+        .read_line(&mut line)?;
     let address = line.split_once("http://").and_then(|(_, address)| address.trim().parse().ok());
-    Ok((hub, address.with_context(|| format!("The hub named no address: {line}"))?))
+    Ok((hub, address.with_context(|| format!("The server didn't print its address: {line}"))?))
 }
 
 /// Returns whether the page has an engine now. A rebuild with nothing to compile prints nothing.
 fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
     let output = PrefixedOutput::of("engine");
     if !had_one {
-        output.say("building the JavaScript engine for the mode Code");
+        output.say("building the JavaScript engine for Code mode");
     }
     match code::for_development(toolbox) {
         Ok(files) => {
@@ -128,5 +130,6 @@ fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
     }
 }
 
-const TRY_AGAIN: &str = "If a download failed, check the network. The next change of a source \
-    file, or the next start, tries again.";
+const TRY_AGAIN: &str = "\
+    If a download failed, check your connection. To try again, save a source file or restart this \
+    command.";

@@ -40,7 +40,7 @@ impl Builder {
     /// Builds the page after a change, and lets the browsers reload it.
     pub(super) fn rebuild(&self) -> Result<()> {
         let mut cache = self.cache.try_lock().unwrap_or_else(|_| {
-            println!("The change will show once the page is optimized.");
+            println!("Your change will appear after the optimized build finishes.");
             self.lock()
         });
         run(&mut compile(&self.toolbox, &self.profile)?)?;
@@ -53,20 +53,20 @@ impl Builder {
             return Ok(());
         }
         let (mut cache, output) = (self.lock(), PrefixedOutput::of("page"));
-        output.say("optimizing it; until then, searches and changes of the code are slow");
+        output.say("optimizing the app (searches and rebuilds will be slow until this finishes)");
         let toolbox = self.toolbox.in_background().optimizing();
         self.compile_with_bindgen(&toolbox)?;
         self.server.replace_module(self.module(&toolbox, &mut cache)?);
         draft::end(&toolbox)?;
         output
-            .say("optimized; an open page now searches faster, and rewinds faster after a reload");
+            .say("optimized. Searches are now faster. Reload the page to speed up rewinding too.");
         Ok(())
     }
 
     /// Compiles the page and wasm-bindgen side by side, and tells waiting browsers how far it is.
     fn compile_with_bindgen(&self, toolbox: &Toolbox) -> Result<()> {
         let report = |done, total| {
-            let status = format!("Compiling the page and its libraries: {done} of {total}.");
+            let status = format!("Compiling the app and its dependencies: {done} of {total}.");
             self.server.set_status(&status);
         };
         thread::scope(|scope| {
@@ -75,7 +75,7 @@ impl Builder {
             scope.spawn(|| OwnTool::Wasm.build(&toolbox.in_background()));
             let mut command = compile(toolbox, &self.profile)?;
             PrefixedOutput::of("page").watch(&mut command, Verbosity::Progress, report)?;
-            self.server.set_status("The last step: wasm-bindgen connects the page to JavaScript.");
+            self.server.set_status("Almost done. Generating the JavaScript bindings.");
             Ok(())
         })
     }

@@ -41,11 +41,12 @@ pub(crate) const PROFILE: &str = "serve";
 
 pub(crate) const HELP: &str = "\
 Options:
-  -p, --port <PORT>            The port of the page [default: 8080]
-      --open                   Open the page in a browser
-      --cargo-profile <NAME>   The profile that compiles the page [default: serve]
+  -p, --port <PORT>            The port to serve the app on [default: 8080]
+      --open                   Open the app in a browser
+      --cargo-profile <NAME>   The Cargo profile to build the app with [default: serve]
 
-With any other option of `trunk serve`, such as --release, Trunk is installed and serves the page.";
+You can also pass any other `trunk serve` option, such as --release. In that case, the app is
+served by Trunk, which is installed automatically if needed.";
 
 /// The options that need no Trunk. Trunk has the same ones.
 #[derive(Debug, PartialEq, Eq, Parser)]
@@ -71,21 +72,21 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     let listener = listen(options.port)?;
     let address = format!("http://localhost:{}", listener.local_addr()?.port());
     let server = Server::start(listener);
-    server.set_status("Fetching Rust's target for WebAssembly, and the libraries.");
+    server.set_status("Downloading dependencies and Rust's WebAssembly target.");
     let toolbox = prerequisites::to_serve(root)?;
     let mut watcher = Watcher::new(root)?;
     let builder =
         Arc::new(Builder::new(toolbox.clone(), options.cargo_profile.clone(), server.clone()));
-    println!("Building the page for {address}. Ctrl-C ends it.");
+    println!("Building the app, which will be served at {address}. Press Ctrl-C to stop.");
     builder.first_build().map_err(|error| {
         error.context(
-            "The page could not be built; the reason is above. If a download failed, check the \
-             network. Then run `cargo xtask serve` again: it continues where it stopped.",
+            "Couldn't build the app. See the output above for details. If a download failed, \
+             check your connection and run `cargo xtask serve` again to resume the build.",
         )
     })?;
     println!("\nThe page is ready: {address}\n");
     if options.open && open::that_detached(&address).is_err() {
-        println!("No browser can be opened from here: open the address yourself.");
+        println!("Couldn't launch a browser. Open the address above manually.");
     }
     let background =
         Background::start(toolbox.in_background(), Arc::clone(&builder), server, address);
@@ -93,8 +94,8 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
         background.build();
         watcher.wait();
         match builder.rebuild() {
-            Ok(()) => println!("The page is up to date."),
-            Err(error) => println!("The browser keeps the last page, because: {error:#}"),
+            Ok(()) => println!("The app is up to date."),
+            Err(error) => println!("Rebuild failed. Still serving the previous version: {error:#}"),
         }
     }
 }
@@ -110,11 +111,11 @@ fn listen(port: u16) -> Result<TcpListener> {
         let problem = match error.kind() {
             std::io::ErrorKind::AddrInUse => {
                 format!(
-                    "Port {port} is in use by another program, perhaps by another Kvorum. End \
-                     that program, or use"
+                    "Port {port} is in use, possibly by another instance of Kvorum. Stop the \
+                     program that's using it, or try"
                 )
             }
-            _ => format!("Port {port} can't be used: {error}. Use"),
+            _ => format!("Couldn't listen on port {port}: {error}. Try"),
         };
         let other = if port == PORT { 8090 } else { PORT };
         anyhow!("{problem} another port: cargo xtask serve --port {other}")

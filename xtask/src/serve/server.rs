@@ -36,11 +36,12 @@ const WAITING_PAGE: &str = include_str!("waiting.html");
 /// The route from which the waiting page learns what is being built.
 const STATUS_ROUTE: &str = "/.status";
 
-const HUB_NOT_YET: &str = "Kvorum is still building the server that answers this request. The \
-    terminal of `cargo xtask serve` shows the progress and says when it is ready: try again \
-    then.\n";
-const HUB_FAILED: &str = "The server that answers this request could not be built or has ended. \
-    The terminal of `cargo xtask serve` says why.\n";
+const HUB_NOT_YET: &str = "\
+    Kvorum is still building the server that handles this request. Try again when `cargo xtask \
+    serve` prints `hub: ready`.\n";
+const HUB_FAILED: &str = "\
+    The server that handles this request has exited or failed to build. See the output of `cargo \
+    xtask serve` for details.\n";
 
 /// Far above the hub's own limit, so that the hub's error message reaches the client.
 const MAX_HEAD_BYTES: u64 = 4 << 20;

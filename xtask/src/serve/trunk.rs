@@ -16,10 +16,10 @@ const HUB_PORT: u16 = 8081;
 pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
     drop(listen(port(arguments)?)?);
     listen(HUB_PORT).ok().with_context(|| {
-        format!("The hub needs port {HUB_PORT}, which another program uses. End that program.")
+        format!("The Kvorum server needs port {HUB_PORT}. Stop the program that's using it.")
     })?;
-    println!("Only Trunk may know `{}`, so Trunk serves the page.", arguments.join(" "));
-    println!("If that is a typo, press Ctrl-C: `cargo xtask serve --help` lists the options.");
+    println!("Passing `{}` to Trunk, which will serve the app.", arguments.join(" "));
+    println!("If you mistyped an option, press Ctrl-C and see `cargo xtask serve --help`.");
     let has = |word: &str| arguments.iter().any(|argument| argument == word);
     let toolbox = prerequisites::to_run_trunk(root, has("--release"))?;
     // Trunk runs offline, so that it uses our tools and downloads none.
@@ -41,7 +41,7 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
     }
     let mut hub = hub(&toolbox)?;
     hub.args(["--with-parent", "--listen", &format!("127.0.0.1:{HUB_PORT}")]);
-    hub.spawn().context("The hub did not start.")?;
+    hub.spawn().context("Couldn't start the Kvorum server.")?;
     exec(trunk.env(postprocess::HUB, "here"))
 }
 
@@ -54,7 +54,7 @@ fn port(arguments: &[String]) -> Result<u16> {
             word => word.strip_prefix("--port="),
         };
         if let Some(value) = value {
-            return value.parse().with_context(|| format!("`{value}` is not a port number."));
+            return value.parse().with_context(|| format!("`{value}` isn't a valid port number."));
         }
     }
     Ok(PORT)

@@ -14,7 +14,7 @@ use crate::tools::{Toolbox, rust};
 pub(super) fn lint(toolbox: &Toolbox, targets: &[Target], log: &mut StepLog) -> Result<()> {
     if !rust::has_pinned_clippy() {
         println!(
-            "This Clippy is not that of Rust {}, so its warnings fail nothing.",
+            "Warnings won't fail this step because your Clippy version doesn't match Rust {}.",
             env!("CARGO_PKG_RUST_VERSION")
         );
         let mut command = toolbox.cargo(&["clippy", "--locked", "--workspace", "--all-targets"])?;
@@ -41,6 +41,6 @@ pub(super) fn lint(toolbox: &Toolbox, targets: &[Target], log: &mut StepLog) -> 
     for mut command in builds {
         has_warnings |= log.output(&mut command)?.iter().any(is_summary);
     }
-    ensure!(!has_warnings, "There are warnings.");
+    ensure!(!has_warnings, "Clippy reported warnings.");
     Ok(())
 }

@@ -103,7 +103,7 @@ pub(crate) fn in_browser(toolbox: &Toolbox, profile: &str) -> Result<Command> {
     // The runner asks the page for its output, and a test may keep the page busy for a while.
     capabilities["timeouts"] = json!({ "script": BROWSER_TIMEOUT_S * 1_000 });
     let file = folder.join("webdriver.json");
-    fs::write(&file, capabilities.to_string()).context("webdriver.json can't be written.")?;
+    fs::write(&file, capabilities.to_string()).context("Couldn't write webdriver.json.")?;
     let mut command = cargo_for_page(toolbox, "test", profile)?;
     // The runner takes the first of these that is set.
     command.env_remove("GECKODRIVER").env_remove("SAFARIDRIVER").env_remove("CHROMEDRIVER");

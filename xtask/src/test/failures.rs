@@ -58,7 +58,7 @@ fn crash(output: &[String]) -> Option<Failure> {
         return None;
     }
     let program = output.first()?.trim().trim_start_matches("Running ");
-    Some(Failure { test: format!("{program} ended early"), message: diagnostics(output) })
+    Some(Failure { test: format!("{program} exited unexpectedly"), message: diagnostics(output) })
 }
 
 /// The output without the lines that a successful run has too.
@@ -161,7 +161,7 @@ test e ... ok
 thread 'f' has overflowed its stack
 error: test failed, to rerun pass `--test b`
 ";
-        let expected = ["main.rs (b-02) ended early: thread 'f' has overflowed its stack"];
+        let expected = ["main.rs (b-02) exited unexpectedly: thread 'f' has overflowed its stack"];
         assert_eq!(failures(&format!("{NATIVE}{crash}"))[2..], expected);
     }
 }

@@ -21,7 +21,7 @@ pub(super) fn lint(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
     }
     let labs = root.join(LABS);
     for folder in [root.join(HARNESS), labs.join("elections"), labs.join("fixed-leader")] {
-        copy(&folder, &module).context("The files in Go can't be copied.")?;
+        copy(&folder, &module).context("Couldn't copy the Go files.")?;
     }
     copy(&labs.join("maelstrom"), &module.join("program"))?;
     fs::write(module.join("go.mod"), "module 6.5840\n\ngo 1.24\n")?;

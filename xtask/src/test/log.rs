@@ -33,7 +33,7 @@ impl StepLog {
         let path = folder.join(format!("{}.log", step.name()));
         let file = fs::create_dir_all(folder)
             .and_then(|()| File::create(&path))
-            .with_context(|| format!("{} can't be written.", path.display()))?;
+            .with_context(|| format!("Couldn't write {}.", path.display()))?;
         Ok(Self {
             step,
             path,
@@ -104,7 +104,7 @@ impl StepLog {
             report.extend(excerpt(&message));
         }
         if !self.lines.is_empty() {
-            report.push(format!("The whole output is in {}", self.path.display()));
+            report.push(format!("The full output is in {}", self.path.display()));
         }
         report.join("\n")
     }
@@ -119,7 +119,7 @@ fn excerpt(message: &[String]) -> Vec<String> {
     let mut lines: Vec<_> = message.iter().map(shorten).collect();
     if lines.len() > MAX_MESSAGE_LINES {
         let middle = MAX_MESSAGE_LINES / 2..lines.len() - MAX_MESSAGE_LINES / 2;
-        let gap = format!("    … lines left out: {}", middle.len());
+        let gap = format!("    … lines omitted: {}", middle.len());
         lines.splice(middle, [gap]);
     }
     lines
@@ -134,7 +134,7 @@ mod tests {
         let mut message: Vec<_> = (1..100).map(|number| number.to_string()).collect();
         message.push("é".repeat(2_000));
         let lines = excerpt(&message);
-        assert_eq!(lines[19..22], ["    20", "    … lines left out: 60", "    81"]);
+        assert_eq!(lines[19..22], ["    20", "    … lines omitted: 60", "    81"]);
         assert_eq!(lines[40..], [format!("    {}…", "é".repeat(MAX_LINE_LETTERS))]);
     }
 

@@ -58,10 +58,10 @@ pub(crate) fn run(root: &Path, words: &[String], skipped: &[String]) -> Result<(
     let run = Run::begin(root, words, skipped)?;
     run.all();
     let summary = run.summary();
-    println!("\nThe steps ended after {:.0} s.", started.elapsed().as_secs_f64());
+    println!("\nFinished in {:.0} s.", started.elapsed().as_secs_f64());
     if words.is_empty() {
         println!(
-            "`cargo xtask test extended` has the lints, the command line and the other tests."
+            "To run the linters, CLI tests, and other checks, use `cargo xtask test extended`."
         );
     }
     print!("{summary}");
@@ -69,7 +69,7 @@ pub(crate) fn run(root: &Path, words: &[String], skipped: &[String]) -> Result<(
     let filters = &run.choice.filters;
     ensure!(
         filters.is_empty() || summary.passed_tests() > 0,
-        "No test has `{}` in its name.",
+        "No test names contain `{}`.",
         filters.join("` or `")
     );
     Ok(())
@@ -100,7 +100,7 @@ impl Run {
         if !choice.filters.is_empty() {
             let names: Vec<_> = steps.iter().map(|step| step.name()).collect();
             let filters = choice.filters.join("` or `");
-            println!("Looking for tests with `{filters}` in their names, in: {}", names.join(", "));
+            println!("Looking for tests matching `{filters}` in these steps: {}", names.join(", "));
         }
         let needs: Vec<_> = steps.iter().map(|step| step.prerequisites()).collect();
         let (mut toolbox, obstacles) =
@@ -168,7 +168,7 @@ impl Run {
                 Some(Outcome::Failed(_) | Outcome::NotRun(_))
             )
         {
-            return Outcome::NotRun("It needs the page of the step `bundle`.".to_owned());
+            return Outcome::NotRun("The `bundle` step must succeed first.".to_owned());
         }
         let mut log = match StepLog::create(step, &self.logs) {
             Ok(log) => log,
@@ -216,7 +216,7 @@ impl Run {
                 check(log.run(&mut windows::check(toolbox, Some("--no-default-features"))?))
             }
             Step::Wasm => {
-                log.say(&format!("the browser is {}", Browser::found()?.chromium.display()));
+                log.say(&format!("using {}", Browser::found()?.chromium.display()));
                 self.tests(log, &mut commands::in_browser(toolbox, serve::PROFILE)?, &targets)
             }
             Step::Playground | Step::Commands => {
@@ -310,7 +310,11 @@ impl Run {
         };
         let names = tally::ignored_tests(log, command, &self.choice.filters, ignored.reason)?;
         if names.is_empty() {
-            ensure!(!self.choice.filters.is_empty(), "No test says that it {}.", ignored.reason);
+            ensure!(
+                !self.choice.filters.is_empty(),
+                "No tests are ignored with the reason `{}`.",
+                ignored.reason
+            );
             return Ok(0);
         }
         let passed = tally::run(
@@ -334,7 +338,7 @@ impl Run {
             command.args(["endpoints::a_read", "refusals::", "settings::", "api::", "hosts::"]);
         }
         let passed = tally::run(log, command.args(filters), [], Extent::Filtered)?;
-        ensure!(passed > 0 || !filters.is_empty(), "No test ran with etcd 3.5.");
+        ensure!(passed > 0 || !filters.is_empty(), "No tests ran with etcd 3.5.");
         Ok(passed)
     }
 }

@@ -56,7 +56,7 @@ impl Selection {
             } else if word.chars().all(|c| c.is_alphanumeric() || "_:".contains(c)) {
                 filters.push(word.clone());
             } else {
-                bail!("No step and no test has `{word}` in its name.\n{}", list());
+                bail!("`{word}` doesn't match any step or test.\n{}", list());
             }
         }
         if set.is_none() && steps.is_empty() {
@@ -80,7 +80,7 @@ impl Selection {
     pub(super) fn skip(&mut self, names: &[String]) -> Result<()> {
         for name in names {
             let Some(step) = Step::all().find(|step| step.name() == name) else {
-                bail!("There is no step `{name}` to skip.\n{}", list());
+                bail!("Can't skip `{name}` because there's no step with that name.\n{}", list());
             };
             self.steps.remove(&step);
         }
@@ -96,8 +96,8 @@ fn refuse_typo(word: &str) -> Result<()> {
     };
     match Step::all().map(Step::name).chain([EXTENDED, THOROUGH, "native"]).find(is_meant) {
         Some(name) => bail!(
-            "There is no step `{word}`: did you mean `{name}`? For tests with that word in their \
-             names, name a step before it."
+            "There's no step named `{word}`. Did you mean `{name}`? To use it as a test name \
+             filter instead, put a step name before it."
         ),
         None => Ok(()),
     }
@@ -114,9 +114,9 @@ pub(crate) fn list() -> String {
         .map(Step::name)
         .collect();
     format!(
-        "The steps of `cargo xtask test`, which need only Rust and Chrome:{}\n\
-         The steps of `cargo xtask test {EXTENDED}`:{}\n\
-         `cargo xtask test {THOROUGH}` runs these with their sweeps at the full size: {}\n\
+        "`cargo xtask test` runs these steps, which need only Rust and Chrome:{}\n\
+         `cargo xtask test {EXTENDED}` runs these steps:{}\n\
+         `cargo xtask test {THOROUGH}` runs these steps with their full set of test cases: {}\n\
          It also runs:{}",
         lines(Some(Set::Playground)),
         lines(Some(Set::Extended)),
@@ -211,7 +211,7 @@ mod tests {
             [("playgruond", "playground"), ("extened", "extended"), ("wsam", "wasm")]
         {
             let error = chosen(&[typo]).unwrap_err().to_string();
-            assert!(error.contains(&format!("did you mean `{name}`?")), "{error}");
+            assert!(error.contains(&format!("Did you mean `{name}`?")), "{error}");
         }
         for words in [&["engine"][..], &["set"], &["e2e", "tabs"]] {
             chosen(words).unwrap();
@@ -229,7 +229,7 @@ mod tests {
     #[test]
     fn a_word_that_fits_nothing_is_an_error_that_lists_the_steps() {
         let error = chosen(&["fmt", "no-sense"]).unwrap_err().to_string();
-        assert!(error.starts_with("No step and no test has `no-sense` in its name."), "{error}");
+        assert!(error.starts_with("`no-sense` doesn't match any step or test."), "{error}");
         for step in Step::all() {
             assert!(error.contains(&format!("\n  {} ", step.name())), "{error}");
         }

@@ -41,11 +41,14 @@ impl Summary {
         let not_run =
             names(|step, outcome| matches!(outcome, Outcome::NotRun(_)) && !step.is_optional());
         if !failed.is_empty() {
-            bail!("To repeat the steps that failed: cargo xtask {task} {}", failed.join(" "));
+            bail!("To rerun the failed steps, use: cargo xtask {task} {}", failed.join(" "));
         } else if self.0.values().all(|outcome| matches!(outcome, Outcome::NotRun(_))) {
-            bail!("No step could run.");
+            bail!("None of the steps could run.");
         } else if is_ci && !not_run.is_empty() {
-            bail!("`CI` is set, so every step has to run. These did not: {}.", not_run.join(", "));
+            bail!(
+                "All selected steps are required when `CI` is set, but these didn't run: {}.",
+                not_run.join(", ")
+            );
         }
         Ok(())
     }
@@ -104,7 +107,9 @@ mod tests {
         assert!(summary.verdict(false, "test").is_err());
         summary.0.insert(Step::Labs, Outcome::Passed { tests: 7, seconds: 1.2 });
         summary.verdict(false, "test").unwrap();
-        assert!(summary.verdict(true, "test").unwrap_err().to_string().ends_with("did not: wasm."));
+        assert!(
+            summary.verdict(true, "test").unwrap_err().to_string().ends_with("didn't run: wasm.")
+        );
         summary.0.insert(Step::Fmt, Outcome::Failed("2 tests were skipped.".to_owned()));
         assert!(
             summary

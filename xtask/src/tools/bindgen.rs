@@ -38,15 +38,14 @@ pub(super) fn folder(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
 
 /// A package's version in `Cargo.lock`.
 fn locked_version(root: &Path, package: &str) -> Result<String> {
-    let text =
-        fs::read_to_string(root.join("Cargo.lock")).context("Cargo.lock is not readable.")?;
+    let text = fs::read_to_string(root.join("Cargo.lock")).context("Couldn't read Cargo.lock.")?;
     let name = format!("name = \"{package}\"");
     let mut lines = text.lines().skip_while(|line| *line != name);
     lines
         .nth(1)
         .and_then(|line| line.strip_prefix("version = \"")?.strip_suffix('"'))
         .map(str::to_owned)
-        .with_context(|| format!("Cargo.lock has no package {package}."))
+        .with_context(|| format!("Couldn't find {package} in Cargo.lock."))
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@ pub(crate) fn argument(toolbox: &Toolbox) -> Result<Option<&'static str>> {
 /// Ends the drafts in this build folder.
 pub(crate) fn end(toolbox: &Toolbox) -> Result<()> {
     let file = marker(toolbox)?;
-    fs::write(&file, "").with_context(|| format!("{} can't be written.", file.display()))
+    fs::write(&file, "").with_context(|| format!("Couldn't write {}.", file.display()))
 }
 
 fn marker(toolbox: &Toolbox) -> Result<PathBuf> {

@@ -66,7 +66,7 @@ impl Toolbox {
     /// Puts a folder first on the PATH.
     fn add(&mut self, folder: Option<PathBuf>) -> Result<()> {
         self.path = env::join_paths(folder.into_iter().chain(env::split_paths(&self.path)))
-            .context("A tool's folder has a name that the PATH can't contain.")?;
+            .context("A tool's path contains a character that isn't allowed in PATH.")?;
         Ok(())
     }
 
@@ -104,7 +104,7 @@ impl Toolbox {
     /// The path of an executable on the toolbox's PATH.
     pub(crate) fn file(&self, program: &str) -> Result<PathBuf> {
         which::which_in(program, Some(&self.path), &self.root)
-            .with_context(|| format!("{program} is not on the PATH."))
+            .with_context(|| format!("Couldn't find {program} on your PATH."))
     }
 
     /// `cargo` with these arguments.
@@ -151,7 +151,7 @@ impl Toolbox {
     fn folder(&self, key: &str) -> Result<PathBuf> {
         let metadata: Value = serde_json::from_str(&self.metadata()?)?;
         let folder = metadata[key].as_str();
-        folder.map(PathBuf::from).with_context(|| format!("`cargo metadata` names no {key}."))
+        folder.map(PathBuf::from).with_context(|| format!("`cargo metadata` didn't report {key}."))
     }
 }
 
@@ -175,7 +175,7 @@ fn low_priority(program: &Path) -> Command {
 /// Runs a command to its end, with inherited output.
 pub fn run(command: &mut Command) -> Result<()> {
     let status =
-        command.status().with_context(|| format!("`{}` did not start.", command_line(command)))?;
+        command.status().with_context(|| format!("Couldn't start `{}`.", command_line(command)))?;
     ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())
 }
@@ -184,7 +184,7 @@ pub fn run(command: &mut Command) -> Result<()> {
 #[cfg(unix)]
 pub(crate) fn exec(command: &mut Command) -> Result<()> {
     use std::os::unix::process::CommandExt;
-    Err(command.exec()).with_context(|| format!("`{}` did not start.", command_line(command)))
+    Err(command.exec()).with_context(|| format!("Couldn't start `{}`.", command_line(command)))
 }
 
 #[cfg(not(unix))]
@@ -197,7 +197,7 @@ pub fn output(command: &mut Command) -> Result<String> {
     let output = command
         .stderr(Stdio::inherit())
         .output()
-        .with_context(|| format!("`{}` did not start.", command_line(command)))?;
+        .with_context(|| format!("Couldn't start `{}`.", command_line(command)))?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     if !output.status.success() {
         bail!("`{}` failed ({}).\n{text}", command_line(command), output.status);

@@ -19,7 +19,7 @@ pub(crate) struct OtherBrowsers {
 impl OtherBrowsers {
     /// The installed browsers.
     pub(crate) fn found() -> Result<Self> {
-        Self::find().context("Firefox and WebKit were installed, but they can't be found.")
+        Self::find().context("Couldn't find Firefox and WebKit after installing them.")
     }
 
     pub(crate) fn find() -> Option<Self> {

@@ -207,7 +207,7 @@ impl Prerequisite {
     fn availability(&self, root: &Path) -> Result<Availability> {
         let has = |program| which::which(program).is_ok();
         let missing = |name: &str, advice| {
-            Availability::Missing(format!("{name} is missing: install it with {advice}"))
+            Availability::Missing(format!("Couldn't find {name}. Install it with {advice}"))
         };
         let installable_if = |can: bool, package: Package| {
             if can { Availability::Installable } else { missing(package.name, package.advice()) }
@@ -231,7 +231,8 @@ impl Prerequisite {
                     Availability::Installable
                 }
                 Source::DebianRelease(_) => Availability::Missing(
-                    "The second etcd is a package of Debian: run this step there.".to_owned(),
+                    "This step only runs on Debian because it uses Debian's etcd 3.5 package."
+                        .to_owned(),
                 ),
             },
             Self::System(program, _) if has(program) => Availability::Present,
@@ -248,13 +249,13 @@ impl Prerequisite {
             Self::OtherBrowsers => installable_if(system::can_install(), system::OTHER_BROWSERS),
             Self::Unix if cfg!(unix) => Availability::Present,
             Self::Unix => Availability::Missing(
-                "Kvorum can't control processes on Windows: install WSL with `wsl --install`, and \
-                 run this there."
+                "Kvorum can't control processes on Windows. Install WSL with `wsl --install`, and \
+                 then run this command inside WSL."
                     .to_owned(),
             ),
             Self::File(path, _) if root.join(path).exists() => Availability::Present,
             Self::File(path, origin) => Availability::Missing(format!(
-                "{} is missing: save {origin} there.",
+                "{} is missing. Download {origin} to that path.",
                 root.join(path).display()
             )),
         })
@@ -274,10 +275,10 @@ impl Prerequisite {
         };
         let Err(error) = result else { return Availability::Present };
         log.say(&format!("{error:#}"));
-        let name = if *self == Self::Browser { "The browser's driver" } else { self.name() };
+        let name = if *self == Self::Browser { "the browser's driver" } else { self.name() };
         let by_hand = by_hand.map(|advice| format!(", or install it with {advice}"));
         Availability::Missing(format!(
-            "{name} could not be installed: check the network and run this again{}",
+            "Couldn't install {name}. Check your connection and try again{}",
             by_hand.as_deref().unwrap_or(".")
         ))
     }
@@ -309,7 +310,7 @@ mod tests {
             [
                 None,
                 Some(format!(
-                    "{} is missing: save that file there.",
+                    "{} is missing. Download that file to that path.",
                     root.join("absent").display()
                 )),
                 None

@@ -42,9 +42,9 @@ impl RustPart {
     }
 
     pub(super) fn install(&self, log: &PrefixedOutput) -> Result<()> {
-        log.say("installing it with rustup (once)");
+        log.say("installing with rustup (first run only)");
         log.run(Command::new("rustup").args(self.arguments()), Verbosity::Progress)?;
-        ensure!(self.is_there()?, "The Rust on the PATH is not that of rustup.");
+        ensure!(self.is_there()?, "The Rust toolchain on your PATH isn't managed by rustup.");
         Ok(())
     }
 

@@ -20,7 +20,7 @@ pub(crate) struct Package {
 }
 
 pub(super) const CHROME: Package = Package {
-    name: "Chrome, Chromium or Edge",
+    name: "Chrome, Chromium, or Edge",
     apt: "chromium chromium-headless-shell chromium-driver chromium-sandbox fonts-dejavu-core",
     dnf: "chromium chromedriver",
     pacman: "chromium",
@@ -40,7 +40,7 @@ pub(super) const CHROMEDRIVER: Package = Package {
 };
 
 pub(super) const OTHER_BROWSERS: Package = Package {
-    name: "Firefox, WebKit's driver or Xvfb",
+    name: "Firefox, WebKitWebDriver, or Xvfb",
     apt: "firefox-esr webkit2gtk-driver xvfb",
     dnf: "firefox webkitgtk6.0 xorg-x11-server-Xvfb",
     pacman: "firefox webkitgtk-6.0 xorg-server-xvfb",

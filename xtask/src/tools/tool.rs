@@ -138,6 +138,8 @@ pub(crate) fn cache() -> Result<PathBuf> {
     let home = || env::home_dir().map(|home| home.join(".cache"));
     let cache = env::var_os("XDG_CACHE_HOME").map(PathBuf::from).or_else(home);
     Ok(cache
-        .context("No home folder: set KVORUM_TOOLS to a folder for tools.")?
+        .context(
+            "Couldn't find your home folder. Set KVORUM_TOOLS to choose where tools are installed.",
+        )?
         .join("kvorum/tools"))
 }

@@ -92,7 +92,7 @@ pub(super) fn write_inputs(root: &Path, folder: &Path) -> Result<()> {
     };
     for (source, name) in COPIED {
         let text = fs::read_to_string(root.join(source));
-        write(name, &text.with_context(|| format!("{source} can't be read."))?)?;
+        write(name, &text.with_context(|| format!("Couldn't read {source}."))?)?;
     }
     write("crlf/Grüße.kvorum", SCRIPT)?;
     Ok(write("recursive.js", RECURSIVE)?)

@@ -1,4 +1,4 @@
-//! The development commands, as people and CI start them.
+//! Tests the development commands by running them the same way a developer or CI job would.
 
 #[cfg(target_os = "linux")]
 mod ci_cache;

@@ -15,8 +15,8 @@ pub(crate) fn release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<St
         let mut command = toolbox.command("esbuild")?;
         command.args(["--minify", "--log-level=warning"]).arg(&from);
         run_command(command.arg(format!("--outfile={}", to.display())))?;
-        let small =
-            fs::read(&to).with_context(|| format!("esbuild wrote no output for {name}."))?;
+        let small = fs::read(&to)
+            .with_context(|| format!("esbuild didn't produce any output for {name}."))?;
         let new = format!("{stem}-{}.{kind}", fingerprint(&small));
         fs::remove_file(&from)?;
         fs::rename(&to, folder.join(&new))?;

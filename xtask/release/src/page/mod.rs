@@ -33,17 +33,17 @@ const ADDRESS: &str = "KVORUM_ADDRESS";
 #[derive(clap::Args)]
 pub(crate) struct Options {
     folder: PathBuf,
-    /// Use no tool but Rust
+    /// Skip minification, which requires tools other than Rust
     #[arg(long)]
     no_minify: bool,
-    /// Let no browser cache the page for offline use
+    /// Disable offline caching
     #[arg(long)]
     no_offline: bool,
 }
 
 pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let (folder, file) = (&options.folder, options.folder.join("index.html"));
-    let page = fs::read_to_string(&file).context("The build wrote no index.html.")?;
+    let page = fs::read_to_string(&file).context("The build didn't produce index.html.")?;
     // An interrupted build must leave no page.
     fs::remove_file(&file)?;
     let minification = if options.no_minify { Minification::No } else { Minification::Yes };
@@ -51,7 +51,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     if !options.no_offline {
         page = offline::list_files(folder, &page)?;
     }
-    fs::write(file, page).context("index.html can't be written.")
+    fs::write(file, page).context("Couldn't write index.html.")
 }
 
 /// Makes a release of the files that a build has written into a folder, and returns its page.
@@ -71,7 +71,7 @@ fn release(root: &Path, folder: &Path, page: &str, minification: Minification) -
     page = with_first_picture(root, &page)?;
     let licences =
         licences::page(&toolbox, &["page", "kvorum-js-wasm", "kvorum-go-wasm"], WASM_TARGET)?;
-    fs::write(folder.join(FILE), licences).context("The licenses can't be written.")?;
+    fs::write(folder.join(FILE), licences).context("Couldn't write the licenses.")?;
     page = with_release_info(&page, commit(root).as_deref())?;
     match env::var(ADDRESS) {
         Ok(address) => with_public_url(&page, &address),
@@ -101,7 +101,10 @@ fn with_public_url(page: &str, address: &str) -> Result<String> {
     let is_plain = !address.contains(|c: char| c.is_whitespace() || "\"<>&".contains(c));
     let is_address =
         is_plain && ["https://", "http://"].iter().any(|scheme| address.starts_with(scheme));
-    ensure!(is_address, "{ADDRESS} is not the address of a web page: {address}");
+    ensure!(
+        is_address,
+        "{ADDRESS} must be a plain HTTP or HTTPS URL, but it's set to `{address}`."
+    );
     let address = format!("{}/", address.trim_end_matches('/'));
     let page = replace_once(page, PICTURE, &PICTURE.replace("./", &address))?;
     add_to_head(&page, &format!("<meta property=\"og:url\" content=\"{address}\">\n"))

@@ -69,7 +69,7 @@ pub(crate) fn merge(folder: &Path, page: &str) -> Result<String> {
             None => all.push(style),
         }
     }
-    ensure!(!all.is_empty(), "index.html links no styles.");
+    ensure!(!all.is_empty(), "index.html doesn't link to any style sheets.");
     let write = |stem: &str, styles: &str| -> Result<String> {
         let name = format!("{stem}-{}.css", fingerprint(styles.as_bytes()));
         fs::write(folder.join(&name), styles)?;

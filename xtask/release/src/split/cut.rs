@@ -47,7 +47,11 @@ impl Reencode for Renumberer<'_> {
     type Error = io::Error;
 
     fn function_index(&mut self, function: u32) -> Result<u32, reencode::Error<io::Error>> {
-        let error = || io::Error::other(format!("Function {function} is in the other part."));
+        let error = || {
+            io::Error::other(format!(
+                "Function {function} is in the other half of the split module."
+            ))
+        };
         let index = self.0.get(function as usize).copied().flatten();
         index.ok_or_else(|| reencode::Error::UserError(error()))
     }
@@ -101,7 +105,7 @@ struct Cut<'p, 'a> {
 impl<'p, 'a> Cut<'p, 'a> {
     fn new(program: &'p ParsedModule<'a>, plan: &'p Plan<'p>) -> Result<Self> {
         let loads = program.names.iter().find(|(_, name)| **name == plan.loads);
-        let loads = *loads.context("The function that loads the second part is missing.")?.0;
+        let loads = *loads.context("Couldn't find the function that loads the deferred module.")?.0;
         let mut times: BTreeMap<&str, u32> = BTreeMap::new();
         for name in program.names.values() {
             *times.entry(name).or_default() += 1;
@@ -124,7 +128,9 @@ impl<'p, 'a> Cut<'p, 'a> {
             shared: BTreeSet::new(),
             table: program.table()?,
             places: BTreeMap::new(),
-            size: u32::try_from(program.tables.first().context("No table.")?.initial)?,
+            size: u32::try_from(
+                program.tables.first().context("The module has no function table.")?.initial,
+            )?,
             loads,
         };
         cut.find_calls_between_parts()?;
@@ -167,7 +173,10 @@ impl<'p, 'a> Cut<'p, 'a> {
 
     /// The table slot of a function of the second part.
     fn place(&self, function: u32) -> Result<u32> {
-        self.places.get(&function).copied().context("A function has no place in the table.")
+        self.places
+            .get(&function)
+            .copied()
+            .context("A deferred function has no slot in the function table.")
     }
 
     /// A stub that calls `function` through the table. If `loads` is given, the stub calls that

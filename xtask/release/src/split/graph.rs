@@ -66,7 +66,9 @@ impl<'a> Graph<'a> {
         }
         let mut names = vec![""; sections.functions];
         for (function, name) in &sections.names {
-            *names.get_mut(*function as usize).context("A name belongs to no function.")? = name;
+            *names
+                .get_mut(*function as usize)
+                .context("The name section refers to a function that doesn't exist.")? = name;
         }
         let mut graph = Self { names, ..Self::default() };
         graph.connect(&sections)?;
@@ -111,7 +113,7 @@ impl<'a> Graph<'a> {
             let address = segment.address + (at - segment.file.start) as u32;
             let Some(target) = nodes.get(*symbol).copied().flatten() else { continue };
             let holders = self.data_at(address);
-            ensure!(!holders.is_empty(), "A relocation is in data without a symbol.");
+            ensure!(!holders.is_empty(), "Found a relocation in data that has no symbol.");
             for place in holders {
                 self.edges[functions + place].push(target);
             }

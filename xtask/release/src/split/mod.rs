@@ -51,10 +51,11 @@ pub(crate) fn release(
     page: &str,
 ) -> Result<String> {
     let name = linked_file(page, "kvorum-wasm")?;
-    let whole = fs::read(folder.join(name)).context("The page has no program.")?;
+    let whole =
+        fs::read(folder.join(name)).context("Couldn't read the app's WebAssembly module.")?;
     fs::remove_file(folder.join(name))?;
     let linked = toolbox.target()?.join(WASM_TARGET).join("web/page.wasm");
-    let linked = fs::read(linked).context("The linked program is missing.")?;
+    let linked = fs::read(linked).context("Couldn't read the linker's output, page.wasm.")?;
     let file = folder.join(linked_file(page, "kvorum-js")?);
     let Some(SplitPage { parts, script, unmatched }) =
         split(&whole, &linked, &fs::read_to_string(&file)?)
@@ -83,7 +84,8 @@ pub(crate) fn release(
 /// The file that a link of the page names.
 fn linked_file<'p>(page: &'p str, id: &str) -> Result<&'p str> {
     let link = page.split("<link ").find(|link| link.contains(&format!("id=\"{id}\"")));
-    link.and_then(|link| linked_files(link).next()).context("No such link.")
+    link.and_then(|link| linked_files(link).next())
+        .context("A required <link> element is missing from index.html.")
 }
 
 struct SplitPage {
@@ -99,11 +101,12 @@ struct SplitPage {
 fn split(whole: &[u8], linked: &[u8], script: &str) -> Option<SplitPage> {
     let attempt = || try_split(whole, linked, script);
     // The readers index by the numbers in the module.
-    let result = panic::catch_unwind(attempt).unwrap_or_else(|_| Err(anyhow!("it panicked")));
+    let result =
+        panic::catch_unwind(attempt).unwrap_or_else(|_| Err(anyhow!("the splitter panicked")));
     result.unwrap_or_else(|error| {
         println!(
-            "warning: The page is built whole, and so starts a little later. The splitter can't \
-             read this compiler's module: {error:#}"
+            "warning: The app will start a little more slowly because the WebAssembly module from \
+             this compiler couldn't be split: {error:#}"
         );
         None
     })
@@ -117,7 +120,7 @@ fn try_split(whole: &[u8], linked: &[u8], script: &str) -> Result<Option<SplitPa
     let unmatched = list.unmatched(&Vec::from_iter(demangled.values().map(String::as_str)));
     let is_later = |name: &str| demangled.get(name).is_some_and(|name| list.is_later(name));
     let loads = demangled.iter().find(|(_, demangled)| *demangled == LOADER);
-    let loads = *loads.with_context(|| format!("{LOADER} is not in the program."))?.0;
+    let loads = *loads.with_context(|| format!("Couldn't find {LOADER} in the module."))?.0;
     let module = ParsedModule::read(whole)?;
     let parts = cut::cut(&module, &cut::plan(&module, &graph, is_later, loads)?)?;
     let (first, script) = imports::numbered(&parts.first, script)?;
@@ -128,8 +131,8 @@ fn try_split(whole: &[u8], linked: &[u8], script: &str) -> Result<Option<SplitPa
 fn report_unmatched(lines: &[String], is_error: bool) -> Result<()> {
     if !lines.is_empty() {
         let message = format!(
-            "These lines of xtask/release/src/split/later.txt match no function. Correct or delete \
-             each, or give its function `#[inline(never)]`:\n  {}",
+            "The following lines in xtask/release/src/split/later.txt don't match any function. \
+             Fix or delete them, or mark the functions `#[inline(never)]`:\n  {}",
             lines.join("\n  ")
         );
         ensure!(!is_error, message);

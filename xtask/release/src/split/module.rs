@@ -53,7 +53,7 @@ impl<'a> ParsedModule<'a> {
             Payload::ImportSection(imports) => {
                 for import in imports.into_imports() {
                     let TypeRef::Func(kind) = import?.ty else {
-                        anyhow::bail!("Only functions can be imported.");
+                        anyhow::bail!("Only function imports are supported.");
                     };
                     self.functions.push(kind);
                 }
@@ -114,7 +114,7 @@ impl<'a> ParsedModule<'a> {
         for element in &self.elements {
             let ElementKind::Active { table_index: None | Some(0), offset_expr } = &element.kind
             else {
-                anyhow::bail!("Only the first table can be filled.");
+                anyhow::bail!("Only active element segments for the first table are supported.");
             };
             let ElementItems::Functions(functions) = &element.items else {
                 anyhow::bail!("The table can only contain functions.");
@@ -122,7 +122,7 @@ impl<'a> ParsedModule<'a> {
             for (place, function) in (constant(offset_expr)?..).zip(functions.clone()) {
                 ensure!(
                     table.insert(place, function?).is_none(),
-                    "A place in the table is filled twice."
+                    "A slot in the function table is initialized twice."
                 );
             }
         }
@@ -159,6 +159,6 @@ pub(super) fn function_names<'a>(custom: &CustomSectionReader<'a>) -> Result<Vec
 fn constant(expression: &wasmparser::ConstExpr) -> Result<u32> {
     match expression.get_operators_reader().read()? {
         Operator::I32Const { value } => Ok(value as u32),
-        _ => anyhow::bail!("An address must be a constant."),
+        _ => anyhow::bail!("Only constant offsets are supported."),
     }
 }

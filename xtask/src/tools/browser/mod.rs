@@ -74,7 +74,7 @@ impl Browser {
     pub(crate) fn found() -> Result<Self> {
         match lookup()? {
             Lookup::Ready(browser) => Ok(browser),
-            _ => bail!("No browser with a driver of its version can be found."),
+            _ => bail!("Couldn't find a browser with a matching WebDriver version."),
         }
     }
 
@@ -135,8 +135,9 @@ pub(super) fn lookup() -> Result<Lookup> {
             Some(browser) => vec![browser],
             None => {
                 let file = file.display();
-                let why =
-                    format!("CHROMIUM names {file}, which is no browser: correct or unset it.");
+                let why = format!(
+                    "CHROMIUM is set to {file}, which isn't a browser. Fix or unset the variable."
+                );
                 return Ok(Lookup::BadVariable(why));
             }
         },
@@ -171,10 +172,11 @@ fn pair(browsers: Vec<Installation>, named: Option<PathBuf>, cache: &Path) -> Lo
     }
     let Some(browser) = browsers.into_iter().next() else { return Lookup::NoBrowser };
     let Some(driver) = named else { return Lookup::NoDriver(browser) };
-    let version =
-        major_version(&driver).map_or("no driver".to_owned(), |major| format!("version {major}"));
+    let version = major_version(&driver)
+        .map_or("an unusable driver".to_owned(), |major| format!("version {major}"));
     Lookup::BadVariable(format!(
-        "{} names {version}, but {} has version {}: unset it, and Kvorum gets the right driver.",
+        "{} points to {version}, but {} is version {}. Unset the variable to let Kvorum find or \
+         download a matching driver.",
         browser.brand.variable(),
         browser.executable.display(),
         browser.major
@@ -202,12 +204,12 @@ fn download_driver(browser: &Installation, toolbox: &Toolbox, log: &PrefixedOutp
     let Installation { brand, executable, major } = browser;
     let name = brand.driver();
     log.say(&format!(
-        "{} needs {name} {major}, which is not installed: building a program that downloads it \
-         (about a minute, once)",
+        "{} needs {name} {major}, which isn't installed. Building a tool to download it (about a \
+         minute, first run only).",
         executable.display()
     ));
     let file = downloaded_driver(browser, &cache()?);
-    fs::create_dir_all(file.parent().context("The driver has no folder.")?)?;
+    fs::create_dir_all(file.parent().context("The driver's path has no parent folder.")?)?;
     let mut command = toolbox.cargo(&["run", "--locked", "--profile", "chores"])?;
     command.args(["--package", DOWNLOADER, "--features", "download"]);
     log.run(command.args(["--", name, &major.to_string()]).arg(file), Verbosity::Progress)
@@ -268,7 +270,7 @@ mod tests {
             program(cache.join("chromedriver-32/chromedriver"), "ChromeDriver 32.0.1.2 (ab)");
         assert!(matches!(pair(browsers(), None, cache), Lookup::NoDriver(_)));
         let Lookup::BadVariable(why) = pair(browsers(), Some(other), cache) else { panic!() };
-        assert!(why.starts_with("CHROMEDRIVER names version 32, but "), "{why}");
+        assert!(why.starts_with("CHROMEDRIVER points to version 32, but "), "{why}");
 
         for (file, brand) in [
             ("msedgedriver-32/msedgedriver", Brand::Edge),

@@ -18,8 +18,8 @@ pub(super) fn launcher(browser: &Path, folder: &Path) -> Result<PathBuf> {
     }
     if cfg!(target_os = "linux") && !starts_with_sandbox(browser)? {
         println!(
-            "Chrome can't start its sandbox here, as in many containers, so the tests' own page \
-             runs without it."
+            "Running the tests without Chrome's sandbox because it can't start on this system. \
+             This is common in containers."
         );
         return Ok(browser.to_owned());
     }
@@ -45,7 +45,7 @@ fn without_flag(browser: &Path) -> String {
 
 pub(super) fn write_script(file: &Path, line: &str) -> Result<()> {
     fs::write(file, format!("#!/bin/sh\n{line}\n"))
-        .with_context(|| format!("{} can't be written.", file.display()))?;
+        .with_context(|| format!("Couldn't write {}.", file.display()))?;
     #[cfg(unix)]
     fs::set_permissions(file, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
     Ok(())
