@@ -290,7 +290,7 @@ fn logs_are_imported_and_judged() {
     for (words, why) in [
         ("import/a.log", "write a table for --patterns"),
         ("import/none.log", "import/none.log: can't be read"),
-        ("import/saved", "import/saved would be overwritten"),
+        ("import/saved", "import/saved won't be overwritten"),
         ("--patterns import/wrong import/a.log", "import/wrong: line 2: a row can't begin"),
         ("--mapping import/wrong import/a.log", "import/wrong: the mapping is not valid JSON"),
         ("--patterns import/table import/a.log --run 2", "only one run"),

@@ -12,10 +12,10 @@ use kvorum_trace::trace::MAX_TRACE_BYTES;
 use kvorum_trace::{Dialect, Observation, readers, trace};
 
 use super::judgments::exit_status;
-use super::output::{print, quoted, say};
+use super::output::{print, say};
 use super::output_file::OutputOption;
 use super::replay::Report;
-use super::slips::{FileKind, wrong_files};
+use super::slips::{FileKind, imported_folder, wrong_files};
 use super::{CommandResult, files};
 
 /// The most bytes of all files together. An import needs up to ten times as much memory.
@@ -130,11 +130,7 @@ fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
     let read = |file: &PathBuf| {
         let name = file.display().to_string();
         if file.is_dir() {
-            let folder = quoted(name.trim_end_matches(std::path::is_separator));
-            return Err(format!(
-                "{name} is a folder. To import the logs inside it, run `kvorum import \
-                 {folder}/*`"
-            ));
+            return Err(imported_folder(file));
         }
         if name == "-" && !file.exists() {
             return Err("`-` isn't a file. To import from a pipe, use /dev/stdin instead. On \

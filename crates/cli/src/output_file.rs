@@ -1,4 +1,4 @@
-//! Writes the files that commands produce, so that a slip never destroys a user's file.
+//! Writes the files that commands produce, so that a typo never destroys a user's file.
 //!
 //! A command calls [`OutputOption::check`] before its work, and [`OutputOption::write`] after it.
 
@@ -6,11 +6,12 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use quick_xml::Reader;
+use quick_xml::events::Event;
 use same_file::is_same_file;
 use tempfile::NamedTempFile;
 
 use super::files;
-use super::slips::FileKind;
 
 /// The longest chain of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;
@@ -33,24 +34,23 @@ impl OutputOption {
         // A comparison opens both files, which would block on a pipe.
         let is_input = |input: &Path| input.is_file() && is_same_file(input, file).unwrap_or(false);
         if file.is_file() && inputs.into_iter().any(|input| is_input(input.as_ref())) {
-            return Err(self.refusal(file, "would be overwritten, but this command uses it"));
+            return Err(self.refusal(file, "won't be overwritten because this command uses it"));
         }
         let failed = |error| self.failure(file, &error);
         let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
         if let Some(why) = self.foreign_contents(&target).map_err(failed)? {
-            return Err(self.refusal(file, &format!("would be overwritten, but {why}")));
+            return Err(self.refusal(file, &format!("won't be overwritten because {why}")));
         }
         draft_for(&target).map(drop).map_err(failed)
     }
 
-    /// Why a file is no earlier result. In `--save *.log` and `--junit *.js`, the first file is
-    /// not among the inputs.
+    /// Returns the reason to keep a file that isn't an earlier result. Comparing it with the inputs
+    /// isn't enough, because a program can read files that its command doesn't name, and in
+    /// `--junit *.js`, the shell passes the first source file to the option.
     fn foreign_contents(self, file: &Path) -> io::Result<Option<&'static str>> {
         let (is_result, why): (fn(&str) -> bool, _) = match self {
-            Self::Save if file.exists() => (files::is_recording, "is no saved run or trace"),
-            Self::Junit if FileKind::of(file) == Some(FileKind::Program) => {
-                (|text| text.starts_with("<?xml"), "is a program")
-            }
+            Self::Save if file.exists() => (files::is_recording, "it isn't a saved run or trace"),
+            Self::Junit if file.exists() => (is_junit_report, "it isn't a JUnit report"),
             _ => return Ok(None),
         };
         let text = files::beginning(file)?;
@@ -64,7 +64,7 @@ impl OutputOption {
             Some(target.parent()?.canonicalize().ok()?.join(target.file_name()?))
         };
         if place(file).is_some_and(|own| Some(own) == place(other)) {
-            return Err(self.refusal(file, "would get two different results"));
+            return Err(self.refusal(file, "can't hold two different results"));
         }
         Ok(())
     }
@@ -95,6 +95,22 @@ impl OutputOption {
             Self::Into => "folder for --into",
         };
         format!("{} {why}. Choose another {other}.", file.display())
+    }
+}
+
+/// Whether a text begins like a JUnit report. The root element decides, because source files such
+/// as `pom.xml` are XML too.
+fn is_junit_report(text: &str) -> bool {
+    let mut reader = Reader::from_str(text);
+    reader.config_mut().trim_text(true);
+    loop {
+        match reader.read_event() {
+            Ok(Event::Decl(_) | Event::Comment(_) | Event::PI(_) | Event::DocType(_)) => {}
+            Ok(Event::Start(root) | Event::Empty(root)) => {
+                return matches!(root.name().0, "testsuites" | "testsuite");
+            }
+            _ => return false,
+        }
     }
 }
 

@@ -1,12 +1,21 @@
-//! Advice for a file that was given to the wrong command. It only replaces an error, so a wrong
-//! guess never refuses a file that works.
+//! Suggests the right command when a file or folder is passed to the wrong one. The advice is only
+//! given after a command has failed, so a wrong guess can't cause valid input to be rejected.
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
 
+use kvorum_lab::Lab;
 use kvorum_trace::readers;
 
 use super::files;
 use super::output::quoted;
+
+/// The most files to examine at each level of a folder when looking for logs.
+const MAX_EXAMINED_FILES: usize = 200;
+
+/// The most logs that a suggested command lists by name. Beyond that, it uses wildcards.
+const MAX_LISTED_LOGS: usize = 9;
 
 /// The kind of a file, as far as it decides the command.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -24,7 +33,7 @@ impl FileKind {
         let extension = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
         match extension.as_str() {
             _ if files::is_recording(&text) => Some(Self::Recording),
-            "js" | "mjs" | "go" | "py" | "rb" => Some(Self::Program),
+            "js" | "mjs" | "go" | "py" | "rb" | "wasm" => Some(Self::Program),
             _ if text.starts_with("#!") || text.contains('\0') => None,
             "kvorum" => Some(Self::Script),
             _ => (extension == "log" || readers::is_log(&text)).then_some(Self::Log),
@@ -41,7 +50,7 @@ impl FileKind {
         };
         let argument = |file: &Path| format!(" {}", quoted(&file.to_string_lossy()));
         let arguments: String = files.into_iter().take(max_files).map(argument).collect();
-        format!("this is {kind}: use `kvorum {command}{arguments}`")
+        format!("this looks like {kind}, so try `kvorum {command}{arguments}` instead")
     }
 }
 
@@ -51,4 +60,62 @@ pub(super) fn wrong_files(arguments: &[impl AsRef<Path>], expected: FileKind) ->
     let kind = FileKind::of(first).filter(|kind| *kind != expected)?;
     let alike = arguments.iter().map(AsRef::as_ref).filter(|file| FileKind::of(file) == Some(kind));
     Some(format!("{}: {}", first.display(), kind.advice(alike)))
+}
+
+/// The error for a folder that was passed to `kvorum import`, which only takes files.
+pub(super) fn imported_folder(folder: &Path) -> String {
+    let (name, argument) = (folder.display(), folder_argument(folder));
+    let logs = log_arguments(folder);
+    if Lab::find(folder).is_err() {
+        let logs = logs.unwrap_or_else(|| format!("{argument}/*"));
+        return format!(
+            "{name} is a folder. To import the logs in it, run `kvorum import {logs}`."
+        );
+    }
+    let advice = format!("{name} contains a Go program. To test it, run `kvorum test {argument}`.");
+    match logs {
+        Some(logs) => format!("{advice} To import its logs instead, run `kvorum import {logs}`."),
+        None => advice,
+    }
+}
+
+/// Extra advice for a folder that was passed to `kvorum test`, if it contains logs but no lab.
+pub(super) fn tested_folder(folder: &Path) -> Option<String> {
+    let logs = log_arguments(folder).filter(|_| Lab::find(folder).is_err())?;
+    Some(format!("To check the logs in this folder, run `kvorum import {logs}`."))
+}
+
+/// Shell arguments for the logs in a folder. If it has none, this looks one level deeper, because
+/// tools such as Jepsen give each node its own subfolder.
+fn log_arguments(folder: &Path) -> Option<String> {
+    let (mut level, mut wildcard) = (vec![folder.to_owned()], folder_argument(folder));
+    for _ in 0..2 {
+        level = level.iter().flat_map(|it| visible_entries(it)).take(MAX_EXAMINED_FILES).collect();
+        wildcard += "/*";
+        let logs: Vec<_> =
+            level.iter().filter(|file| FileKind::of(file) == Some(FileKind::Log)).collect();
+        let argument = |log: &&PathBuf| match log.extension() {
+            _ if logs.len() <= MAX_LISTED_LOGS => quoted(&log.to_string_lossy()).to_string(),
+            Some(extension) => format!("{wildcard}.{}", quoted(&extension.to_string_lossy())),
+            None => wildcard.clone(),
+        };
+        let arguments: BTreeSet<String> = logs.iter().map(argument).collect();
+        if arguments.contains(&wildcard) {
+            // This matches the files of every other pattern, which would be imported twice.
+            return Some(wildcard);
+        }
+        if !arguments.is_empty() {
+            return Some(Vec::from_iter(arguments).join(" "));
+        }
+    }
+    None
+}
+
+fn visible_entries(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.filter(|it| !it.file_name().to_string_lossy().starts_with('.')).map(|it| it.path())
+}
+
+fn folder_argument(folder: &Path) -> String {
+    quoted(&folder.components().as_path().to_string_lossy()).to_string()
 }

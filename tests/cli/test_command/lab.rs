@@ -442,7 +442,7 @@ fn no_result_replaces_a_file_of_the_lab() {
     let before = files(root);
     for file in ["src/raft/persister.go", "src/raft/raft_test.go", "src/go.mod", "link"] {
         let (_, error) = folder.go_output(&format!("test src/raft --junit {file}"), "", 2);
-        assert!(error.contains("would be overwritten"), "{error}");
+        assert!(error.contains("won't be overwritten"), "{error}");
     }
     assert_eq!(files(root), before);
 }

@@ -41,7 +41,9 @@ impl Folder {
     fn with(files: &[(&str, &str)]) -> Self {
         let folder = TempDir::new().expect("a folder");
         for (name, text) in files {
-            fs::write(folder.path().join(name), text).expect("the folder takes files");
+            let file = folder.path().join(name);
+            fs::create_dir_all(file.parent().expect("a parent")).expect("a subfolder");
+            fs::write(file, text).expect("the folder takes files");
         }
         Self(folder)
     }

@@ -88,7 +88,7 @@ fn every_option_that_writes_a_file_refuses_to_destroy_one() {
         if line.ends_with("--save") {
             for text in [SCRIPT, RAFT, "\0\u{1}", &format!("my notes\n{TRACE}")] {
                 fs::write(&file, text).unwrap();
-                refuses(value, "is no saved run or trace");
+                refuses(value, "isn't a saved run or trace");
                 assert_eq!(fs::read_to_string(&file).unwrap(), text, "{line}");
             }
         }
@@ -99,8 +99,40 @@ fn every_option_that_writes_a_file_refuses_to_destroy_one() {
 #[test]
 fn a_report_spares_the_first_program_of_a_pattern() {
     let folder = Folder::with(&[("a.js", RAFT), ("b.js", RAFT)]);
-    assert_has(&folder.output("test --runs 1 --junit a.js b.js", 2).1, &["is a program"]);
+    assert_has(&folder.output("test --runs 1 --junit a.js b.js", 2).1, &["isn't a JUnit report"]);
     assert_eq!(folder.read("a.js"), RAFT);
+}
+
+#[test]
+fn a_report_never_replaces_a_source_file_in_any_language() {
+    let sources = [
+        ("main.rs", "fn main() {}"),
+        ("Raft.java", "class Raft {}"),
+        ("raft.ts", "const root = '<testsuites>';"),
+        ("node", "#!/bin/sh"),
+        ("Makefile", "all:"),
+        ("index.php", "<?php echo 1; ?>"),
+        ("pom.xml", "<?xml version='1.0'?><project/>"),
+        ("phpunit.xml", "<?xml version='1.0'?><phpunit><testsuites/></phpunit>"),
+        ("a.out", "\u{7f}ELF\0"),
+    ];
+    for (name, text) in sources {
+        let folder = Folder::with(&[(name, text)]);
+        let error = folder.output(&format!("test missing.js --junit {name}"), 2).1;
+        assert_eq!(folder.read(name), text);
+        assert_has(&error, &[name, "isn't a JUnit report"]);
+    }
+}
+
+#[test]
+fn a_report_replaces_an_empty_file_or_a_report_from_any_tool() {
+    for text in ["", "<testsuite/>", "\u{feff}<?xml version='1.0'?>\r\n<!-- ci -->\r\n<testsuites>"] {
+        let folder = Folder::with(&[("report", text)]);
+        for target in ["first.js", "second.js"] {
+            folder.output(&format!("test {target} --junit report"), 2);
+            assert_has(&folder.read("report"), &["<testsuites>", target]);
+        }
+    }
 }
 
 #[test]

@@ -5,6 +5,8 @@ use std::{fs, io};
 
 use super::{Folder, RAFT, assert_has, expect_status};
 
+const LAB: &str = include_str!("../../labs/fixed-leader/raft/raft.go");
+const GO_MOD: &str = include_str!("../../labs/fixed-leader/go.mod");
 const LOG: &str = concat!(
     r#"{"level":"info","ts":"2025-03-01T10:05:00.900Z","logger":"raft","#,
     r#""msg":"8e9e05c52164694d became leader at term 2"}"#
@@ -21,8 +23,8 @@ fn a_slip_names_the_right_flag_or_command() {
         ("a.trace", include_str!("../../observed/two_leaders.trace")),
     ]);
     fs::create_dir(folder.0.path().join("src")).unwrap();
-    let lab = include_str!("../../labs/fixed-leader/raft/raft.go");
-    fs::write(folder.0.path().join("src/raft.go"), lab).unwrap();
+    fs::create_dir(folder.0.path().join("empty")).unwrap();
+    fs::write(folder.0.path().join("src/raft.go"), LAB).unwrap();
     for (line, advice) in [
         ("test raft.js --run 5", "Did you mean `--runs`?"),
         ("test raft.js --timelimit=5", "Did you mean `--time-limit`?"),
@@ -40,13 +42,54 @@ fn a_slip_names_the_right_flag_or_command() {
         ("import raft.js a.kvorum", "`kvorum test raft.js`"),
         ("import raft.js own.txt", "--patterns"),
         ("import a.kvorum", "`kvorum run a.kvorum`"),
-        ("import src/", "`kvorum import src/*`"),
+        ("import empty/", "`kvorum import empty/*`"),
         ("import -", "/dev/stdin"),
     ] {
         let (report, error) = folder.output(line, 2);
         assert!(!error.contains("Node.js"), "{line}: {error}");
         assert_has(&(report + &error), &[advice]);
     }
+}
+
+#[test]
+fn a_folder_of_logs_gets_an_import_command_that_works() {
+    let folder = Folder::with(&[
+        ("flat/n1.log", LOG),
+        ("flat/journal", LOG),
+        ("flat/notes.txt", "the first node is in charge"),
+        ("nested/n1/etcd.log", LOG),
+    ]);
+    for (name, command) in
+        [("flat/", "import flat/journal flat/n1.log"), ("nested", "import nested/n1/etcd.log")]
+    {
+        for wrong_command in ["test", "import"] {
+            let error = folder.output(&format!("{wrong_command} {name}"), 2).1;
+            assert_has(&error, &[&format!("`kvorum {command}`")]);
+        }
+        folder.text(command, 0);
+    }
+}
+
+#[test]
+fn many_logs_are_suggested_with_a_wildcard() {
+    let names = Vec::from_iter((0..12).map(|number| format!("logs/n{number}.log")));
+    let folder = Folder::with(&Vec::from_iter(names.iter().map(|name| (name.as_str(), LOG))));
+    assert_has(&folder.output("test logs", 2).1, &["`kvorum import logs/*.log`"]);
+    fs::write(folder.0.path().join("logs/journal"), LOG).unwrap();
+    assert_has(&folder.output("test logs", 2).1, &["`kvorum import logs/*`"]);
+}
+
+#[test]
+fn importing_a_lab_suggests_testing_it() {
+    let folder = Folder::with(&[("lab/go.mod", GO_MOD), ("lab/raft/raft.go", LAB)]);
+    for (arguments, target) in [("lab/", "lab"), (".", "."), ("lab/go.mod lab/raft", "lab/raft")] {
+        let error = folder.output(&format!("import {arguments}"), 2).1;
+        assert_has(&error, &[&format!("`kvorum test {target}`")]);
+        assert!(!error.contains("kvorum import"), "{error}");
+    }
+    fs::write(folder.0.path().join("lab/debug.log"), LOG).unwrap();
+    let both = ["`kvorum test lab`", "`kvorum import lab/debug.log`"];
+    assert_has(&folder.output("import lab", 2).1, &both);
 }
 
 #[test]

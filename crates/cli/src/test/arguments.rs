@@ -106,9 +106,7 @@ impl TestArgs {
     pub(super) fn inputs(&self) -> Vec<PathBuf> {
         let words = self.words().into_iter().flat_map(|word| inputs_of_command(&word));
         let lab = self.lab().and_then(|folder| Lab::find(folder).ok());
-        // The search for a lab reads any file of Go, and so may a command such as `go run .`.
-        let go = self.junit.clone().filter(|file| file.extension().is_some_and(|end| end == "go"));
-        let of_lab = lab.iter().flat_map(Lab::paths).chain(go);
+        let of_lab = lab.iter().flat_map(Lab::paths);
         words.chain(of_lab).chain(self.setup.mapping.clone()).collect()
     }
 

@@ -29,7 +29,7 @@ use super::isolation::isolate;
 use super::output::{Progress, print, say};
 use super::output_file::OutputOption;
 use super::real::nodes;
-use super::slips::{FileKind, wrong_files};
+use super::slips::{FileKind, tested_folder, wrong_files};
 use super::storm::StormTarget;
 use super::{EXIT_ERROR, files, search};
 
@@ -53,7 +53,11 @@ pub(super) fn test(args: &TestArgs) -> ExitCode {
     let advise = |why| args.misspelled_flag().or_else(no_program).unwrap_or(why);
     let done = args.save.as_deref().map_or(Ok(()), check_save).and_then(|()| {
         if let Some(folder) = args.lab() {
-            return Ok(conclude(args, lab::test(args, folder)));
+            let result = lab::test(args, folder).map_err(|why| match tested_folder(folder) {
+                Some(advice) => anyhow!("{why:#}\n{advice}"),
+                None => why,
+            });
+            return Ok(conclude(args, result));
         }
         crate::lab::refuse_part(&args.words(), args.part).map_err(advise)?;
         let Some(file) = args.javascript_file() else {
