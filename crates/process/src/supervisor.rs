@@ -35,12 +35,10 @@ const MARK: &str = "KVORUM_RUN";
 const SCRIPT: &str = r#"trap '' HUP INT TERM
 groups=' '
 while read -r sign group; do
-  if [ "$sign" = + ]; then groups="$groups$group "; else groups="${groups%% $group *} ${groups#* \
-        $group }"; fi
+  if [ "$sign" = + ]; then groups="$groups$group "; else groups="${groups%% $group *} ${groups#* $group }"; fi
 done
 for group in $groups; do kill -s KILL -- "-$group"; done
-for file in $(grep -lsF "$0" /proc/[0-9]*/environ); do pid=${file#/proc/}; kill -s KILL \
-                         "${pid%/environ}"; done"#;
+for file in $(grep -lsF "$0" /proc/[0-9]*/environ); do pid=${file#/proc/}; kill -s KILL "${pid%/environ}"; done"#;
 
 static GUARD: Mutex<Option<Guard>> = Mutex::new(None);
 
