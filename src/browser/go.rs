@@ -21,7 +21,7 @@ use crate::browser::{deferred, dev_server, page, script};
 const HOST_LINK: &str = "#kvorum-go-host";
 const GLUE_LINK: &str = "#kvorum-go-glue";
 
-const NOT_OPEN: &str = "its Go module is not open";
+const NOT_OPEN: &str = "its Go module isn't loaded";
 const NO_HOST: &str = "Couldn't load the Go engine. Check your connection and try again.";
 
 /// A host holds about 100 MB. Two are enough to compare a run with its earlier version.

@@ -59,7 +59,9 @@ fn loaded_lines_come_out_of_the_server_and_its_folder() {
     for source in [&url, folder.path().to_str().unwrap()] {
         assert!(dump(source).unwrap() == lines, "{source}");
     }
-    assert!(dump(files.path().to_str().unwrap()).unwrap_err().contains("contains no cluster"));
+    assert!(
+        dump(files.path().to_str().unwrap()).unwrap_err().contains("doesn't contain a cluster")
+    );
 }
 
 #[test]
@@ -73,7 +75,7 @@ fn the_intact_keys_of_a_damaged_folder_are_salvaged() {
     let folder = tempdir().unwrap();
     let (name, file) = (folder.path().to_str().unwrap(), folder.path().join("run.journal"));
     let salvage = ["dump", "--salvage", name];
-    assert!(kvorum(&salvage, Stdio::null()).unwrap_err().contains("contains no cluster"));
+    assert!(kvorum(&salvage, Stdio::null()).unwrap_err().contains("doesn't contain a cluster"));
     let journal = include_str!("../recorded/journals/2b48f407-small.journal");
     fs::write(&file, journal).unwrap();
     let whole = dump(name).unwrap();
@@ -85,5 +87,5 @@ fn the_intact_keys_of_a_damaged_folder_are_salvaged() {
     let intact: String =
         whole.split_inclusive('\n').filter(|line| !line.contains("love")).collect();
     assert_eq!((output.status.code(), output.stdout), (Some(1), intact.into_bytes()));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("there: love"));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("include: love"));
 }

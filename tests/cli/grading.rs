@@ -149,7 +149,7 @@ fn a_class_is_graded_and_what_is_wrong_is_named() {
     let rows: Value = serde_json::from_slice(&grade(&folder, &["--json"]).stdout).expect("JSON");
     let rows = rows.as_array().expect("a list");
     let passed = rows.iter().filter(|row| row["passed"] == true).count();
-    assert!(table.ends_with(&format!("\n{passed} of 30 answers passed\n")), "{table}");
+    assert!(table.ends_with(&format!("\n{passed} of 30 submissions passed\n")), "{table}");
     let csv = String::from_utf8(grade(&folder, &["--csv"]).stdout).expect("text");
     assert_eq!(csv.lines().count(), 31);
     assert!(csv.contains(",'=1+1,"), "it is no formula: {csv}");
@@ -336,8 +336,12 @@ fn the_page_of_an_assignment_among_the_answers_counts_unless_a_student_has_sent_
         fs::write(folder.join(file), &html).expect("a file");
         let Output { stdout, stderr, .. } = grade(&folder, &["--csv"]);
         let said = String::from_utf8([stdout, stderr].concat()).expect("text");
-        assert_eq!(said.contains("week.html: it was taken as your assignment"), counts, "{said}");
+        assert_eq!(
+            said.contains("week.html: this file was used as your assignment"),
+            counts,
+            "{said}"
+        );
         assert_eq!(said.contains("it was not handed in"), counts, "{said}");
-        assert_eq!(said.contains("this is an assignment, not an answer"), !counts, "{said}");
+        assert_eq!(said.contains("this is an assignment, not a submission"), !counts, "{said}");
     }
 }

@@ -17,10 +17,10 @@ fn each_change_of_leader_is_listed_with_its_causes() {
     let said = kvorum(&import, 0);
     let lines = [
         "7 of 7 lines understood\n",
-        "2025-03-01 10:00:00.000  n1 leads in term 7.\n  Unknown: Kvorum can't tell which node \
-         led before, if any.\n",
-        "2025-03-01 10:05:00.900  n2 has taken over from n1 by now, in term 8, after n1 knew no \
-         leader for at least 0.897 s.\n  2025-03-01 10:05:00.000  n1: its disk is slow: slow \
+        "2025-03-01 10:00:00.000  n1 becomes the leader in term 7.\n  Unknown: Kvorum can't tell which node, \
+         if any, was the previous leader.\n",
+        "2025-03-01 10:05:00.900  n2 has taken over from n1 by now, in term 8, after n1 had no \
+         known leader for at least 0.897 s.\n  2025-03-01 10:05:00.000  n1: its disk is slow: slow \
          fdatasync, took 2.4s (slow-disk.log, line 2)\n",
     ];
     assert_has(&said, &lines);
@@ -39,9 +39,16 @@ fn each_change_of_leader_is_listed_with_its_causes() {
 #[test]
 fn other_runs_and_unused_lines_are_named() {
     let said = kvorum(&["import", &excerpt("consul-and-nomad.log"), "--save", "products.trace"], 0);
-    assert_has(&said, &["The report is about this run alone.", "line 1: the cluster of Consul\n"]);
+    assert_has(&said, &["The report covers only this run.", "line 1: the cluster of Consul\n"]);
     let said = kvorum(&["import", &excerpt("overlapping-paste.log"), "--save", "paste.trace"], 0);
-    assert_has(&said, &["Left out as repeated: 2 lines", "gave no event:\n", "line 5: ...\n"]);
+    assert_has(
+        &said,
+        &[
+            "Skipped 2 lines that had already appeared",
+            "didn't produce an event:\n",
+            "line 5: ...\n",
+        ],
+    );
     assert!(!said.contains("off by a second"), "its times have milliseconds: {said}");
     let said = kvorum(&["import", &excerpt("cut-first-line.log"), "--save", "cut.trace"], 0);
     assert_has(&said, &["off by a second"]);
@@ -66,12 +73,12 @@ fn a_journal_without_years_has_its_times() {
 #[test]
 fn a_refusal_names_its_cause() {
     let said = kvorum(&["import", &excerpt("array.json"), "--save", "refused.trace"], 2);
-    assert_has(&said, &["array.json: Kvorum reads JSON with one object in each line", "jq -c"]);
+    assert_has(&said, &["array.json: Kvorum reads JSON with one object per line", "jq -c"]);
     let huge = Path::new(env!("CARGO_TARGET_TMPDIR")).join("huge.log");
     File::create(&huge).and_then(|file| file.set_len(300 << 20)).expect("a sparse file");
     let said = kvorum(&["import", "huge.log", "huge.log", "--save", "refused.trace"], 2);
     fs::remove_file(huge).expect("it exists");
-    assert_has(&said, &["The logs have 600 MB, and Kvorum imports up to 512 MB."]);
+    assert_has(&said, &["The logs total 600 MB, but Kvorum can import at most 512 MB."]);
 }
 
 #[test]
@@ -82,18 +89,25 @@ fn a_leader_without_a_card_is_named_and_missing_times_are_not_made_up() {
     assert_eq!(json!([change["to"], change["to_name"]]), json!([null, "birch"]));
     kvorum(&["import", &excerpt("no-times.log"), "--save", "no-times.trace"], 0);
     let said = kvorum(&["replay", "no-times.trace"], 0);
-    assert_has(&said, &["without times:\nn1 takes over from n2 in term 6; the time without"]);
+    assert_has(
+        &said,
+        &["(no timestamps available):\nn1 takes over from n2 in term 6; the time without"],
+    );
 }
 
 #[test]
 fn each_nodes_knowledge_is_told_and_a_known_log_needs_no_patterns() {
     let import = ["import", &excerpt("unreachable-voters.log"), "--save", "voters.trace"];
-    let lines = ["10:00:00.000  n1 knew no leader for at least 10.000 s", "connection refused"];
+    let lines =
+        ["10:00:00.000  n1 had no known leader for at least 10.000 s", "connection refused"];
     assert_has(&kvorum(&import, 0), &lines);
     let report = kvorum_json(&import, 0);
     assert_eq!(report["knowledge"]["n1"][0]["leaderless_us"], 10_000_000);
     assert_eq!(report["leader_changes"][0]["leaderless_node"], "n1");
     let said = kvorum(&["import", &excerpt("late-heartbeat.log"), "--save", "late.trace"], 0);
-    assert_has(&said, &["logs of etcd", "no change of leader", "n1: its heartbeats are late"]);
+    assert_has(
+        &said,
+        &["etcd logs", "don't show any leader changes", "n1: its heartbeats are late"],
+    );
     assert!(!said.contains("--patterns"), "{said}");
 }

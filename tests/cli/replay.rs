@@ -127,14 +127,14 @@ fn a_run_that_plays_differently_now_is_played_by_its_times_and_says_so() {
     let event = object["differs_from_event"].as_u64().expect("an event");
     assert_eq!((object["at_us"].as_u64(), event > 493), (Some(9_400_000), true), "{event}");
     let text = String::from_utf8(replay(&[run]).stdout).expect("text");
-    assert!(text.contains("plays the run differently, from event"), "{text}");
+    assert!(text.contains("replays the run differently starting at event"), "{text}");
     assert!(text.contains("shape = round"), "the last action was done, too: {text}");
 
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
     let output = command.args(["export", "text", run]).output().expect("kvorum can be started");
     assert!(output.status.success() && !output.stdout.is_empty());
     let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains("plays the run differently, from event"), "{said}");
+    assert!(said.contains("replays the run differently starting at event"), "{said}");
 }
 
 const KILLED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/observed/leader_killed.trace");

@@ -68,7 +68,7 @@ fn the_smallest_program_is_served_with_flags_before_and_after_it() {
     assert!(status == Some(1) && said.contains("violated linearizability"), "{said}");
     let failover = from_document(FAULTS_DOCUMENT, "text", "failover");
     let (status, said) = done(&["run", "--on", "./nowhere", &failover]);
-    assert!(status == Some(2) && said.contains("There is no program ./nowhere"), "{said}");
+    assert!(status == Some(2) && said.contains("Can't find the program ./nowhere"), "{said}");
 }
 
 #[test]
@@ -89,23 +89,26 @@ fn what_cannot_be_done_is_explained() {
     for (arguments, words) in [
         (&["--no-open", "--page", page(), "--port", &port][..], "in use by another program"),
         (&["class", "--page", page(), "--listen", &address], "kvorum class --listen"),
-        (&["--no-open", "--port", "0", "--page", &nothing], "contains no page"),
+        (&["--no-open", "--port", "0", "--page", &nothing], "the app's index.html"),
         (&["--no-open", "--port", "0", "--page", &nothing], "or leave out --page."),
         (&["etcd", "--no-open", "--port", "0", "--page", page()], "/nowhere/etcd"),
         (&["run", &script, "--save", &below], "Choose another file for --save"),
         (&["export", "csv", &script, "--into", &below], "Choose another folder for --into"),
-        (&["etcd", "--no-open", "--port", "0", "--page", &nothing], "contains no page"),
+        (&["etcd", "--no-open", "--port", "0", "--page", &nothing], "the app's index.html"),
         (&["launch"], "unrecognized subcommand"),
         (&["run", "no/such/file"], "no/such/file"),
         (&["trace", "no/such/file"], "no/such/file"),
-        (&["run", &comment], "comment.kvorum: this script has no command"),
-        (&["trace", &empty], "empty.js: this script has no command"),
+        (&["run", &comment], "comment.kvorum: this script has no commands"),
+        (&["trace", &empty], "empty.js: this script has no commands"),
         (&["--no-open", "--port", "0", "--data", &below], "below can't be written"),
         (&["class", "--listen", "127.0.0.1:0", "--data", &below], "below can't be written"),
         (&["swarm", "--seeds", "many"], "0..1000"),
         (&["swarm", "--faults", "kil"], "`kil` is not a fault"),
         (&["swarm", "--faults", "kill,no-kill"], "both `kill` and `no-kill`"),
-        (&["swarm", "--faults", "wipe"], "can't use the fault wipe. It can use kill, tear, "),
+        (
+            &["swarm", "--faults", "wipe"],
+            "doesn't support the `wipe` fault. It supports kill, tear, ",
+        ),
         (&["swarm", "--program", "no/such/file.js"], "no/such/file.js: can't be read"),
         (&["swarm", "--program", &empty], "empty.js: this file is empty"),
         (&["run", "--program", &script, &script], "short.kvorum: line 1: "),
@@ -126,7 +129,7 @@ fn a_pipe_past_the_limit_is_refused_before_its_end() {
     for (command, limit_mb, words) in [
         ("run", 126, "the limit is 126 MB"),
         ("grade", 64, "it is too large"),
-        ("import", 512, "The logs have over 512 MB"),
+        ("import", 512, "The logs total over 512 MB"),
     ] {
         let mut command = kvorum(&[command, "/dev/stdin"]);
         let command = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -158,7 +161,7 @@ fn a_search_of_processes_refuses_clients_that_delete_before_it_starts() {
     let mut search = kvorum(&["swarm", "--on", "true", "--faults", "ask"]);
     let output = search.output().expect("it starts");
     assert_eq!(output.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("can't use the fault ask"));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("The `ask` fault deletes keys"));
 }
 
 /// The repository has an `index.html` that will do.
@@ -288,10 +291,10 @@ fn logs_are_imported_and_judged() {
     );
     assert!(said.ends_with(&replayed), "{said}");
     for (words, why) in [
-        ("import/a.log", "write a table for --patterns"),
+        ("import/a.log", "write a patterns file and pass it to --patterns"),
         ("import/none.log", "import/none.log: can't be read"),
         ("import/saved", "import/saved won't be overwritten"),
-        ("--patterns import/wrong import/a.log", "import/wrong: line 2: a row can't begin"),
+        ("--patterns import/wrong import/a.log", "import/wrong: line 2: `wins` is not a keyword"),
         ("--mapping import/wrong import/a.log", "import/wrong: the mapping is not valid JSON"),
         ("--patterns import/table import/a.log --run 2", "only one run"),
     ] {

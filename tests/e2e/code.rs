@@ -129,7 +129,7 @@ async fn a_program_that_misbehaves_stops_its_node_with_a_sentence() -> Outcome {
                     "more than 10000 things",
                 ),
                 ("throw new Error('<i>no</i>')", "<i>no</i>"),
-                ("let s = 'x'; for (;;) s += s", "text"),
+                ("let s = 'x'; for (;;) s += s", "string"),
                 ("fetch('/')", "fetch"),
             ] {
                 let text = format!(

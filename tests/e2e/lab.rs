@@ -74,9 +74,9 @@ async fn is_built_again(page: &Page, lab: &Lab) -> Outcome {
 
 async fn refuses_other_files(page: &Page, module: &[u8]) -> Outcome {
     let files: [(&[u8], &str); 3] = [
-        (&module[..module.len() / 2], "This module is cut or damaged."),
-        (b"\0asm\x01\0\0\0", "not a module that Kvorum has built"),
-        (b"package raft", "it is not WebAssembly"),
+        (&module[..module.len() / 2], "This module is truncated or damaged."),
+        (b"\0asm\x01\0\0\0", "module wasn't built by Kvorum"),
+        (b"package raft", "is not a WebAssembly module"),
     ];
     for (file, sentence) in files {
         drop_module(page, file).await?;

@@ -12,7 +12,7 @@ fn other_machines_are_not_served_without_a_token() {
         for (flags, words) in [
             ("", "so the store needs a token"),
             ("--token-file missing", "missing: can't be read"),
-            ("--token-file dist/index.html", "must contain the token"),
+            ("--token-file dist/index.html", "must contain a token"),
         ] {
             // No machine has this address, so a faulty guard would open no port.
             let mut kvorum =
@@ -53,7 +53,7 @@ fn the_limits_of_etcd_are_named() {
     client.expect(&set(1), 507, "etcdctl alarm disarm");
     client.expect("GET /get?key=k", 200, "xx");
     until("the alarm", || client.ok("GET /cluster", "").contains("NOSPACE"));
-    client.expect("GET /health", 503, "the alarm NOSPACE, and refuses writes. Compact");
+    client.expect("GET /health", 503, "the NOSPACE alarm and is rejecting writes. Compact");
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn without_a_majority_nothing_is_written_and_the_missing_members_are_named() {
     until("the loss of the leader", || {
         let cluster = client.json("GET /cluster");
         cluster["leader"].is_null()
-            && cluster["nodes"][1]["problem"] == "no answer: it is down or cut off"
+            && cluster["nodes"][1]["problem"] == "no response (it's down or unreachable)"
     });
     let node = &client.json("GET /cluster")["nodes"][2];
     assert_eq!(

@@ -97,8 +97,8 @@ fn microsoft_forms_has_dates_and_a_student_for_each_anonymous_row() {
 #[test]
 fn a_column_of_uploads_says_once_to_download_them() {
     let (status, table, errors) = grade(&["google-upload.csv"]);
-    let advice = "google-upload.csv: the column “Your answer file” has addresses of files, not \
-        answers: download the files, and grade them together with this table\n";
+    let advice = "google-upload.csv: the column “Your answer file” contains file URLs, not \
+        submissions; download the files and grade them together with this table\n";
     assert_eq!((status, &*errors), (Some(1), advice));
     assert!(!table.contains("nothing was handed in"), "{table}");
 }
@@ -198,7 +198,7 @@ fn each_student_of_an_untidy_download_has_one_row() {
 #[test]
 fn the_hyperlinks_behind_the_cells_of_a_spreadsheet_are_read() {
     let table = grade(&["hyperlinks.xlsx"]).1;
-    assert!(table.ends_with("\n4 of 5 answers passed\n"), "{table}");
+    assert!(table.ends_with("\n4 of 5 submissions passed\n"), "{table}");
 }
 
 #[test]

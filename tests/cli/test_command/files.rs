@@ -44,7 +44,7 @@ fn a_test_that_cannot_run_replaces_an_earlier_result() {
     let mut command = folder.command("test hangs.js --junit result.xml");
     let output = command.env("KVORUM_STEP_SECONDS", "1").output().expect("it starts");
     assert_has(&super::expect_status(output, 2).1, &["took more than 1 s"]);
-    assert_eq!(error(), "The test has not reached its end.");
+    assert_eq!(error(), "The test didn't finish.");
 }
 
 /// The link to which `kvorum open` sends the browser.

@@ -32,14 +32,14 @@ const FORGETFUL: &str = r#"({
 fn a_bug_is_reported_with_its_events_its_line_and_the_next_commands() {
     let folder = Folder::with(&[("raft.js", &votes_twice())]);
     let report = folder.text("test raft.js --runs 20", 1);
-    assert!(report.starts_with("FAILED: one-vote breaks at "), "{report}");
+    assert!(report.starts_with("FAILED: one-vote was violated at "), "{report}");
     let parts =
         ["shrunk to 3 nodes, ", "line      86:  this.votedFor = from;", "not judged before the"];
     assert_has(&report, &parts);
     assert_eq!(report.matches("s  n2 votes for n").count(), 2, "{report}");
     assert!(report.lines().count() < 45, "{report}");
 
-    let run = suggested(&report, "Watch it on the page: ").strip_prefix("open ").expect(&report);
+    let run = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
     let file = run.strip_suffix(" --program raft.js").expect(&report);
     let replayed = folder.json(&format!("replay {file}"), 1);
     assert_eq!(folder.json(&format!("replay {run}"), 1)["at_us"], replayed["at_us"]);
@@ -107,7 +107,7 @@ fn a_stall_is_shown_with_each_node_and_the_messages_that_repeat() {
     let folder = Folder::with(&[("store.js", &refuses)]);
     let test = "test store.js --faults none --nodes 3 --runs 1";
     let parts = [
-        "FAILED: liveness breaks",
+        "FAILED: liveness was violated",
         "  n1  leader, term 1\n  n2  follower, term 1\n",
         " times  n1 -> n2 { type: \"Ask\" }\n",
         " times  n2 -> n1 { type: \"Refusal\" }\n",
@@ -121,13 +121,13 @@ fn a_program_without_data_is_killed_only_on_request() {
     let folder = Folder::with(&[("store.js", FORGETFUL)]);
     let test = "test store.js --property linearizability --runs 100";
     let report = folder.json(test, 0);
-    assert_has(&report["notes"].to_string(), &["No node was killed"]);
+    assert_has(&report["notes"].to_string(), &["No nodes were killed"]);
     for fault in ["kill", "tear", "disk"] {
         assert_eq!(report["faults"][fault], Value::Null, "{report}");
     }
     assert!(report["faults"]["partition"].is_u64(), "{report}");
     let report = folder.text(&format!("{test} --faults kill"), 1);
-    assert_has(&report, &["FAILED: linearizability breaks", "s  kill n1\n"]);
+    assert_has(&report, &["FAILED: linearizability was violated", "s  kill n1\n"]);
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn a_search_without_its_faults_or_without_answers_is_inconclusive() {
     let folder = Folder::with(&[("store.js", FORGETFUL), ("reads.js", reads_only)]);
     let test = |rest| format!("test --property linearizability --runs 3 {rest}");
     let report = folder.text(&test("store.js --faults transfer"), 2);
-    assert!(report.starts_with("INCONCLUSIVE: these faults did not happen: transfer."), "{report}");
+    assert!(report.starts_with("INCONCLUSIVE: these faults never occurred: transfer."), "{report}");
     assert_has(&folder.text(&test("store.js --faults none"), 0), &["ok: ", "\nno faults\n"]);
     assert_has(
         &folder.text(&test("reads.js"), 2),
@@ -151,7 +151,10 @@ fn the_lines_that_no_run_has_reached_are_quoted() {
         FORGETFUL.replace("    if (!this.answers", &format!("    {never}\n    if (!this.answers"));
     let folder = Folder::with(&[("store.js", &program)]);
     let test = "test store.js --faults none --runs 20";
-    assert_has(&folder.text(test, 0), &["No run has reached ", &format!(" 9:  {never}\n")]);
+    assert_has(
+        &folder.text(test, 0),
+        &[" had code that was never executed", &format!(" 9:  {never}\n")],
+    );
     let lines = folder.json(test, 0)["unreached_lines"].to_string();
     assert!(lines.contains("secret") && !lines.contains("node.reply"), "{lines}");
 }
@@ -180,15 +183,18 @@ fn mistakes_in_the_command_are_explained() {
     for (arguments, words) in [
         ("missing.js", "missing.js: can't be read"),
         ("node.js", "kvorum test node node.js"),
-        ("raft.js --jsno", "`--jsno` is no flag"),
-        ("raft.js --workload echo", "--workload is only for processes"),
-        ("raft.js --nodes 9", "--nodes below 3 or above 7 is only for processes"),
+        ("raft.js --jsno", "`--jsno` isn't a known flag"),
+        ("raft.js --workload echo", "--workload only applies to programs that run as"),
+        ("raft.js --nodes 9", "--nodes below 3 or above 7 only applies to programs that run as"),
         ("raft.js --property speed", "there is no property `speed`"),
         ("raft.js --runs 0", "--runs"),
         ("raft.js --save no/such.kvorum", "Choose another file for --save"),
         ("raft.js --junit no/such.xml", "another file for --junit"),
-        ("./nowhere", "There is no program ./nowhere"),
-        ("./nowhere --real-time --runs 3", "--runs needs simulated time, but --real-time needs"),
+        ("./nowhere", "Can't find the program ./nowhere"),
+        (
+            "./nowhere --real-time --runs 3",
+            "--runs requires simulated time, but --real-time requires",
+        ),
     ] {
         assert_has(&folder.output(&format!("test {arguments}"), 2).1, &[words]);
     }
@@ -229,7 +235,8 @@ fn the_last_value_of_a_repeated_flag_counts() {
 fn replay_names_the_causes_of_a_stall() {
     let program = FUNCTIONS.replace("[top(s.disk), ...[...s.progress", "[...[...s.progress");
     let folder = Folder::with(&[("raft.js", &program)]);
-    let causes = ["const marks = [...[...s.progress", "gets responses, but does not commit entry"];
+    let causes =
+        ["const marks = [...[...s.progress", "receives responses but does not commit entry"];
     assert_has(&folder.text("test raft.js --runs 60 --save stall.kvorum", 1), &causes);
     let replayed = folder.text("replay stall.kvorum", 1);
     assert_has(replayed.split_once("the stall:\n").expect(&replayed).1, &causes);
@@ -240,7 +247,7 @@ fn an_unsaved_vote_fails_after_a_kill_and_is_only_named_without_one() {
     let program = FUNCTIONS.replace("d.vote = from;\n    io.dirty = true;", "d.vote = from;");
     let folder = Folder::with(&[("raft.js", &program)]);
     let report = folder.text("test raft.js --runs 60", 1);
-    assert_has(&report, &["FAILED: one-vote breaks", "without saving it first"]);
+    assert_has(&report, &["FAILED: one-vote was violated", "without saving it first"]);
     // This program counts ticks, so an election takes several timeouts at one instant.
     let mut timeouts = report.lines().filter(|line| line.contains("s  timeout n"));
     assert!(timeouts.any(|line| line.ends_with(" times)")), "{report}");

@@ -221,15 +221,15 @@ fn a_node_that_ends_or_hangs_is_a_finding_with_its_line() {
     let folder = with_log();
     for (mistake, line, words) in [
         ("panic", "switch mistake", "panic: runtime error: index out of range [99]"),
-        ("exit", "switch mistake", "it exits with status 3"),
-        ("counting", "switch mistake", "a loop here does not end"),
+        ("exit", "switch mistake", "it exited with status 3"),
+        ("counting", "switch mistake", "it's stuck in an infinite loop"),
         ("memory", "switch mistake", "it needs more than 64 MB of memory"),
         ("recursion", "func deep", "its calls are nested too deeply"),
-        ("deadlock", "\"deadlock\"", "deadlock: GetState has not returned for"),
+        ("deadlock", "\"deadlock\"", "deadlock: GetState has been blocked for"),
         ("skip", "\"deadlock\"", "it applies index 3, but index 2 is next"),
     ] {
         let (report, _) = folder.go_output("test src/raft --part 3b --runs 9", mistake, 1);
-        let expected = format!("ends in {}: {words}", folder.place(RAFT, line));
+        let expected = format!("failed: {}: {words}", folder.place(RAFT, line));
         assert!(report.lines().next().unwrap().contains(&expected), "{mistake}: {report}");
     }
 }
@@ -240,7 +240,7 @@ fn a_busy_loop_is_a_finding_after_the_search_for_others() {
     let folder = with_log();
     let (report, progress) = folder.go_output("test . --runs 1", "spin", 1);
     assert!(!(progress + &report).contains("no violation"), "{report}");
-    assert!(report.contains("nothing else broke up to part D"), "{report}");
+    assert!(report.contains("no other failures through part D"), "{report}");
     let line: u32 = folder.place(RAFT, "message, isDue :=")[8..].parse().unwrap();
     assert!(
         report.contains(&format!("raft.go:{}: this loop spins without sleeping", line - 1)),
@@ -253,7 +253,10 @@ fn a_busy_loop_is_a_finding_after_the_search_for_others() {
 fn mistakes_with_the_log_and_the_disk_have_their_lines() {
     let folder = with_log();
     let (report, _) = folder.go_output("test . --runs 3", "entry", 1);
-    assert!(report.starts_with("FAILED in part B (the log): log-matching breaks"), "{report}");
+    assert!(
+        report.starts_with("FAILED in part B (the log): log-matching was violated"),
+        "{report}"
+    );
     assert!(report.contains(&folder.place(RAFT, "\"entry\"")), "{report}");
     let (report, _) = folder.go_output("test . --part D --runs 40", "snapshot", 1);
     assert!(report.contains("but replaces it with none"), "{report}");
@@ -281,7 +284,7 @@ fn a_wrong_step_of_an_earlier_part_is_in_the_last_report() {
 fn a_second_vote_has_its_file_its_line_and_the_prints_and_its_run_has_no_source() {
     let folder = with_elections();
     let (report, _) = folder.go_output("test src --runs 50 --save run.kvorum", "vote", 1);
-    assert!(report.starts_with("FAILED in part A (elections): one-vote breaks"), "{report}");
+    assert!(report.starts_with("FAILED in part A (elections): one-vote was violated"), "{report}");
     let place = folder.place("raft1/calls.go", "rf.votedFor = args.From");
     assert!(report.contains(&format!("{place}:  rf.votedFor = args.From")), "{report}");
     assert!(
@@ -316,7 +319,9 @@ fn an_unfinished_lab_is_told_how_far_it_gets() {
     let folder = with_elections();
     let (report, _) = folder.go_output("test . --runs 20", "", 2);
     assert!(
-        report.contains("part A (elections) passes, but part B (the log) is not begun"),
+        report.contains(
+            "part A (elections) passes, but you don't seem to have started part B (the log)"
+        ),
         "{report}"
     );
     assert!(folder.go_output("test . --runs 20 --part 2A", "", 0).0.starts_with("ok in part A"));
@@ -338,7 +343,7 @@ fn a_finding_says_if_it_needs_more_than_the_labs_network() {
     let folder = with_elections();
     folder.go_output("test . --part A --runs 40", "twice", 0);
     let (report, _) = folder.go_output("test . --runs 40 --faults duplicate,timeout", "twice", 1);
-    assert!(report.contains("the lab's tester does not cause: duplicate"), "{report}");
+    assert!(report.contains("the lab's own tests don't inject: duplicate"), "{report}");
 }
 
 #[test]
@@ -388,7 +393,7 @@ fn the_layouts_without_a_module_are_built_and_the_testers_files_are_left_out() {
         );
         folder
     });
-    assert!(folders[1].go_output("test . --part D", "", 2).1.contains("ends with part C"));
+    assert!(folders[1].go_output("test . --part D", "", 2).1.contains("has no part D"));
     let (report, _) = folders[1].go_output("test . --runs 1", "by value", 1);
     assert!(report.contains("Call passes a raft.CopyArgs to Raft.Copy"), "{report}");
 }
@@ -399,9 +404,9 @@ fn a_program_for_maelstrom_is_judged_by_its_answers() {
     let n0 = "if request.Dest == \"n0\" { panic(\"it is n0\") }; go answer(request)";
     let folder = Folder::with_lab("maelstrom", &[("main.go", "go answer(request)", n0)]);
     let (report, _) = folder.go_output("test src --runs 300", "", 1);
-    assert!(report.starts_with("FAILED in lin-kv: linearizability breaks"), "{report}");
+    assert!(report.starts_with("FAILED in lin-kv: linearizability was violated"), "{report}");
     let (report, _) = folder.go_output("test src --workload lin-kv --node-count 3 --runs 1", "", 1);
-    assert!(report.contains("n3 ends in main.go:") && report.contains("it is n0"), "{report}");
+    assert!(report.contains("n3 failed: main.go:") && report.contains("it is n0"), "{report}");
     let (report, _) = folder.go_output("test src -w lin-kv --node-count 3 --runs 1", "", 1);
     assert!(report.contains("it is n0"), "{report}");
 }
@@ -416,17 +421,21 @@ fn bad_input_gets_a_sentence() {
         "{}",
         error("test .")
     );
-    assert!(error("test src/raftapi").contains("src/raftapi contains no Go that Kvorum can run"));
-    assert!(error("test . --part E").contains("write A for elections"));
-    assert!(error("test . 3B").contains("write --part 3B"));
-    assert!(error("nodes scr --part A").contains("There is no folder scr."));
+    assert!(
+        error("test src/raftapi").contains("src/raftapi contains no Go code that Kvorum can run")
+    );
+    assert!(error("test . --part E").contains("expected A for elections"));
+    assert!(error("test . 3B").contains("use --part 3B"));
+    assert!(error("nodes scr --part A").contains("The folder scr doesn't exist."));
     assert!(error("test . --node-count 9").contains("--node-count below 3 or above 7"));
-    assert!(error("test . --real-time").contains("--real-time is only for processes"));
-    assert!(error("test python3 raft.py --part A").contains("--part is only for a folder"));
+    assert!(
+        error("test . --real-time").contains("--real-time only applies to programs that run as")
+    );
+    assert!(error("test python3 raft.py --part A").contains("--part only applies to a folder"));
     for (bytes, words) in [
-        (&b"\0asm\x01\0\0\0"[..], "not a module that Kvorum has built"),
-        (b"\0asm\x01\0\0\0\x01\x7f\x01", "cut or damaged"),
-        (b"package raft", "it is not WebAssembly"),
+        (&b"\0asm\x01\0\0\0"[..], "module wasn't built by Kvorum"),
+        (b"\0asm\x01\0\0\0\x01\x7f\x01", "truncated or damaged"),
+        (b"package raft", "is not a WebAssembly module"),
     ] {
         fs::write(folder.0.path().join("other.wasm"), bytes).unwrap();
         assert!(error("test other.wasm").contains(words), "{}", error("test other.wasm"));
@@ -456,10 +465,10 @@ fn a_missing_or_old_go_gets_a_sentence() {
         expect_status(output, 2).1
     };
     assert!(
-        error().contains("needs Go 1.24 or later for this folder, but finds none"),
+        error().contains("needs Go 1.24 or later to build this folder, but found none"),
         "{}",
         error()
     );
     folder.add_executable("go", "#!/bin/sh\necho go1.22.5");
-    assert!(error().contains("but finds go1.22.5"), "{}", error());
+    assert!(error().contains("but found go1.22.5"), "{}", error());
 }

@@ -109,13 +109,17 @@ fn nodes_get_maelstroms_names_topology_and_values_from_their_own_clients() {
 fn the_report_calls_a_node_n0_and_its_recording_replays() {
     let folder = node("answer['id'] = [2**64 + 1, 'same']");
     let report = folder.text(&format!("test -w unique-ids --bin node --node-count 1 {PATIENT}"), 1);
-    let parts =
-        ["the id [18446744073709551617,\"same\"] is", " n0 answers {", "no faults", "n0 as `n1`"];
+    let parts = [
+        "the ID [18446744073709551617,\"same\"] was",
+        " n0 responded to {",
+        "no faults",
+        "n0 as `n1`",
+    ];
     assert_has(&report, &parts);
-    let file = suggested(&report, "Watch it on the page: ").strip_prefix("open ").expect(&report);
+    let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
     assert_has(
         &folder.text(&format!("replay {file}"), 1),
-        &["unique-ids: BROKEN", " n1 answers {"],
+        &["unique-ids: BROKEN", " n1 responded to {"],
     );
 }
 
@@ -143,13 +147,13 @@ fn a_vote_request_of_n0_is_recognized() {
 fn with_bin_an_extra_field_or_an_error_fails_an_echo() {
     let flags = format!("--nodes n1 --time-limit 0.2 --rate 50 {PATIENT}");
     for (answer, words) in [
-        ("answer['extra'] = 1", "its `echo_ok` has the extra field `extra`"),
-        ("answer['msg_id'] = 'a'", "a `msg_id` that is no integer"),
+        ("answer['extra'] = 1", "its `echo_ok` has an unexpected field, `extra`"),
+        ("answer['msg_id'] = 'a'", "a `msg_id` that isn't an integer"),
         ("answer.update(dict(type='error', code=11) if count == 1 else {})", "\"code\":11"),
     ] {
         let folder = node(answer);
         let report = folder.text(&format!("test -w echo --bin node {flags}"), 1);
-        assert_has(&report, &["FAILED: echo breaks", words]);
+        assert_has(&report, &["FAILED: echo was violated", words]);
         folder.text(&format!("test -w echo ./node --faults none {flags}"), 0);
     }
 }
@@ -162,9 +166,9 @@ fn availability_is_the_share_of_answered_requests() {
     let test =
         format!("test -w unique-ids --bin node --nodes 1 --time-limit 0.1 --rate 50 {PATIENT}");
     let report = folder.text(&format!("{test} --availability total"), 1);
-    assert_has(&report, &["FAILED: availability breaks", ", 1 refused"]);
+    assert_has(&report, &["FAILED: availability was violated", ", 1 rejected"]);
     let report = folder.text(&format!("{test} --availability 0.5 --test-count 2"), 0);
-    assert_has(&report, &["availability: holds", "1 storm has passed before this one"]);
+    assert_has(&report, &["availability: holds", "1 run passed before this one"]);
 }
 
 #[test]
@@ -184,7 +188,10 @@ fn a_test_without_requests_of_some_type_is_inconclusive() {
         store.update({body['key']: body['value']}) or {} if body['type'] == 'write' else \
         dict(value=store.get(body['key'])))";
     folder.add_executable("node", &NODE.replace("for count", store).replace("ANSWER", answer));
-    assert_has(&folder.text(&format!("{test} --rate 100 --seed 1"), 2), &["no `cas` was answered"]);
+    assert_has(
+        &folder.text(&format!("{test} --rate 100 --seed 1"), 2),
+        &["no `cas` request succeeded"],
+    );
 }
 
 /// The node never shows a message, which would fail the test on a machine that keeps up.
@@ -203,7 +210,7 @@ fn lateness_is_no_violation_if_kvorum_itself_has_stalled() {
     assert!(Command::new("sh").args(["-c", &stall]).status().expect("a shell").success());
     io::copy(&mut stderr, &mut io::sink()).expect("the rest of stderr");
     let (report, _) = expect_status(kvorum.wait_with_output().expect("it ends"), 2);
-    assert_has(&report, &["INCONCLUSIVE: the cluster was late, but Kvorum itself fell behind"]);
+    assert_has(&report, &["INCONCLUSIVE: the cluster timed out, but Kvorum itself fell behind"]);
 }
 
 /// The nodes never show a message either, and four of them spin on one processor.
@@ -220,7 +227,7 @@ wire.serve(lambda m, body: wire.answer(m, type=body['type'] + '_ok', **(dict(mes
     let test =
         format!("test -w broadcast --bin python3 node.py --nodes 4 --time-limit 1 {PATIENT}");
     let report = with_wire(program).text(&test, 2);
-    assert_has(&report, &["INCONCLUSIVE: the cluster was late", "The machine is overloaded."]);
+    assert_has(&report, &["INCONCLUSIVE: the cluster timed out", "The machine is overloaded."]);
 }
 
 #[test]
@@ -244,7 +251,7 @@ wire.serve(message)";
     let report = |store, limit| {
         with_wire(&program.replace("STORE", store).replace("LIMIT", limit)).text(&test, 1)
     };
-    assert_has(&report("seq-kv", "1000"), &["is generated twice", "`seq-kv` gave "]);
+    assert_has(&report("seq-kv", "1000"), &["was generated twice", "`seq-kv` returned "]);
     assert!(!report("lin-kv", "3").contains("stale"));
 }
 
@@ -300,7 +307,7 @@ fn a_store_that_takes_zero_for_a_missing_value_is_caught() {
         "if kind == 'read' and not store.get(key): return {'type': 'error', 'code': 20}";
     let test = "test python3 -S node.py --nodes 1 --faults none --rate 200 --seed 1";
     let report = super::processes::store(false, forgets_zero).text(test, 1);
-    assert_has(&report, &["FAILED: linearizability breaks"]);
+    assert_has(&report, &["FAILED: linearizability was violated"]);
 }
 
 #[test]
@@ -309,18 +316,18 @@ fn flags_that_cannot_work_are_explained() {
     for (flags, words) in [
         (
             "-w kafka --concurrency 2n",
-            "does not have the workload kafka. Of Maelstrom's workloads it has lin-kv, ",
+            "doesn't support the kafka workload. Choose one of these: lin-kv, ",
         ),
         ("-w eco", "possible values: lin-kv, echo"),
         ("--node-count 26", "not in 1..=25"),
-        ("--nodes a,b", "the names from n1 on"),
-        ("--node-count 25 --concurrency 5n", "can have 100 clients, not 125"),
-        ("--concurrency n", "2n for two at each node"),
+        ("--nodes a,b", "node names starting at n1"),
+        ("--node-count 25 --concurrency 5n", "at most 100 clients, but you asked for 125"),
+        ("--concurrency n", "2n for two clients per node"),
         ("--rate NaN", "from 0.01 to 100000"),
         ("--availability 99", "from 0 to 1"),
         ("--nemesis kill", "possible values: partition"),
         ("--nemesis partition --faults kill", "cannot be used with"),
-        ("--runs 3", "--runs needs simulated time, but --bin needs real time"),
+        ("--runs 3", "--runs requires simulated time, but --bin requires real time"),
     ] {
         assert_has(&folder.output(&format!("test --bin node {flags}"), 2).1, &[words]);
     }

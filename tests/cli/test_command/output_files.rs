@@ -126,7 +126,8 @@ fn a_report_never_replaces_a_source_file_in_any_language() {
 
 #[test]
 fn a_report_replaces_an_empty_file_or_a_report_from_any_tool() {
-    for text in ["", "<testsuite/>", "\u{feff}<?xml version='1.0'?>\r\n<!-- ci -->\r\n<testsuites>"] {
+    for text in ["", "<testsuite/>", "\u{feff}<?xml version='1.0'?>\r\n<!-- ci -->\r\n<testsuites>"]
+    {
         let folder = Folder::with(&[("report", text)]);
         for target in ["first.js", "second.js"] {
             folder.output(&format!("test {target} --junit report"), 2);

@@ -49,9 +49,9 @@ fn a_program_that_asks_for_ticks_is_searched_and_shrunk() {
     let folder = store(true, "pass");
     let report = folder.text("test python3 -S node.py --runs 1000", 1);
     let parts =
-        ["FAILED: linearizability breaks", "shrunk to ", "in simulated time", "is answered: "];
+        ["FAILED: linearizability was violated", "shrunk to ", "in simulated time", "` returns: "];
     assert_has(&report, &parts);
-    let file = suggested(&report, "Watch it on the page: ").strip_prefix("open ").expect(&report);
+    let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);
     assert_has(&folder.text(&format!("replay {file}"), 1), &["linearizability: BROKEN"]);
 }
 
@@ -73,7 +73,7 @@ fn any_other_program_gets_a_storm() {
         let report = folder.json(&format!("test python3 -S node.py --nodes 3 --seed 1{flag}"), 1);
         assert_eq!([&report["outcome"], &report["time"]], ["failed", "real"]);
         assert_eq!(report["failure"]["property"], "linearizability");
-        assert_has(&report["failure"]["events"].to_string(), &["is answered: "]);
+        assert_has(&report["failure"]["events"].to_string(), &["` returns: "]);
         assert_eq!(report["judgments"]["liveness"]["outcome"], "not-judged");
         assert_eq!(report["open"], "kvorum open storm-1.trace");
         folder.text("replay storm-1.trace", 1);
@@ -89,7 +89,7 @@ fn a_storm_kills_only_nodes_that_keep_data() {
     };
     let report = store(false, "pass").json(&test(others), 0);
     assert_eq!(report["faults"]["kill"], Value::Null);
-    assert_has(&report["notes"].to_string(), &["No node was killed"]);
+    assert_has(&report["notes"].to_string(), &["No nodes were killed"]);
 
     // These nodes exit after a restart: they find a file that another process has written.
     let notes_its_start = |folder| {
@@ -113,7 +113,7 @@ fn a_problem_is_printed_once_with_its_count() {
     let files = [("wire.py", include_str!("wire.py")), ("node.py", include_str!("string_code.py"))];
     let test = "test python3 -S node.py --nodes 1 --faults none --time-limit 2 --seed 2";
     let report = Folder::with(&files).text(test, 0);
-    assert_eq!(report.matches("as a string, instead of a number").count(), 1, "{report}");
+    assert_eq!(report.matches("as a string instead of a number").count(), 1, "{report}");
     assert_has(&report, &["instead of a number. (", " times)\n"]);
 }
 
@@ -121,7 +121,10 @@ fn a_problem_is_printed_once_with_its_count() {
 #[ignore = "needs Python and Node.js"]
 fn an_exception_is_quoted_for_a_stall_in_simulated_time() {
     let report = store(true, THROWS).text("test python3 -S node.py --runs 1", 1);
-    assert_has(&report, &["FAILED: liveness breaks", "node.py\", line 6, in answer\n", THROWS]);
+    assert_has(
+        &report,
+        &["FAILED: liveness was violated", "node.py\", line 6, in answer\n", THROWS],
+    );
     assert_eq!(report.matches("KeyError: 'peers'").count(), 1, "{report}");
 }
 
@@ -138,6 +141,6 @@ async fn an_exception_is_quoted_for_a_stall_in_real_time() {
     let report = storm::play(cluster.into(), &plan).await.expect("a possible plan").to_string();
     assert_has(
         &report,
-        &["liveness: BROKEN", "n1: stderr says: KeyError: 'peers' (", "line 6, in answer"],
+        &["liveness: BROKEN", "n1: printed to stderr: KeyError: 'peers' (", "line 6, in answer"],
     );
 }

@@ -30,7 +30,10 @@ fn followers_must_commit_every_entry() {
         let folder = edited(RAFT, FOLLOWER_COMMIT, wrong);
         let report =
             folder.text("test raft.js --runs 1 --nodes 3 --faults none --save run.kvorum", 1);
-        assert_has(first_line(&report), &["catch-up breaks", "this follower never commits entry"]);
+        assert_has(
+            first_line(&report),
+            &["catch-up was violated", "this follower never commits entry"],
+        );
         assert_has(&folder.text("replay run.kvorum", 1), &["catch-up: BROKEN"]);
     }
 }
@@ -47,7 +50,7 @@ fn a_guessed_commit_index_that_no_follower_uses_is_not_judged() {
 fn the_deadlock_of_pre_votes_is_found() {
     let folder = edited(PRE_VOTE, "m.kind !== \"sound\"", "!m.kind.startsWith(\"sound\")");
     let report = folder.text("test raft.js --runs 200", 1);
-    assert_has(&report, &["FAILED: liveness breaks", "no node wins an election"]);
+    assert_has(&report, &["FAILED: liveness was violated", "no node wins an election"]);
     assert!(!report.contains("split vote"), "{report}");
 }
 
@@ -62,7 +65,7 @@ fn a_commit_beyond_the_message_is_turned_into_harm() {
 fn a_forbidden_step_is_in_the_first_line_and_fails_a_strict_test() {
     let folder = edited(PRE_VOTE, "s.backed = src;\n      sync(s, io);", "s.backed = src;");
     let test = "test raft.js --runs 1 --nodes 3 --faults none";
-    let step = "Raft forbids a step in a cluster of 3 nodes: n";
+    let step = "Raft forbids a step that was taken in a cluster of 3 nodes: n";
     assert_has(
         first_line(&folder.text(test, 0)),
         &[&format!("ok: no violation was found, but {step}"), "without saving"],

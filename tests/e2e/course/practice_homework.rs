@@ -43,7 +43,7 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         let set = AssignedSet::of(&Assignment::parse(handout)?.parts[0]).ok_or("no set")?;
         let submission = solve(&save("practice-homework.html", handout), &set).await?;
         teacher.drop_files(&[("ada.txt", &submission), ("week-3.html", handout)]).await?;
-        teacher.sees("week-3.html: it was taken as your assignment").await?;
+        teacher.sees("week-3.html: this file was used as your assignment").await?;
         teacher.shows("group", "Students", "2 of 4 correct").await?;
         teacher.shows("group", "Grades", "Not passed: the set wasn't finished").await?;
         let table = saved(teacher, "Save gradebook as CSV").await?;

@@ -115,7 +115,7 @@ async fn homework_goes_out_and_comes_back_as_files() -> Outcome {
         let both = Assignment { parts, ..Assignment::default() }.to_fragment();
         let both = to_html(Vec::new(), &Content::of_link("Both", format!("#{both}")));
         teacher.drop_files(&[("ada.txt", &answer), ("both.html", &both)]).await?;
-        teacher.sees("both.html: it was taken as your assignment").await?;
+        teacher.sees("both.html: this file was used as your assignment").await?;
         teacher.shows("group", "Students", "1 of 2").await?;
         teacher.drop_files(&[("week-3.html", &handout)]).await?;
         teacher.shows("group", "Students", "1 of 1").await?;

@@ -131,7 +131,7 @@ fn all_four_messages_are_learned() {
             assert!(is_read, "{}, seed {seed}: no {kind:?}. {said}", style.name);
         }
         assert!(
-            said.contains("` for RequestVote, ") && said.contains("` for leader_commit"),
+            said.contains("` as RequestVote, ") && said.contains("` as leader_commit"),
             "{said}"
         );
     }

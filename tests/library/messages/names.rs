@@ -129,9 +129,9 @@ fn a_wrong_mapping_is_refused_with_its_cause() {
         (r#"{"typs": {}}"#, "`typs`"),
         (r#"{"types": []}"#, "`types` must be an object"),
         (r#"{"types": {"elect": "RequestVote"}}"#, "one of RequestVote,"),
-        (r#"{"types": {"PreVote": "a", "RequestVote": "A"}}"#, "two meanings"),
-        (r#"{"fields": {"epoch": "term"}}"#, "your program's name is the value"),
-        (r#"{"fields": {"term": [true]}}"#, "`term` needs a name"),
+        (r#"{"types": {"PreVote": "a", "RequestVote": "A"}}"#, "two different message types"),
+        (r#"{"fields": {"epoch": "term"}}"#, "its value is the name that your program uses"),
+        (r#"{"fields": {"term": [true]}}"#, "`term` must be a name"),
         (r#"{"first_index": 2}"#, "0 or 1"),
     ] {
         let why = Dialect::read(mapping).expect_err(mapping);

@@ -88,7 +88,7 @@ fn a_program_that_saves_nothing_is_followed_after_its_restart_and_its_second_vot
         watcher.hears(&[leads(1), leads(3)].join("\n"));
         let sentence =
             watcher.observation().view().summary.violation.expect("two leaders").sentence;
-        assert_eq!(sentence.contains("n2 was wiped"), expected.is_empty(), "{sentence}");
+        assert_eq!(sentence.contains("n2's disk was wiped"), expected.is_empty(), "{sentence}");
     }
 }
 

@@ -77,7 +77,7 @@ fn a_term_that_a_pager_has_cut_is_not_used() {
     let log = each_line(&elections(), |line| format!("{}>", &line[..line.len() - 1]));
     let read = read(&[log + "2025-03-01 10:00:04.500000 I | raft: d4 became leader at term 123\n"]);
     assert_eq!(read.states(), "n4 leader 123");
-    read.assert_note("In 1.log, a pager has cut off the end of 3 lines");
+    read.assert_note("In 1.log, a pager cut off the end of 3 lines");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::leader_changes::etcd;
 use super::{excerpt, read};
 
-const DEPOSED: &str = "n1 had just added n2, whose higher term deposed it.";
+const DEPOSED: &str = "n1 had just added n2, whose higher term forced n1 to step down.";
 
 fn last_change(log: &str) -> String {
     read(&[log]).changes().pop().expect("a change")
@@ -48,7 +48,7 @@ fn only_a_timeout_under_the_leader_shows_that_it_was_not_heard() {
         "00:07.1 ab [term: 4] received a MsgAppResp message with higher term from cd [term: 9]",
         "00:07.1 ab became follower at term 9",
     ]);
-    for (time, unknown) in [("06.5", "n1 was not heard"), ("08.5", "n2 had a higher term")] {
+    for (time, unknown) in [("06.5", "n1 seemed unresponsive"), ("08.5", "n2 had a higher term")] {
         let rival = etcd(&[&format!("00:{time} cd is starting a new election at term 9")]);
         let changes = read(&[&leader, &rival]).changes();
         assert!(changes[1].ends_with(unknown), "{changes:?}");

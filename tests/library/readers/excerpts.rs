@@ -48,13 +48,15 @@ fn lines_of_overlapping_pastes_count_once() {
         let read = read(&[log]);
         read.assert_sound();
         assert_eq!(read.states(), "n1 follower 5");
-        read.assert_note("Left out as repeated: 2 lines, beginning with 1.log, line 6: ");
+        read.assert_note(
+            "Skipped 2 lines that had already appeared, beginning with 1.log, line 6: ",
+        );
     }
     let overlapping = |log: &str| {
         let lines: Vec<_> = log.lines().collect();
         [&lines[..lines.len() * 3 / 4], &lines[lines.len() / 4..]].concat().join("\n")
     };
-    assert_same_after(overlapping, "Left out as repeated");
+    assert_same_after(overlapping, "that had already appeared");
 }
 
 #[test]
@@ -67,15 +69,16 @@ fn pastes_in_the_wrong_order_are_sorted() {
         (read.states().as_str(), read.cluster.now().as_millis()),
         ("n1 follower 5", 540_000)
     );
-    read.assert_note("out of order: 3 lines");
+    read.assert_note("Moved 3 lines because parts of the file are out of order");
 }
 
 #[test]
 fn a_cut_line_is_noted_and_misleads_nobody() {
     let read_cut = read(&[excerpt("cut-first-line.log")]);
     assert_eq!(read_cut.cluster.now().as_millis(), 9_000);
-    read_cut
-        .assert_note("the date is cut or missing: 1 line, beginning with 1.log, line 1: 025/03");
+    read_cut.assert_note(
+        "1 line with a missing or incomplete date, beginning with 1.log, line 1: 025/03",
+    );
     let text = "2025-03-01 10:00:00.100000 I | raft: a1a1a1a1 became leader at term 12\n\
         2025-03-01 10:00:01.100000 I | raft: raft.node: a1a1a1a1 elected leader a1a1a1a1 at term \
         12\n2025-03-01 10:00:02.100000 I | raft: a1a1a1a1 became follower at term 13\n";
@@ -91,7 +94,7 @@ fn a_cut_line_is_noted_and_misleads_nobody() {
         }
     }
     read(&[&text[..text.len() - 2]])
-        .assert_note("Left out as cut off: 1 line, beginning with 1.log, line 3");
+        .assert_note("Skipped 1 line that had been cut off, beginning with 1.log, line 3");
 }
 
 #[test]
@@ -199,7 +202,7 @@ fn a_higher_term_shows_a_clock_in_another_zone() {
             < read.place("n2: it learns of a higher term from n1")
     );
     assert!(read.cluster.now().as_millis() < 1_000);
-    read.assert_note("The clock of n2 is behind: its lines were moved by about 14400 s.");
+    read.assert_note("n2's clock is behind, so Kvorum shifted its timestamps by about 14400 s.");
 }
 
 #[test]
@@ -207,7 +210,8 @@ fn zones_that_no_line_connects_are_noted() {
     let log = excerpt("heartbeat-timeout.log");
     let later =
         log.replace("vault-2", "vault-1").replace("term=18", "term=19").replace("T10:", "T06:");
-    read(&[log, later]).assert_note("Term 18 gets its leader long after term 19.");
+    read(&[log, later])
+        .assert_note("The leader of term 18 was elected long after the leader of term 19.");
 }
 
 #[test]
@@ -223,7 +227,7 @@ fn a_line_that_names_the_leader_makes_it_one() {
     let second = read(&[&log]);
     assert_eq!(second.cluster.broken(), ["election-safety"]);
     let seen = &second.opened().contradictions()[0].facts[1].made_by.text;
-    assert_eq!(seen, "A line of the logs names n2 as the leader of term 7.");
+    assert_eq!(seen, "A log line names n2 as the leader of term 7.");
     second.place("n2: n3 names it as the leader of term 7");
     // The log of the new leader ends before its election.
     let later = |line: &str| {
@@ -239,7 +243,7 @@ fn named_nodes_are_shown_and_no_quorum_is_claimed_without_a_list() {
     let log = excerpt("silent-leader.log");
     let unlisted = read(&[&log]);
     assert_eq!(unlisted.names(), ["a1a1a1a1a1a1a1a1", "b2b2b2b2b2b2b2b2", "c3c3c3c3c3c3c3c3"]);
-    unlisted.assert_note("the quorum is unknown");
+    unlisted.assert_note("The quorum is unknown");
     assert_eq!(unlisted.opened().view().summary.members, 0, "the page shows no quorum then");
     let candidate = read(&[excerpt("pre-vote-disabled.log")]).opened().view();
     assert!(candidate.nodes[0].votes.is_none() && candidate.nodes[0].config.is_none());
@@ -263,10 +267,7 @@ fn a_node_without_pre_vote_is_a_candidate() {
 fn an_array_in_one_line_is_refused() {
     let array = format!("[{}]", excerpt("second-leader.log").trim_end().replace('\n', ","));
     let why = try_with(&[array], &Options::default()).err().expect("a refusal").to_string();
-    assert!(
-        why.starts_with("1.log, line 1: Kvorum reads JSON with one object in each line"),
-        "{why}"
-    );
+    assert!(why.starts_with("1.log, line 1: Kvorum reads JSON with one object per line"), "{why}");
 }
 
 #[test]

@@ -22,14 +22,14 @@ fn in_form(form: &str) -> String {
 #[test]
 fn each_group_is_judged_apart() {
     let forms = [
-        (r#"{"ts":"TIME","msg":"WORDS","channel":"c#","node":1}"#, "of channel c8"),
-        (r#"TIME INFO WORDS {"shard_id": #}"#, "of shard 8"),
-        ("TIME [INFO] [region #] WORDS", "of region 8"),
-        ("TIME [n1,s1,r#/1:/Table/5] WORDS", "of range 8"),
+        (r#"{"ts":"TIME","msg":"WORDS","channel":"c#","node":1}"#, "for channel c8"),
+        (r#"TIME INFO WORDS {"shard_id": #}"#, "for shard 8"),
+        ("TIME [INFO] [region #] WORDS", "for region 8"),
+        ("TIME [n1,s1,r#/1:/Table/5] WORDS", "for range 8"),
         ("TIME raftGroupID=# WORDS", "group 8"),
     ];
     let logs = forms.map(|(form, name)| (in_form(form), name));
-    for (log, name) in logs.into_iter().chain([(excerpt("two-groups.log"), "of channel pears")]) {
+    for (log, name) in logs.into_iter().chain([(excerpt("two-groups.log"), "for channel pears")]) {
         let [first, second] = [1, 2].map(|number| run(&log, number));
         first.assert_sound();
         second.assert_sound();
@@ -48,7 +48,7 @@ fn a_violation_within_one_of_many_groups_is_found() {
     assert_eq!(read.cluster.broken(), ["election-safety"]);
     assert_eq!(read.names(), ["1077", "5000"]);
     read.assert_note("There are 200 runs");
-    read.assert_note("Left out, because the Raft group is unknown: 1 line");
+    read.assert_note("Skipped 1 line from an unknown Raft group");
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn other_labels_split_no_cluster() {
     for label in ["region=east-#", "log_group=#", "cgroup=#", "channel=same"] {
         let read = read(&[in_form(&format!("TIME WORDS {label}"))]);
         assert_eq!(read.cluster.broken(), ["election-safety"], "{label}");
-        read.assert_note("Several Raft groups may share these ids");
+        read.assert_note("Several Raft groups may share these IDs");
     }
     let notes = read(&[excerpt("second-leader.log")]).import.notes;
     assert!(!notes.concat().contains("groups"), "etcd's own ids are unique: {notes:?}");

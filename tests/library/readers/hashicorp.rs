@@ -74,7 +74,7 @@ fn nodes_of_vault_that_all_listen_on_any_address_stay_apart() {
     let read = read(&[log("storage.", &[follows]), log("storage.", &[stands, leads])]);
     assert_eq!(read.names(), ["1.log", "2.log"]);
     assert_eq!(read.states(), "n1 follower 0, n2 leader 6");
-    assert!(read.import.notes[0].starts_with("The lines of 1.log don't tell its address"));
+    assert!(read.import.notes[0].starts_with("Kvorum couldn't determine the address of 1.log"));
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn a_node_that_is_listed_by_another_address_is_one_node() {
     for log in [at_info.join("\n"), log.replace("alder.example", "192.0.2.99"), log] {
         let read = read(&[log]);
         assert_eq!(read.states(), "n1 follower 5");
-        let end = "n1 no longer leads, and Kvorum finds no new leader. n1 disk-error";
+        let end = "n1 is no longer the leader, and Kvorum found no new leader. n1 disk-error";
         assert_eq!(read.changes()[1], end);
     }
 }
@@ -137,8 +137,8 @@ fn among_three_members_such_a_node_is_found_or_no_quorum_is_claimed() {
     }
     let unknown = read(&[with(&[&lost[0]])]);
     assert_eq!(unknown.names(), ["192.0.2.12:7000", "alder.example:7000"]);
-    unknown.assert_note("listed by other addresses than 192.0.2.12:7000");
-    unknown.assert_note("the quorum is unknown");
+    unknown.assert_note("192.0.2.12:7000 isn't in the member list");
+    unknown.assert_note("The quorum is unknown");
     let outsider = with(&["not part of stable configuration, aborting election"]);
     assert_eq!(read(&[outsider]).names().len(), 4);
 }
@@ -168,8 +168,8 @@ fn the_lines_are_read_from_other_loggers() {
         json.replace("\"level\"", &far_time),
         json.clone(),
     ] {
-        let change = "n1 takes over from n2 in term 6, after n1 knew no leader for about 1 s.";
-        let expected = format!("{change} n1 timeout, ? why n2 was not heard");
+        let change = "n1 takes over from n2 in term 6, after n1 had no known leader for about 1 s.";
+        let expected = format!("{change} n1 timeout, ? why n2 seemed unresponsive");
         assert_eq!(read(&[&log]).changes(), [expected], "{log}");
     }
 }

@@ -26,12 +26,12 @@ impl PlayedImport {
 
 #[test]
 fn a_candidate_that_reaches_no_voter_is_told_under_any_logger() {
-    let phase = "n1 knew no leader for at least 10.000 s, and ran for election up to term 5; \
+    let phase = "n1 had no known leader for at least 10.000 s and ran for election up to term 5; \
         it failed to reach n2 and n3. timeout lost-peer lost-peer";
     for logger in ["storage.raft: ", "consensus: ", "raft-node-a: ", "[store] ", "ha.go:7\t", ""] {
         let read = read(&[excerpt("unreachable-voters.log").replace("storage.raft: ", logger)]);
         assert_eq!(read.phases(), [phase], "{logger}");
-        assert!(read.changes()[0].contains("n1 knew no leader for at least 10.000 s"));
+        assert!(read.changes()[0].contains("n1 had no known leader for at least 10.000 s"));
     }
 }
 
@@ -71,9 +71,10 @@ fn an_agents_line_shows_that_it_led_and_a_candidates_the_quorum() {
     for quorum in ["Votes needed: 2", "votes: needed=2", "calculated votes needed: needed=2 term=8"]
     {
         let read = read(&[log.replace("Votes needed: 2", quorum)]);
-        let change = "n1 is elected again in term 8, after n1 knew no leader for at least 2.100 s.";
-        assert_eq!(read.changes(), [format!("{change} ? why n1 lost the leadership")]);
-        read.assert_note("the quorum is 2");
+        let change =
+            "n1 is elected again in term 8, after n1 had no known leader for at least 2.100 s.";
+        assert_eq!(read.changes(), [format!("{change} ? why n1 lost leadership")]);
+        read.assert_note("The quorum is 2");
     }
     let late = "2025-03-01T10:00:02.200Z [INFO]  nomad: cluster leadership lost";
     assert_eq!(read(&[log + late]).changes().len(), 1);
@@ -84,7 +85,7 @@ fn a_quiet_follower_knew_no_leader_only_if_its_timeout_says_so() {
     for (leader, span) in [("from \"\" ", "3"), ("", "1"), ("from \"192.0.2.2:8300\" ", "1")] {
         let timeout = format!("Heartbeat timeout {leader}reached, starting election");
         let phases = read(&[hashicorp("", &[RUNS, FOLLOWS, &timeout, RUNS])]).phases();
-        let start = format!("n1 knew no leader for about {span} s");
+        let start = format!("n1 had no known leader for about {span} s");
         assert!(phases[0].starts_with(&start), "{phases:?}");
     }
 }
@@ -92,9 +93,10 @@ fn a_quiet_follower_knew_no_leader_only_if_its_timeout_says_so() {
 #[test]
 fn the_cluster_lacks_a_leader_only_between_terms_that_follow_each_other() {
     let old = etcd(&["00:00.0 a became leader at term 7", "05:00.0 a became follower at term 7"]);
-    for (term, outage) in
-        [(8, "at least 9.000 s without a leader"), (9, "n2 knew no leader for at least 1.000 s")]
-    {
+    for (term, outage) in [
+        (8, "at least 9.000 s without a leader"),
+        (9, "n2 had no known leader for at least 1.000 s"),
+    ] {
         let lines = ["05:08.0 b became candidate at term #", "05:09.0 b became leader at term #"];
         let changes = read(&[&old, &etcd(&lines).replace('#', &term.to_string())]).changes();
         assert!(changes[1].contains(outage), "{changes:?}");
@@ -113,9 +115,9 @@ fn a_pre_candidate_of_etcd_shows_its_voters_and_their_answers() {
         "00:02.0 a no leader at term 7; dropping index reading msg",
         "09:00.0 a is starting a new election at term 7",
     ])]);
-    let first = "n1 knew no leader for at least 2.000 s, and ran for election; \
+    let first = "n1 had no known leader for at least 2.000 s and ran for election; \
         it failed to reach n3. denied-vote lost-peer";
-    assert_eq!(read.phases(), [first, "n1 knew no leader. timeout"]);
+    assert_eq!(read.phases(), [first, "n1 had no known leader. timeout"]);
     assert_eq!(read.import.notes, [""; 0]);
 }
 
@@ -146,7 +148,7 @@ fn an_excerpt_claims_no_outage_that_the_whole_log_lacks() {
 #[test]
 fn neither_a_rival_nor_a_follower_proves_that_a_leader_has_fallen() {
     let second = read(&[excerpt("portless.log")]).changes().remove(1);
-    assert!(second.starts_with("n2 leads in term 2"), "{second}");
+    assert!(second.starts_with("n2 becomes the leader in term 2"), "{second}");
     let lost = read(&[etcd(&["00:00.0 raft.node: a lost leader b at term 7"])]).changes();
     assert!(lost[0].ends_with("? why a node gave up on n2"), "{lost:?}");
 }
@@ -196,7 +198,11 @@ fn lines_of_one_whole_second_measure_no_time() {
         "00:07 ab became candidate at term 2",
         "00:07 ab became leader at term 2",
     ])]);
-    assert!(read.changes()[0].starts_with("n1 leads in term 2. "), "{:?}", read.changes());
+    assert!(
+        read.changes()[0].starts_with("n1 becomes the leader in term 2. "),
+        "{:?}",
+        read.changes()
+    );
 }
 
 #[test]
@@ -260,7 +266,7 @@ fn a_leader_that_is_announced_and_later_named_has_not_lost_the_leadership() {
     let announced = "2025/03/01 09:00:00 [INFO] consul: New leader elected: oak\n";
     let refuses = "Rejecting vote from 192.0.2.4:1 since we have a leader: 192.0.2.2:1";
     let changes = read(&[announced.to_string() + &hashicorp("", &[FOLLOWS, refuses])]).changes();
-    assert!(changes[1].ends_with("? which node led before, if any"), "{changes:?}");
+    assert!(changes[1].ends_with("? which node, if any, was the previous leader"), "{changes:?}");
 }
 
 #[test]
@@ -289,7 +295,7 @@ fn a_file_in_which_the_only_named_node_is_also_a_peer_has_several_writers() {
         "Rejecting vote request from 192.0.2.1:8300 since we have a leader: 192.0.2.2:8300",
     ] {
         let phases = read(&[hashicorp("", &[line, RUNS])]).phases();
-        assert_eq!(phases, ["n1 knew no leader, and ran for election."]);
+        assert_eq!(phases, ["n1 had no known leader and ran for election."]);
     }
 }
 

@@ -49,13 +49,14 @@ fn successor() -> String {
 #[test]
 fn a_slow_disk_and_late_heartbeats_are_named() {
     let read = read(&[excerpt("slow-disk.log")]);
-    let change = "n2 has taken over from n1 by now, in term 8, after n1 knew no leader for at \
+    let change = "n2 has taken over from n1 by now, in term 8, after n1 had no known leader for at \
         least 0.897 s.";
     let causes = "n1 slow-disk, n1 late-heartbeat, n1 lost-peer, n1 no-quorum";
     assert_eq!(
         read.changes(),
         [
-            "n1 leads in term 7. ? which node led before, if any".to_string(),
+            "n1 becomes the leader in term 7. ? which node, if any, was the previous leader"
+                .to_string(),
             format!("{change} {causes}")
         ]
     );
@@ -73,12 +74,13 @@ fn a_slow_disk_and_late_heartbeats_are_named() {
 #[test]
 fn a_timeout_is_named_and_its_reason_is_unknown() {
     let log = excerpt("heartbeat-timeout.log");
-    let change = "n1 takes over from n2 in term 18, after n1 knew no leader for at least 0.100 s.";
+    let change =
+        "n1 takes over from n2 in term 18, after n1 had no known leader for at least 0.100 s.";
     let (read, timeout) =
         (read(&[&log]), "n1: it times out waiting for n2: heartbeat timeout reached");
     assert_eq!(read.names(), ["vault-2.example:8201", "vault-0.example:8201"]);
-    assert_eq!(read.changes(), [format!("{change} n1 timeout, ? why n2 was not heard")]);
-    read.assert_why("n1", &[timeout, change, "why n2 was not heard"]);
+    assert_eq!(read.changes(), [format!("{change} n1 timeout, ? why n2 seemed unresponsive")]);
+    read.assert_why("n1", &[timeout, change, "why n2 seemed unresponsive"]);
     super::read(&[log.lines().take(3).collect::<Vec<_>>().join("\n")]).assert_why("n1", &[timeout]);
 }
 
@@ -91,14 +93,15 @@ fn a_cause_counts_if_it_is_near_even_after_the_election() {
         lines.sort_unstable();
         read(&[etcd(&lines), successor()])
     };
-    let change = "n2 takes over from n1 in term 8, after n2 knew no leader for at least 0.200 s.";
+    let change =
+        "n2 takes over from n1 in term 8, after n2 had no known leader for at least 0.200 s.";
     assert_eq!(changes("04:59.0").changes()[1], format!("{change} n1 slow-disk, n2 timeout"));
     assert_eq!(changes("05:02.4").changes()[1], format!("{change} n2 timeout, n1 slow-disk"));
     changes("05:02.4").assert_why("n2", &["n1: its disk is slow"]);
     for far in ["01:00.0", "06:00.0"] {
         assert_eq!(
             changes(far).changes()[1],
-            format!("{change} n2 timeout, ? why n1 was not heard")
+            format!("{change} n2 timeout, ? why n1 seemed unresponsive")
         );
     }
 }
@@ -117,10 +120,8 @@ fn a_line_without_a_name_belongs_to_the_only_writer_of_its_part() {
     let mut mixed: Vec<_> = all.lines().collect();
     mixed.sort_by_key(|line| &line[..21]);
     let mixed = read(&[mixed.join("\n")]);
-    mixed.assert_note(
-        "Left out, because the writer is unknown: 1 line, beginning with 1.log, line 2",
-    );
-    assert!(mixed.changes()[1].ends_with("? why n1 was not heard"), "{:?}", mixed.changes());
+    mixed.assert_note("Skipped 1 line from an unknown node, beginning with 1.log, line 2");
+    assert!(mixed.changes()[1].ends_with("? why n1 seemed unresponsive"), "{:?}", mixed.changes());
 }
 
 #[test]
@@ -129,7 +130,7 @@ fn a_node_that_was_cut_off_alone_does_not_lengthen_the_outage() {
         .map(|at| format!("{at} c is starting a new election at term 7"));
     let read = read(&[successor(), etcd(&timeouts.each_ref().map(String::as_str))]);
     assert!(
-        read.changes()[1].contains("after n1 knew no leader for at least 0.200 s"),
+        read.changes()[1].contains("after n1 had no known leader for at least 0.200 s"),
         "{:?}",
         read.changes()
     );
@@ -141,20 +142,22 @@ fn the_restart_of_a_follower_does_not_explain_a_silent_leader() {
         lastterm: 7]";
     let log = successor().replacen('\n', &format!("\n{}", etcd(&[start])), 1);
     let changes = read(&[log]).changes();
-    assert!(changes[1].ends_with("n1 stop, n1 timeout, ? why n2 was not heard"), "{changes:?}");
+    assert!(
+        changes[1].ends_with("n1 stop, n1 timeout, ? why n2 seemed unresponsive"),
+        "{changes:?}"
+    );
 }
 
 #[test]
 fn a_candidate_at_the_end_shows_no_outage() {
     let log = successor().lines().take(3).collect::<Vec<_>>().join("\n");
-    let end =
-        "A node tries to be elected, and Kvorum finds no win. n1 timeout, ? whether n2 still leads";
+    let end = "A node runs for election, but Kvorum found no winner. n1 timeout, ? whether n2 is still the leader";
     assert_eq!(read(&[log]).changes()[1], end);
 }
 
 #[test]
 fn logs_that_end_without_a_leader_say_so() {
-    let end = "n1 no longer leads, and Kvorum finds no new leader.";
+    let end = "n1 is no longer the leader, and Kvorum found no new leader.";
     assert_eq!(
         read(&[excerpt("pod-names.log")]).changes()[1],
         format!("{end} n1 lost-peer, n1 no-quorum, n2 timeout")
@@ -173,8 +176,8 @@ fn a_leader_without_a_log_is_found_between_two_others() {
     let expected = [
         "n2 has taken over from n1 by now; the time without a leader is unknown. n1 lost-peer, n1 \
          no-quorum",
-        "n1 takes over from n2 in term 5, after n1 knew no leader for about 1 s. n1 timeout, ? \
-         why n2 was not heard",
+        "n1 takes over from n2 in term 5, after n1 had no known leader for about 1 s. n1 timeout, ? \
+         why n2 seemed unresponsive",
     ];
     assert_eq!(read(&[log]).changes(), expected);
 }
@@ -187,14 +190,14 @@ fn a_follower_that_is_dead_does_not_explain_a_silent_leader() {
             .changes()
             .remove(1)
     };
-    assert!(last("c").ends_with("n1 lost-peer, n2 timeout, ? why n1 was not heard"));
+    assert!(last("c").ends_with("n1 lost-peer, n2 timeout, ? why n1 seemed unresponsive"));
     assert!(last("b").ends_with("n1 lost-peer, n2 timeout"));
 }
 
 #[test]
 fn a_leader_whose_election_is_before_the_excerpt_is_known_by_its_lines() {
     let follows = "Node at 192.0.2.1:4647 [Follower] entering Follower state (Leader: \"\")";
-    let end = "n1 no longer leads, and Kvorum finds no new leader.";
+    let end = "n1 is no longer the leader, and Kvorum found no new leader.";
     for higher in [
         "peer 192.0.2.2:4647 has newer term, stopping replication",
         "peer {Voter b 192.0.2.2:4647} has newer term, stopping replication",
@@ -255,7 +258,7 @@ fn the_event_log_of_the_page_has_the_causes_and_the_change() {
         "n1: its heartbeats are late",
         "n1: it can't reach n3",
         "n1: it steps down",
-        "n2: it has taken over from n1 by now, in term 8, after n1 knew no leader for at least \
+        "n2: it has taken over from n1 by now, in term 8, after n1 had no known leader for at least \
          0.897 s.",
     ];
     assert_eq!(news.len(), expected.len(), "{news:#?}");
@@ -273,7 +276,10 @@ fn the_changes_of_real_clusters_have_their_causes() {
             changes[1].contains(" stop") && !changes[1].contains('?'),
             "{system}: {changes:#?}"
         );
-        assert!(changes.iter().any(|it| it.ends_with("was not heard")), "{system}: {changes:#?}");
+        assert!(
+            changes.iter().any(|it| it.ends_with("seemed unresponsive")),
+            "{system}: {changes:#?}"
+        );
         let last = changes.last().unwrap();
         assert!(last.contains(" stop"), "{system}: {changes:#?}");
         assert_eq!(last.contains(" transfer"), system.starts_with("etcd"), "{system}: {last}");
@@ -286,10 +292,10 @@ fn an_aborted_transfer_and_a_later_shutdown_leave_the_cause_unknown() {
         ("00:00.0 a became leader at term 7", "05:01.1 a became follower at term 8");
     let transfer = "04:40.0 a [term 7] starts to transfer leadership to c";
     let change = read(&[etcd(&[leads, transfer, follows]), successor()]).changes().remove(1);
-    assert!(change.contains("n1 transfer") && change.ends_with("was not heard"), "{change}");
+    assert!(change.contains("n1 transfer") && change.ends_with("seemed unresponsive"), "{change}");
     let lines = [leads, follows, "05:03.5 closed etcd server"];
     let change = read(&[etcd(&lines), successor()]).changes().remove(1);
-    assert!(!change.contains("stop") && change.ends_with("was not heard"), "{change}");
+    assert!(!change.contains("stop") && change.ends_with("seemed unresponsive"), "{change}");
 }
 
 #[test]
@@ -332,7 +338,7 @@ fn a_stall_counts_only_if_it_began_before_the_election_and_ended_near_it() {
             let line = |(at, span): &(&str, &str)| format!("{at} {}", words.replace("SPAN", span));
             let lines: Vec<_> = stalls.iter().map(line).collect();
             let change = change_after(&lines.iter().map(String::as_str).collect::<Vec<_>>());
-            assert_eq!(change.contains(kind), !change.ends_with("was not heard"), "{change}");
+            assert_eq!(change.contains(kind), !change.ends_with("seemed unresponsive"), "{change}");
             change.contains(kind)
         };
         let (old, near, late) = (("04:35.0", "1.01s"), ("05:00.5", "1.5s"), ("05:04.0", "1.2s"));
@@ -350,7 +356,7 @@ fn a_pasted_section_that_names_no_node_is_not_the_leaders() {
         let read = read(&[paste, successor()]);
         let is_named = read.changes()[1].contains("n1 slow-disk");
         if !is_named {
-            read.assert_note("Left out, because the writer is unknown: 1 line");
+            read.assert_note("Skipped 1 line from an unknown node");
         }
         is_named
     };
@@ -381,7 +387,7 @@ fn a_transfer_that_was_aborted_does_not_explain_its_targets_election() {
     ] {
         let abort = format!("04:57.0 {abort}");
         let change = change_after(&[transfer, &abort]);
-        let end = "0.200 s. n1 aborted-transfer, n2 timeout, ? why n1 was not heard";
+        let end = "0.200 s. n1 aborted-transfer, n2 timeout, ? why n1 seemed unresponsive";
         assert!(change.ends_with(end), "{change}");
         let again = change_after(&[transfer, &abort, &transfer.replace("04:50", "05:00")]);
         assert!(again.ends_with("n1 transfer, n2 timeout"), "{again}");

@@ -20,7 +20,7 @@ fn an_announced_leader_ends_the_outage_and_gets_no_card() {
     for form in [ANNOUNCEMENT, "[INFO] consul: New leader elected: birch", json, &twice] {
         let read = read(&[log.replace(ANNOUNCEMENT, form)]);
         let change =
-            "birch has taken over from n1 by now, after n1 knew no leader for about 2.200 s.";
+            "birch has taken over from n1 by now, after n1 had no known leader for about 2.200 s.";
         assert_eq!(read.changes(), [format!("{change} n1 no-quorum")], "{form}");
         assert_eq!(read.names(), ["192.0.2.11:8300"]);
     }
@@ -44,7 +44,7 @@ fn the_announcement_of_a_known_election_adds_nothing() {
             let [change] = &read.changes()[..] else { panic!("{:?}", read.changes()) };
             assert!(
                 change.starts_with(
-                    "n2 takes over from n1 in term 6, after n2 knew no leader for at least 0."
+                    "n2 takes over from n1 in term 6, after n2 had no known leader for at least 0."
                 ),
                 "{change}"
             );
@@ -56,26 +56,26 @@ fn the_announcement_of_a_known_election_adds_nothing() {
 #[test]
 fn a_quiet_follower_shows_no_outage() {
     let log = without(&excerpt("announced-leader.log"), "payload");
-    let end = "n1 no longer leads, and Kvorum finds no new leader. n1 no-quorum";
+    let end = "n1 is no longer the leader, and Kvorum found no new leader. n1 no-quorum";
     assert_eq!(read(&[&log]).changes(), [end]);
     let timeout =
         "09:00:03.100Z [WARN] raft: heartbeat timeout reached, starting election: last-leader=";
     let log = log.replace("09:00:00.102Z [INFO]  agent.server: cluster leadership lost", timeout);
     let changes = read(&[log]).changes();
-    assert!(changes[0].contains("n1 knew no leader for at least 3.000 s"), "{changes:?}");
+    assert!(changes[0].contains("n1 had no known leader for at least 3.000 s"), "{changes:?}");
 }
 
 #[test]
 fn a_follower_tells_the_loss_of_its_leader_and_the_elections_after_it() {
     let log = excerpt("lost-leader.log");
-    let lost = "n1 has lost its leader n2, and Kvorum finds no new one";
+    let lost = "n1 has lost its leader, n2, and Kvorum found no new one";
     let (elections, causes) = (
-        "; at least 2 elections, up to term 8, show no winner.",
+        "; at least 2 elections, up to term 8, have no known winner.",
         "n1 higher-term, ? why n3 had a higher term",
     );
     assert_eq!(
         read(&[&log]).changes()[1],
-        format!("{lost}; n1 knew no leader for at least 3.999 s{elections} {causes}")
+        format!("{lost}; n1 had no known leader for at least 3.999 s{elections} {causes}")
     );
     assert_eq!(read(&[without(&log, "09:05:04")]).changes()[1], format!("{lost}. {causes}"));
     let changes = read(&[without(&log, "lost leader")]).changes();
@@ -99,7 +99,7 @@ fn lines_without_times_show_no_duration() {
         let read = read(&[log]);
         let change = read.changes().pop().expect("a change");
         assert!(change.contains("in term 6; the time without a leader is unknown."), "{change}");
-        read.assert_note("The lines have no times");
+        read.assert_note("The lines have no timestamps");
     }
     let timed = hashicorp("", &["Node at 192.0.2.1:8300 [Leader] entering Leader state"]);
     assert_ne!(

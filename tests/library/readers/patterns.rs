@@ -123,22 +123,25 @@ fn times_of_day_go_on_after_midnight() {
 #[test]
 fn a_mistake_in_a_table_names_its_line() {
     for (row, why) in [
-        ("boss {node} wins", "a row can't begin with `boss`"),
+        ("boss {node} wins", "`boss` is not a keyword"),
         ("leader {name} wins", "there is no placeholder {name}"),
         ("leader {node}{term}", "{term} needs a word or a space before it"),
         ("leader wins {*} {term}", "{term} needs a word next to it"),
-        ("grants {node} votes for {peer}", "a pattern for `grants` needs {term}"),
+        ("grants {node} votes for {peer}", "a pattern for `grants` must include {term}"),
         ("clock fast", "`clock` needs a unit"),
     ] {
         let error = Patterns::parse(&format!("# mine\n\n{row}")).unwrap_err();
         assert!(error.starts_with(&format!("line 3: {why}")), "{error}");
     }
-    assert_eq!(Patterns::parse("# mine").unwrap_err(), "there is no pattern in this file");
+    assert_eq!(Patterns::parse("# mine").unwrap_err(), "this file contains no patterns");
 }
 
 #[test]
 fn too_many_nodes_are_refused_at_their_line() {
     let log: String = (1..=60).map(|node| format!("node-{node} leads {node}\n")).collect();
     let why = with("leader {node} leads {term}", &[&log]).err().unwrap().to_string();
-    assert_eq!(why, "1.log, line 52: `node-52` is one more than the 51 nodes that can be shown");
+    assert_eq!(
+        why,
+        "1.log, line 52: Kvorum can show at most 51 nodes, and `node-52` would exceed that limit"
+    );
 }

@@ -116,7 +116,7 @@ fn a_clock_in_another_zone_is_corrected() {
     assert_eq!(read.elections(), plain.elections());
     assert!(read.cluster.now().as_millis().abs_diff(plain.cluster.now().as_millis()) < 1_000);
     let [note] = &read.import.notes[..] else { panic!("{:?}", read.import.notes) };
-    assert!(note.starts_with("The clock of n2 is behind"), "{note}");
+    assert!(note.starts_with("n2's clock is behind"), "{note}");
 }
 
 #[test]

@@ -96,13 +96,16 @@ fn messages_have_the_programs_own_names_and_may_be_lost() {
 fn a_mistake_names_its_line() {
     for (line, why) in [
         (r#"{"node": "a", "state": "boss"}"#, "`state` must be follower,"),
-        (r#"{"node": "a", "state": "leader"}"#, "a leader needs its `term`"),
+        (r#"{"node": "a", "state": "leader"}"#, "a `leader` line must include `term`"),
         (r#"{"node": "a", "term": "two"}"#, "`term` must be a whole number"),
         (r#"{"node": "a", "term": 2, "time": "noon"}"#, "`time` must be"),
-        (r#"{"node": "a", "term": 2,}"#, "it is not valid JSON"),
+        (r#"{"node": "a", "term": 2,}"#, "invalid JSON"),
         (r#"{"from": "a", "body": {}}"#, "a message needs `from` and `to`"),
-        (r#"{"client": 1, "answer": true}"#, "this client has no request"),
-        (r#"{"client": 1, "node": "a", "request": "kill n1"}"#, "`request` must be like"),
+        (
+            r#"{"client": 1, "answer": true}"#,
+            "this line has an `answer`, but the client has no pending request",
+        ),
+        (r#"{"client": 1, "node": "a", "request": "kill n1"}"#, "`request` must look like"),
     ] {
         let refused =
             try_with(&[format!("{LEADER_LINE}{line}\n{LEADER_LINE}")], &Options::default());

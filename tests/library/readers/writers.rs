@@ -33,7 +33,7 @@ fn a_pasted_section_of_hashicorp_that_names_no_node_is_left_out() {
     let other = hashicorp("", &["failed to contact quorum of nodes, stepping down"]);
     let read = read(&[format!("{leads}The second node:\n{other}")]);
     assert_eq!(read.phases(), ["n1 acted as the leader."]);
-    read.assert_note("Left out, because the writer is unknown: 1 line");
+    read.assert_note("Skipped 1 line from an unknown node");
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn processes_that_share_an_id_are_judged_apart() {
 #[test]
 fn lines_of_etcd_that_name_no_node_are_still_told() {
     let late = read(&[excerpt("late-heartbeat.log")]);
-    assert_eq!((late.import.format, late.changes().len()), ("logs of etcd", 0));
+    assert_eq!((late.import.format, late.changes().len()), ("etcd logs", 0));
     assert_eq!(late.phases(), ["n1 acted as the leader. late-heartbeat"]);
     let hosts =
         ["alder", "birch"].map(|host| format!("May  6 09:00:00 {host} etcd: slow fdatasync\n"));
@@ -82,5 +82,6 @@ fn a_followers_line_among_a_leaders_shows_two_writers() {
 
 #[test]
 fn two_objects_in_one_line_lend_each_other_nothing() {
-    read(&[excerpt("lost-leader.log").replacen('\n', "", 1)]).assert_note("cut off: 1 line");
+    read(&[excerpt("lost-leader.log").replacen('\n', "", 1)])
+        .assert_note("Skipped 1 line that had been cut off");
 }

@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 
 const PASSED: &str = "exit status: 0";
 const FAILED: &str = "exit status: 1";
-const TOO_DEEP: &str = "functions have called each other 200 levels deep";
+const TOO_DEEP: &str = "function calls are nested 200 levels deep";
 
 /// Command lines, each with texts that its output must contain. Later ones read the files that
 /// earlier ones write.
@@ -32,7 +32,7 @@ pub(super) const CASES: &[(&str, &[&str])] = &[
     ("swarm --seeds 0..20", &["20 runs", PASSED]),
     ("swarm --rule-off step-down --seeds 1..2 --shrink --link", &["run=1.", FAILED]),
     ("swarm --program recursive.js --seeds 0..2", &[TOO_DEEP, FAILED]),
-    ("grade answers", &["200 of 200", TOO_DEEP, "2 of 3 answers passed", FAILED]),
+    ("grade answers", &["200 of 200", TOO_DEEP, "2 of 3 submissions passed", FAILED]),
 ];
 
 const PATHS: &[&str] = &["/", "/styles/base.css", "/set?key=city&value=Oslo", "/get?key=city"];

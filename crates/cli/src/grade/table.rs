@@ -16,12 +16,12 @@ const INDENT: &str = "    ";
 
 /// The header of the column of paths. A path is shortened at its beginning, where all paths are
 /// alike.
-const PATH_HEAD: &str = "answer";
+const PATH_HEAD: &str = "submission";
 
 /// A table of the answers, a table of the students, and the number of answers that passed.
 pub(super) fn report(listed: &[ListedAnswer<'_>], gradebook: &Gradebook) -> String {
     let passed = listed.iter().filter(|listing| listing.row.passed).count();
-    let all = counted(listed.len() as u64, "answer", "answers");
+    let all = counted(listed.len() as u64, "submission", "submissions");
     let students = student_lines(gradebook).concat();
     format!("{}\n{students}\n{passed} of {all} passed\n", answers(listed))
 }
@@ -94,14 +94,14 @@ fn answers(listed: &[ListedAnswer<'_>]) -> String {
     lines.concat()
 }
 
-/// `2 actions (par 1), 0.046 s`, `200 of 200 storms, 7 lines`, or `6 of 8 correct`.
+/// `2 actions (par 1), 0.046 s`, `200 of 200 runs, 7 lines`, or `6 of 8 correct`.
 fn work(row: &GradeRow) -> String {
     if let Some(score) = Score::of(row) {
         return score.to_string();
     }
     if let Some((storms, lines)) = row.storms.zip(row.lines) {
         let lines = counted(lines as u64, "line", "lines");
-        return format!("{storms} of {TRIALS_PER_EXERCISE} storms, {lines}");
+        return format!("{storms} of {TRIALS_PER_EXERCISE} runs, {lines}");
     }
     let Some((actions, par)) = row.actions.zip(row.par) else { return String::new() };
     let time = row.seconds.map(|seconds| format!(", {seconds:.3} s")).unwrap_or_default();

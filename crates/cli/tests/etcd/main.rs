@@ -188,6 +188,6 @@ async fn data_outlives_the_program() {
     let notes = TempDir::new().unwrap();
     fs::write(notes.path().join("notes.txt"), "mine").unwrap();
     let error = Cluster::start(options(&notes, 3).await).await.err().expect("it has notes");
-    assert!(format!("{error:#}").contains("choose another folder"), "{error:#}");
+    assert!(format!("{error:#}").contains("Choose another folder"), "{error:#}");
     assert_eq!(fs::read_to_string(notes.path().join("notes.txt")).unwrap(), "mine");
 }

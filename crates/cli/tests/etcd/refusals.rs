@@ -125,17 +125,17 @@ async fn certificates_and_passwords_are_used() {
     run_at(secure, &right, WRITE).await.unwrap();
     let user = |user: Option<&str>| Credentials { user: user.map(String::from), ..right.clone() };
     fails(secure, &user(Some("root:shut")), "authentication failed").await;
-    fails(secure, &user(None), "name a user with --user").await;
+    fails(secure, &user(None), "requires authentication; log in with --user").await;
     fails(secure, &Credentials { cacert: file("own.pem"), ..right.clone() }, "UnknownIssuer").await;
     let none = Credentials { cert: None, key: None, ..right.clone() };
-    fails(secure, &none, "No endpoint can be watched").await;
+    fails(secure, &none, "Can't watch any of the endpoints").await;
     let named = Credentials { cert: file("named.pem"), key: file("named.key"), ..right.clone() };
-    fails(secure, &named, "a certificate that has a common name").await;
+    fails(secure, &named, "certificates that have a common name").await;
     fails(secure, &Credentials::default(), "https://").await;
 
     let reader = user(Some("reader:look"));
     if matches!(version(), [3, 4, (42..)] | [3, 5, 28..=31] | [3, 6, ..=11]) {
-        fails(secure, &reader, "only to a user with the role root").await;
+        fails(secure, &reader, "status to users with the root role").await;
     } else {
         run_at(secure, &reader, "wait leader\nget a\nexpect answer value 1").await.unwrap();
         fails(secure, &reader, "permission denied").await;
@@ -152,7 +152,7 @@ async fn a_gateway_that_is_off_and_a_port_for_peers_are_told_apart() {
     );
     let _member = member(&folder, (peer, client), &flags).await;
     fails(&client.to_string(), &Credentials::default(), "--enable-grpc-gateway").await;
-    fails(&peer.to_string(), &Credentials::default(), "port for its peers").await;
+    fails(&peer.to_string(), &Credentials::default(), "member's peer port").await;
 }
 
 #[tokio::test]
@@ -168,7 +168,7 @@ async fn a_full_database_and_a_port_without_the_gateway_are_named() {
     let flags = format!("{ports} --advertise-client-urls=http://{http} --quota-backend-bytes=1");
     let _member = member(&folder, (peer, http), &flags).await;
     let (addresses, none) = ([http.to_string(), grpc.to_string()], Credentials::default());
-    fails(&addresses[0], &none, "failed: etcd refuses: database space exceeded").await;
+    fails(&addresses[0], &none, "failed: etcd rejected the request: database space exceeded").await;
     // The cause is named even if another endpoint answers.
     let endpoints = Endpoints::connect(&addresses, &none, false).await.unwrap();
     let line = endpoints.introduction().pop().unwrap();

@@ -85,10 +85,7 @@ impl fmt::Display for GradingError {
             Self::Unplayable(why) => why.fmt(f),
             Self::OtherStart => write!(f, "the run does not start where the challenge starts"),
             Self::Diverged => {
-                write!(
-                    f,
-                    "the run was changed, or made by a version of Kvorum that plays it differently"
-                )
+                write!(f, "the run was modified or comes from an incompatible version of Kvorum")
             }
             Self::NotPermitted(line) => write!(f, "`{line}` is not allowed in this challenge"),
             Self::TooLong => write!(f, "the run is too long to grade"),

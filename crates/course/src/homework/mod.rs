@@ -125,7 +125,7 @@ pub enum BadHomework {
 impl fmt::Display for BadHomework {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NoLink => write!(f, "this is neither an assignment nor an answer"),
+            Self::NoLink => write!(f, "this is neither an assignment nor a submission"),
             Self::Version(version) => {
                 write!(
                     f,
@@ -148,12 +148,12 @@ impl fmt::Display for BadHomework {
             },
             Self::Unplayable(why) => why.fmt(f),
             Self::OtherText => {
-                write!(f, "this answer was made for another version of the challenge")
+                write!(f, "this submission is for a different version of the challenge")
             }
             Self::NotAssigned => write!(f, "this challenge is not part of the assignment"),
             Self::OwnProgram => write!(
                 f,
-                "this answer brings its own challenge with a program: grade it together with your \
+                "this submission includes a challenge that runs a program; grade it with your \
                  assignment"
             ),
             Self::Ungradable(why) => why.fmt(f),

@@ -123,7 +123,7 @@ impl std::fmt::Display for NoAnswer {
                 write!(f, "this link opens a run, not a submission; use “Hand in…” to create one")
             }
             Self::Assignment => {
-                write!(f, "this is an assignment, not an answer: “Hand in…” creates the answer")
+                write!(f, "this is an assignment, not a submission; use “Hand in…” to create one")
             }
             Self::NoText => write!(f, "this file is not text: ask for the link"),
             Self::Bad(why) => why.fmt(f),

@@ -274,7 +274,7 @@ fn an_assignment_says_what_counts_and_what_is_missing() {
     let mut judge = ClassGrader::of(&assignment).unwrap();
     let rows = graded(&of_text("l", &text), &mut judge);
     let told: Vec<_> = rows.iter().map(|row| (row.passed, &*row.why)).collect();
-    let other = "this answer was made for another version of the challenge";
+    let other = "this submission is for a different version of the challenge";
     assert_eq!(
         told,
         [
@@ -317,7 +317,7 @@ fn an_assignment_in_the_place_of_an_answer_is_named() {
     let link = format!("http://127.0.0.1:8080/#{}", assignment.to_fragment());
     let mut collected = of_text("Ada.txt", &link);
     collected.add_link("link 1", &link);
-    let why = "this is an assignment, not an answer: “Hand in…” creates the answer";
+    let why = "this is an assignment, not a submission; use “Hand in…” to create one";
     assert_eq!(summaries(&collected), [format!("Ada.txt : {why}"), format!("link 1 : {why}")]);
 }
 

@@ -53,7 +53,7 @@ impl fmt::Display for DataError {
         match self {
             Self::InUse(folder) => write!(
                 f,
-                "Another Kvorum keeps its data in {}. End that one, or name another folder.",
+                "Another Kvorum server is using {}. Stop it, or choose another folder.",
                 folder.display()
             ),
             Self::Superseded(folder) => write!(

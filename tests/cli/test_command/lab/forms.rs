@@ -53,9 +53,9 @@ fn a_crash_before_make_or_for_a_limit_of_webassembly_is_no_failure() {
     let folder = with_own_types();
     let place = folder.place("helper/helper.go", "no profiler");
     for (mistake, cause, words) in [
-        ("panic", "before Make is called", format!("panic: no profiler (in helper/{place}")),
-        ("early", "before Make is called", "lookup localhost".to_owned()),
-        ("late", "something that WebAssembly lacks", "lookup localhost".to_owned()),
+        ("panic", "before Make was called", format!("panic: no profiler (in helper/{place}")),
+        ("early", "before Make was called", "lookup localhost".to_owned()),
+        ("late", "feature that WebAssembly doesn't support", "lookup localhost".to_owned()),
     ] {
         let (_, error) = folder.go_output("test . --runs 1", mistake, 2);
         assert!(error.contains(cause) && error.contains(&words), "{error}");
@@ -121,7 +121,10 @@ fn a_failure_of_liveness_says_where_the_goroutines_wait() {
     let folder = with_elections();
     let (report, _) = folder.go_output("test . --part A --runs 20", "shy", 1);
     let sleep = folder.place("raft1/raft.go", "time.Sleep(");
-    assert!(report.contains(&format!("the goroutines of n2 wait in {sleep} (sleep)")), "{report}");
+    assert!(
+        report.contains(&format!("n2's goroutines are waiting in {sleep} (sleep)")),
+        "{report}"
+    );
 }
 
 #[test]
@@ -151,7 +154,7 @@ fn an_entry_of_an_earlier_term_may_be_committed_only_if_it_is_committed_already(
 #[ignore = "needs Go"]
 fn a_slice_that_is_longer_than_the_log_fails_nothing() {
     let (report, _) = with_terms().go_output("test . --part D --runs 5", "leftover", 0);
-    assert!(report.contains("it can't follow `log`") && !report.contains("forbids"), "{report}");
+    assert!(report.contains("can't interpret `log`") && !report.contains("forbids"), "{report}");
     assert!(report.contains("state-machine-safety: holds"), "{report}");
 }
 
@@ -161,14 +164,16 @@ fn a_log_with_no_op_entries_is_judged_after_its_snapshots() {
     let folder = with_terms();
     let (report, _) = folder.go_output("test . --part D --runs 30", "no-op", 0);
     assert!(
-        report.contains(
-            "took no field for the vote (it looks for an integer named `votedFor`), `log` for"
-        ),
+        report
+            .contains("can't find the vote (expected an integer named `votedFor`), uses `log` as"),
         "{report}"
     );
     assert!(!report.contains("forbids"), "{report}");
     let (report, _) = folder.go_output("test . --part D --runs 30", "no-op late", 1);
-    assert!(report.starts_with("FAILED in part D (snapshots): log-matching breaks"), "{report}");
+    assert!(
+        report.starts_with("FAILED in part D (snapshots): log-matching was violated"),
+        "{report}"
+    );
     assert!(report.contains(&folder.place(RAFT, "\"late\"")), "{report}");
     // The method's name is `Copy`.
     assert!(report.contains("it handled AppendEntries from n1"), "{report}");
@@ -186,7 +191,7 @@ fn a_follower_that_deletes_or_keeps_the_wrong_entries_for_a_snapshot_is_named() 
         let (_, step) = report.split_once("first wrong step").expect(&report);
         assert!(step.lines().next().unwrap().contains(words), "{report}");
         assert!(step.contains(&folder.place(RAFT, "= later, len(later)")), "{report}");
-        assert!(!report.contains("can't follow"), "{report}");
+        assert!(!report.contains("can't interpret"), "{report}");
     }
 }
 
@@ -243,7 +248,7 @@ fn an_addition_to_a_replaced_package_is_refused_with_the_reason() {
         fs::write(file, folder.read("src/raft1/raft.go") + &format!("var _ = {name}\n")).unwrap();
         let (_, error) = folder.go_output("test src", "", 2);
         assert!(error.contains("undefined") && error.contains("Trace"), "{error}");
-        assert_eq!(error.contains("move it into your Raft's package"), is_replaced, "{error}");
+        assert_eq!(error.contains("move it into your Raft package"), is_replaced, "{error}");
     }
 }
 
@@ -262,8 +267,8 @@ esac"#;
     folder.add_executable("new/bin/go", "#!/bin/sh\necho the new one is asked to $1 >&2\nexit 1");
     for (setting, problem, words) in [
         ("auto", "", "the new one is asked to build"),
-        ("auto", "no network", "It could not fetch go1.26.3: no network"),
-        ("local", "", "Or set GOTOOLCHAIN=auto"),
+        ("auto", "no network", "Go couldn't download go1.26.3 automatically: no network"),
+        ("local", "", "Alternatively, set GOTOOLCHAIN=auto"),
     ] {
         let mut command = folder.go_command("test src", problem);
         let output = command.env("PATH", folder.0.path()).env("GOTOOLCHAIN", setting).output();

@@ -9,12 +9,12 @@ fn a_failure_is_of_the_earliest_part_that_its_run_needs() {
     let folder = with_log();
     for (mistake, verdict) in [
         // This lab holds no elections, so a partition is enough.
-        ("", "FAILED in part A (elections): liveness breaks"),
-        ("skip", "FAILED in part B (the log): program breaks"),
-        ("restart", "FAILED in part C (persistence): program breaks"),
+        ("", "FAILED in part A (elections): liveness was violated"),
+        ("skip", "FAILED in part B (the log): program was violated"),
+        ("restart", "FAILED in part C (persistence): program was violated"),
     ] {
         let (report, _) = folder.go_output("test . --part D --runs 200", mistake, 1);
-        assert_has(&report, &[verdict, "the search of part D (snapshots) found this run"]);
+        assert_has(&report, &[verdict, "found while testing part D (snapshots)"]);
     }
 }
 
@@ -22,8 +22,11 @@ fn a_failure_is_of_the_earliest_part_that_its_run_needs() {
 #[ignore = "needs Go"]
 fn too_few_runs_are_no_pass() {
     let (report, progress) = with_log().go_output("test . --runs 500 --time-limit 1ms", "", 2);
-    assert_has(&progress, &["part A (elections): only 1 run"]);
-    assert_has(&report, &["INCONCLUSIVE: part D (snapshots): only 1 run", "--time-limit"]);
+    assert_has(&progress, &["part A (elections): time ran out after only 1 run"]);
+    assert_has(
+        &report,
+        &["INCONCLUSIVE: part D (snapshots): time ran out after only 1 run", "--time-limit"],
+    );
     assert!(!(progress + &report).contains("no violation"), "{report}");
 }
 
@@ -33,7 +36,7 @@ fn a_property_that_seemed_to_break_has_a_run_that_shows_it() {
     let folder = with_log();
     let test = "test . --part B --runs 3 --faults none --save last.kvorum";
     let (report, _) = folder.go_output(test, "recycled", 0);
-    let note = report.lines().find(|line| line.contains("seemed to break")).expect(&report);
+    let note = report.lines().find(|line| line.contains("appeared to be violated")).expect(&report);
     let (_, arguments) = note.split_once("kvorum open ").expect(note);
     let (replayed, _) = folder.go_output(&format!("replay {arguments}"), "recycled", 1);
     assert_has(&replayed, &["log-matching: BROKEN"]);

@@ -66,7 +66,7 @@ fn with_tester() -> Folder {
 #[ignore = "needs Go"]
 fn a_lab_may_use_the_testers_constants_and_learns_what_is_not_judged() {
     let (report, _) = with_tester().go_output("test . --part D --runs 3", "", 0);
-    assert_has(&report, &["catch-up: holds", "only the lab's own tests check speed"]);
+    assert_has(&report, &["catch-up: holds", "Kvorum doesn't check speed"]);
 }
 
 #[test]
@@ -74,10 +74,10 @@ fn a_lab_may_use_the_testers_constants_and_learns_what_is_not_judged() {
 fn a_lab_fails_where_the_tester_would_fail_it() {
     let folder = with_tester();
     for (mistake, part, words) in [
-        ("uncommitted", 'B', "this follower never applies the committed entry 1"),
-        ("unapplied", 'B', "this follower never applies the committed entry 2"),
+        ("uncommitted", 'B', "this follower never applies committed entry 1"),
+        ("unapplied", 'B', "this follower never applies committed entry 2"),
         ("value", 'B', "labrpc ignores a method that returns a value"),
-        ("make", 'B', "deadlock: Make has not returned"),
+        ("make", 'B', "deadlock: Make has been blocked"),
         ("dummy", 'D', "it has applied index 0"),
     ] {
         let test = format!("test . --part {part} --runs 1 --nodes 3 --faults none");
@@ -91,7 +91,10 @@ fn a_lab_fails_where_the_tester_would_fail_it() {
 fn a_lab_without_snapshots_may_apply_index_0_but_does_not_pass_part_d() {
     for test in ["test . --runs 1 --faults none", "test . --runs 1 --faults none --part D"] {
         let (report, _) = with_tester().go_output(test, "unfinished", 2);
-        assert_has(&report, &["part C (persistence) passes, but part D (snapshots) is not begun"]);
+        assert_has(
+            &report,
+            &["part C (persistence) passes, but you don't seem to have started part D (snapshots)"],
+        );
     }
 }
 
@@ -114,12 +117,15 @@ fn split_votes_fail_a_lab_only_if_they_go_on() {
     let test = "test . --part A --runs 60 --nodes 3 --faults none";
     assert_has(&folder.go_output(test, "coarse", 0).0, &["stalled by chance, with ", "split vote"]);
     let (report, _) = folder.go_output(test, "lockstep", 1);
-    assert_has(&report, &["liveness breaks", "split votes: several candidates ran in one term"]);
+    assert_has(
+        &report,
+        &["liveness was violated", "split votes: several candidates ran in the same term"],
+    );
 }
 
 #[test]
 #[ignore = "needs Go"]
 fn a_stall_that_ends_but_recurs_with_other_seeds_fails() {
     let (report, _) = with_elections().go_output("test . --part A --runs 20", "sleepy", 1);
-    assert_has(&report, &["liveness breaks", "but there's no leader"]);
+    assert_has(&report, &["liveness was violated", "but there's no leader"]);
 }

@@ -44,8 +44,8 @@ for _ in range(50): print("[]")"#,
          `{'dest': 'n2'}`.",
         "n1: line 5 of its output is a message to `n0`, which does not exist. The nodes are n1 to \
          n3.",
-        "n1: line 6 of its output answers a client without `in_reply_to`",
-        "n1: line 7 of its output is longer than 4 MB. Further problems of this process are not \
+        "n1: line 6 of its output responds to a client without `in_reply_to`",
+        "n1: line 7 of its output is longer than 4 MB. Further problems with this process won't be \
          reported.",
     ];
     assert_eq!(problems.len(), wanted.len(), "{problems:#?}");
@@ -60,7 +60,7 @@ async fn a_node_that_crashes_says_why_and_can_be_restarted() {
     let nodes =
         first_node_does("if not os.listdir(folder): open(folder + '/was', 'w'); oops").await;
     nodes.sees("\"ended\"", 1).await;
-    let said = "exit status 1, after `NameError: name 'oops' is not defined";
+    let said = "exit status 1, after printing `NameError: name 'oops' is not defined";
     let is_end = |event: &TraceEventKind| match event {
         TraceEventKind::Ended { node: 1, said: reason } => reason.starts_with(said),
         _ => false,
@@ -76,8 +76,8 @@ async fn a_node_that_crashes_says_why_and_can_be_restarted() {
 #[ignore = "needs Python and Node.js"]
 async fn a_flood_is_slowed_down() {
     for (line, wanted) in [
-        ("send('lin-tso', type='ts')", "floods the network at line"),
-        ("log('x' * 5_000); sys.stderr.write('\\n' * 5_000)", "floods stderr at line"),
+        ("send('lin-tso', type='ts')", "flooding the network at line"),
+        ("log('x' * 5_000); sys.stderr.write('\\n' * 5_000)", "flooding stderr at line"),
     ] {
         let nodes = first_node_does(&format!("while True: {line}")).await;
         nodes.sees(wanted, 1).await;
@@ -94,7 +94,7 @@ async fn a_node_that_never_answers_init_does_not_stop_the_others() {
         Options { patience: Duration::from_secs(3), ..options(program, folder) }
     })
     .await;
-    nodes.sees(r#""node":3,"sentence":"it has not answered `init`, line 1 of its input"#, 1).await;
+    nodes.sees(r#""node":3,"sentence":"it didn't respond to `init` (line 1 of its input"#, 1).await;
 }
 
 #[tokio::test]
@@ -116,11 +116,15 @@ async fn a_program_that_does_not_start_is_explained() {
         file.display().to_string()
     };
     for (command, patience, wanted) in [
-        ("no-such-program-here", 60_000, "There is no program no-such-program-here."),
+        ("no-such-program-here", 60_000, "Can't find the program no-such-program-here."),
         (&file("my raft.py"), 60_000, "Try \"python3 '"),
         (&file("raft"), 60_000, "is not executable"),
-        ("sh -c 'echo oh no >&2; exit 3'", 60_000, "n1 has ended: exit status 3, after `oh no`."),
-        ("sleep 600", 100, "n1: it has not answered `init`"),
+        (
+            "sh -c 'echo oh no >&2; exit 3'",
+            60_000,
+            "n1 exited: exit status 3, after printing `oh no`.",
+        ),
+        ("sleep 600", 100, "n1: it didn't respond to `init`"),
     ] {
         let options = options(NodeCommand::parse(command).unwrap(), &folder);
         let patience = Duration::from_millis(patience);

@@ -198,10 +198,7 @@ fn a_stale_read_is_paired_with_the_write_that_it_has_missed() {
         (1..).zip(history).map(|(at, what)| TraceEvent { at: Time::from_micros(at), what });
     let found = Observation::of_events(events.collect()).unwrap().contradictions();
     let facts: Vec<_> = found[0].facts.iter().map(|it| (it.made_by.events, &*it.title)).collect();
-    assert_eq!(
-        facts,
-        [(3, "`set 0 1` is answered: success"), (7, "`get 0` is answered: Key not found")]
-    );
+    assert_eq!(facts, [(3, "`set 0 1` returns: success"), (7, "`get 0` returns: Key not found")]);
 }
 
 #[tokio::test]
@@ -249,12 +246,12 @@ async fn each_judge_rejects_a_wrong_program() {
     use Workload::{Broadcast, Echo, GCounter, UniqueIds};
     let acknowledges = |fields: &str| format!("reply(type=kind + '_ok', {fields})");
     let wrong = [
-        (Echo, acknowledges("echo='hello'"), "echo", "echoes \"hello\" instead of", 1),
-        (Echo, "reply(type='init_ok')".to_string(), "echo", "with the type \"init_ok\"", 1),
-        (UniqueIds, acknowledges("id=[me]"), "unique-ids", "is generated twice", 2),
-        (Broadcast, acknowledges("messages=[]"), "broadcast", "still lacks", 2),
+        (Echo, acknowledges("echo='hello'"), "echo", "echoed \"hello\" instead of", 1),
+        (Echo, "reply(type='init_ok')".to_string(), "echo", "unexpected type \"init_ok\"", 1),
+        (UniqueIds, acknowledges("id=[me]"), "unique-ids", "was generated twice", 2),
+        (Broadcast, acknowledges("messages=[]"), "broadcast", "is still missing", 2),
         (Broadcast, acknowledges("messages=[-1]"), "broadcast", "-1, which nobody sent", 1),
-        (GCounter, acknowledges("value=0"), "g-counter", "still reads 0", 2),
+        (GCounter, acknowledges("value=0"), "g-counter", "still returns 0", 2),
         (GCounter, acknowledges("value=10**9"), "g-counter", "have added at most", 1),
     ];
     let rejected = wrong.map(async |(workload, lines, property, words, facts)| {
@@ -279,7 +276,7 @@ async fn a_program_that_serves_nobody_or_crashes_fails() {
     let wrong = [
         ("", "no write succeeded before the first fault", 1),
         ("else: reply(type='error', code=11)", "no write succeeded before the first fault", 1),
-        ("else: sys.exit(3)", "ended by itself: exit status 3", 120),
+        ("else: sys.exit(3)", "exited unexpectedly: exit status 3", 120),
     ];
     let failed = wrong.map(async |(line, words, patience)| {
         let plan = Plan { patience, ..plan(LONG, Workload::LinKv, "none") };
@@ -393,13 +390,13 @@ fn the_exit_status_tells_a_pass_from_a_command_that_is_not_possible() {
     let impossible: [(&[&str], &str); 9] = [
         (&["--storm", "1"], "--on"),
         (&["--storm", "1", "--on", "kvorum"], "kvorum swarm"),
-        (&["--storm", "1", "--on", "no-such-program"], "There is no program"),
+        (&["--storm", "1", "--on", "no-such-program"], "Can't find the program"),
         (&["--storm", "1", "--on", &echo, "story.kvorum"], "cannot be used with"),
         (&["--storm", "1", "--on", &echo, "--faults", "kil"], "`kil` is not a fault"),
-        (&["--storm", "1", "--on", &echo, "--faults", "tear"], "fault tear. It can use kill, "),
+        (&["--storm", "1", "--on", &echo, "--faults", "tear"], "`tear` fault. It supports kill, "),
         (&["--storm", "1", "--on", &echo, "--save", "no/such.trace"], "can't be written"),
-        (&["--storm", "1", "--on", "etcd", "--workload", "echo"], "only the workload lin-kv"),
-        (&["--storm", "1", "--on", "etcd", "--faults", "wipe"], "can't use the fault wipe"),
+        (&["--storm", "1", "--on", "etcd", "--workload", "echo"], "Only the lin-kv workload"),
+        (&["--storm", "1", "--on", "etcd", "--faults", "wipe"], "doesn't support the `wipe` fault"),
     ];
     for (words, why) in impossible {
         let (status, said) = run(&folder, words);

@@ -135,7 +135,7 @@ fn shrinks(from: &str, to: &str, seeds: &str, said: &str) -> Workspace {
     let dir = Workspace::changed(RAFT, from, to);
     let found = dir.says(&format!("swarm --seeds {seeds} --shrink --save found.trace"), 1);
     let script = &found[found.find("\ncluster ").expect("a script")..];
-    let (script, rest) = script.split_once("# Play it with: kvorum run --on").expect("its end");
+    let (script, rest) = script.split_once("# Run it with: kvorum run --on").expect("its end");
     assert!(script.lines().filter(|line| line.starts_with("at ")).count() <= 12, "{found}");
     assert_has(rest, &[said]);
     let violation = rest.lines().find_map(|line| line.strip_prefix("# at ")?.split_once(": "));
@@ -227,9 +227,9 @@ fn a_breach_of_the_protocol_is_named_with_node_and_line() {
         ("print('hello')", &[line, "`hello`", "input:  {"]),
         ("send('lin-kv', type='read')", &[line, "service"]),
         ("send('c9', type='write_ok', in_reply_to=1)", &[line, "`in_reply_to`"]),
-        ("answer = {'type': 'read_ok'}", &[line, "no answer to `set a 1`"]),
-        ("send('c0', type='done', next_tick=-1)", &[line, "can't be read"]),
-        ("send('c0', type='done', log=[], log_kept=2)", &[line, "`log_kept` 2"]),
+        ("answer = {'type': 'read_ok'}", &[line, "not a valid response to `set a 1`"]),
+        ("send('c0', type='done', next_tick=-1)", &[line, "can't be parsed"]),
+        ("send('c0', type='done', log=[], log_kept=2)", &[line, "`log_kept` to 2"]),
         ("print('x' * 6_000_000)", &["n1: before line 3", "more than 5 MB"]),
     ];
     for (breach, parts) in breaches {
@@ -239,7 +239,7 @@ fn a_breach_of_the_protocol_is_named_with_node_and_line() {
     assert_has(&real_time.says("swarm", 2), &["line 1 of its output", "only in real time"]);
     assert_has(
         &Workspace::new("import nowhere").says("swarm", 2),
-        &["has ended", "stderr: ModuleNot"],
+        &["process exited", "stderr: ModuleNot"],
     );
     assert_has(&Workspace::new(store()).plays("delete a", 2), &["no delete"]);
 }
@@ -279,6 +279,6 @@ fn a_script_cannot_replace_the_processes_with_javascript() {
     for nodes in ["", "leader"] {
         let script = format!("cluster 1 seed 1\nprogram {nodes} example paxos\nwait 1s");
         let said = Workspace::new(store()).plays(&script, 2);
-        assert_has(&said, &["The command `program` does not work with `--on`."]);
+        assert_has(&said, &["The `program` command cannot be used with `--on`."]);
     }
 }

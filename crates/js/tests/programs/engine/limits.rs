@@ -47,21 +47,21 @@ fn a_step_ends_whatever_the_program_does() {
     }
     expect![[r#"
         while (true) { }
-            3:12 the loops of a function have gone around 100,000 times in one step
+            3:12 a function reached the limit of 100,000 loop iterations in one step
         for (;;) { }
-            2:15 the loops of a function have gone around 100,000 times in one step
+            2:15 a function reached the limit of 100,000 loop iterations in one step
         for (let i = 0; i >= 0; i++) { }
-            3:21 the loops of a function have gone around 100,000 times in one step
+            3:21 a function reached the limit of 100,000 loop iterations in one step
         do { this.n = 1 } while (true)
-            3:10 the loops of a function have gone around 100,000 times in one step
+            3:10 a function reached the limit of 100,000 loop iterations in one step
         this.start(node)
-            3:15 functions have called each other 200 levels deep: the recursion has no end
+            3:15 function calls are nested 200 levels deep: check for infinite recursion
         const f = () => [1].forEach(f); f()
-            3:21 functions have called each other 200 levels deep: the recursion has no end
+            3:21 function calls are nested 200 levels deep: check for infinite recursion
         const f = (n) => n < 2 ? n : f(n - 1) + f(n - 2); f(50)
-            3:45 this step has no end, or does far too much
+            3:45 this step never ends or does too much work
         const f = (n) => [1, 2].map(() => n > 0 && f(n - 1)); f(50)
-            3:48 this step has no end, or does far too much
+            3:48 this step never ends or does too much work
         for (let i = 0; i < 20000; i++) node.setTimer("t" + i, 1)
             3:50 one step asks for more than 10000 things of its node
         node.send("n2", "x".repeat(2e6))
@@ -73,7 +73,7 @@ fn a_step_ends_whatever_the_program_does() {
         "x".padEnd(1e9)
             3:15 the lists or texts are too long for one step
         "x".repeat(1e5).replaceAll("x", "y".repeat(1e5))
-            3:47 the loops of a function have gone around 100,000 times in one step
+            3:47 a function reached the limit of 100,000 loop iterations in one step
         new Array(1e9).fill(0)
             3:24 the lists or texts are too long for one step
         Array.from({ length: 1e9 })
@@ -109,7 +109,7 @@ fn a_step_ends_whatever_the_program_does() {
 fn a_text_of_brackets_or_without_end_is_refused() {
     let deep = format!("({{ a: {}1{} }})", "[".repeat(5_000), "]".repeat(5_000));
     expect![[r#"
-        1:105 the brackets go more than 100 levels deep
+        1:105 brackets are nested more than 100 levels deep
     "#]]
     .assert_eq(&play(&deep, &[START]));
     let long = format!("({{ a: \"{}\" }})", "x".repeat(300_000));
@@ -138,7 +138,7 @@ fn a_text_can_not_grow_without_end() {
     ] {
         let outcome = start(body);
         assert!(
-            outcome.starts_with("4:") && outcome.contains("a text grows without"),
+            outcome.starts_with("4:") && outcome.contains("a string has grown"),
             "{body}: {outcome}"
         );
     }
@@ -151,7 +151,7 @@ fn measuring_texts_changes_neither_results_nor_places() {
     let expected = r#"{ a: [4, 0, 3, 1, "x2", "string", "xx", 4, 5, "xx", "xx", 4] }"#;
     assert_eq!(start(sums).trim(), expected);
     let outcome = start(&format!("{sums};\r\nfor (let i = 0; i < 25; i++) s += s"));
-    assert!(outcome.contains("a text grows"), "these sums are measured: {outcome}");
+    assert!(outcome.contains("string has grown"), "these sums are measured: {outcome}");
     assert_eq!(start("s = s + s; this.a.b.c()"), start("s = s - s; this.a.b.c()"));
 }
 

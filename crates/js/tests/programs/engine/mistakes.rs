@@ -48,20 +48,20 @@ fn a_text_that_is_no_program() {
         unterminated string literal
         1:1 the object needs parentheses around it: ({ … })
         2:1 the object needs parentheses around it: ({ … })
-        1:1 a program loads and exports nothing: it is one text with an object in parentheses, ({ … })
-        1:1 a program loads and exports nothing: it is one text with an object in parentheses, ({ … })
-        1:7 only the whole program can be a class: write its data as plain objects
+        1:1 `import` and `export` aren't supported: write one file with an object in parentheses, ({ … })
+        1:1 `import` and `export` aren't supported: write one file with an object in parentheses, ({ … })
+        1:7 only the program itself can be a class: use plain objects for its data
         the program must end with an object in parentheses: ({ start(node) { … } })
-        a program has one object in parentheses, and this text has several
-        1:1 outside of the object in parentheses, ({ … }), there can only be constants and functions
-        1:22 a step can't wait: leave out `async`, and go on when a message or a timer comes
+        a program must have one object in parentheses, but this one has several
+        1:1 only constants and functions are allowed outside the program's object, ({ … })
+        1:22 `async` isn't supported: continue in a message or timer handler instead
         1:11 an arrow function has no `this` here: write name(node) { … }
-        1:25 regular expressions may have no end: use `includes`, `indexOf` or `split`
-        1:25 write the number without `n`
-        1:25 write Math.pow(a, b): a ** b can differ from machine to machine
+        1:25 regular expressions can run too long: use `includes`, `indexOf`, or `split`
+        1:25 can't use BigInt: remove the `n`
+        1:25 use Math.pow(a, b), because the result of a ** b can vary between machines
         3:31 `)` is missing before `;`
         3:20 a comma or `)` is missing before `5`
-        5:9 `a` is already declared in line 3: keep one of the two
+        5:9 `a` is already declared on line 3: remove or rename one of them
     "#]].assert_eq(&check(&texts));
 }
 
@@ -82,15 +82,15 @@ fn a_class_that_could_keep_state_outside_of_its_fields() {
     ];
     expect![[r#"
         fine
-        2:5 Kvorum makes an object of the class for each node: leave out its name outside of the class
-        2:20 Kvorum makes an object of the class for each node: leave out its name outside of the class
-        1:7 a program's class has only a constructor, fields and methods with plain names: no `extends`, `static` or `#`
-        1:7 a program's class has only a constructor, fields and methods with plain names: no `extends`, `static` or `#`
-        1:7 a program's class has only a constructor, fields and methods with plain names: no `extends`, `static` or `#`
-        1:32 a step can't wait: leave out `async`, and go on when a message or a timer comes
-        2:7 only the whole program can be a class: write its data as plain objects
+        2:5 don't refer to the class outside its body: Kvorum creates an instance for each node
+        2:20 don't refer to the class outside its body: Kvorum creates an instance for each node
+        1:7 the class can only have a constructor, fields, and methods, without `extends`, `static`, `#`, or computed names
+        1:7 the class can only have a constructor, fields, and methods, without `extends`, `static`, `#`, or computed names
+        1:7 the class can only have a constructor, fields, and methods, without `extends`, `static`, `#`, or computed names
+        1:32 `async` isn't supported: continue in a message or timer handler instead
+        2:7 only the program itself can be a class: use plain objects for its data
         1:50 `this.next` is a function: texts, numbers, lists, objects, Map and Set can be kept and sent
-        3:19 `count` can't be changed: it belongs to the program, and a node remembers what is in `this`
+        3:19 `count` is read-only: keep data that changes in a field of `this`
     "#]].assert_eq(&check(&texts));
 }
 
@@ -109,15 +109,15 @@ fn what_would_be_shared_by_all_nodes() {
         "const a = Math.max(1, 2), b = new Map([[1, 2]]), c = Object.keys({ a });\n({})",
     ];
     expect![[r#"
-        1:5 `count` would change for all nodes at once: use `const`, or a field of the object, `this.count`
-        1:5 `count` would change for all nodes at once: use `const`, or a field of the object, `this.count`
-        1:53 nothing of a program runs before its node starts: call this in `start`, or write the result here
-        1:21 a constant can't be calculated: write a function
-        1:13 this name has a meaning in JavaScript: take another one
-        outside of the object in parentheses, ({ … }), there can only be constants and functions
-        1:27 nothing of a program runs before its node starts: call this in `start`, or write the result here
-        2:8 nothing of a program runs before its node starts: call this in `start`, or write the result here
-        1:21 nothing of a program runs before its node starts: call this in `start`, or write the result here
+        1:5 `count` would be shared by all nodes: make it a `const`, or use a field such as `this.count`
+        1:5 `count` would be shared by all nodes: make it a `const`, or use a field such as `this.count`
+        1:53 this call can't run before the node starts: move it into `start`, or replace it with its result
+        1:21 a constant can't have getters or setters: use a function
+        1:13 this name has a special meaning in JavaScript: choose another one
+        only constants and functions are allowed outside the program's object, ({ … })
+        1:27 this call can't run before the node starts: move it into `start`, or replace it with its result
+        2:8 this call can't run before the node starts: move it into `start`, or replace it with its result
+        1:21 this call can't run before the node starts: move it into `start`, or replace it with its result
         fine
     "#]].assert_eq(&check(&texts));
 }
@@ -151,20 +151,20 @@ fn nothing_outside_of_the_memory_changes() {
         outcome += &play(&text, &[START]);
     }
     expect![[r#"
-        3:18 `limit` is not declared: write `let limit`, or `this.limit` for what the node remembers
-        3:18 `low` can't be changed: it belongs to the program, and a node remembers what is in `this`
-        3:33 `0` can't be changed: it belongs to the program, and a node remembers what is in `this`
+        3:18 `limit` is not declared: write `let limit`, or use `this.limit` to keep it between steps
+        3:18 `low` is read-only: keep data that changes in a field of `this`
+        3:33 `0` is read-only: keep data that changes in a field of `this`
         3:27 a constant can't be changed
         3:29 a constant can't be changed
-        3:18 `count` can't be changed: it belongs to the program, and a node remembers what is in `this`
-        3:18 `x` can't be changed: it belongs to the program, and a node remembers what is in `this`
+        3:18 `count` is read-only: keep data that changes in a field of `this`
+        3:18 `x` is read-only: keep data that changes in a field of `this`
         3:18 cannot redefine property: toString
-        3:18 `PI` can't be changed: it belongs to the program, and a node remembers what is in `this`
-        3:18 `start` can't be changed: it belongs to the program, and a node remembers what is in `this`
+        3:18 `PI` is read-only: keep data that changes in a field of `this`
+        3:18 `start` is read-only: keep data that changes in a field of `this`
         3:18 `node.leader` can't be set: what a node remembers is in `this`
         3:18 `globalThis` is not declared
-        3:66 `next` can't be changed: it belongs to the program, and a node remembers what is in `this`
-        3:31 `low` can't be changed: it belongs to the program, and a node remembers what is in `this`
+        3:66 `next` is read-only: keep data that changes in a field of `this`
+        3:31 `low` is read-only: keep data that changes in a field of `this`
         3:22 `Function` is not declared
         3:39 a text can't be run as a program
     "#]].assert_eq(&outcome);
@@ -212,7 +212,7 @@ fn what_the_node_can_not_do() {
         throw new TypeError("a type")
             6:11 a type
         throw { a: 1 }
-            6:11 an object was thrown: throw new Error("…") says more
+            6:11 an object was thrown: use new Error("…") to give it a message
         throw undefined
             6:11 undefined was thrown
         node.send("n9", 1)
@@ -272,9 +272,9 @@ fn what_goes_wrong_in_javascript() {
         this.add(1)
             6:13 `this.add` is not a function
         help()
-            2:3 `this` is undefined here: write the inner function as (x) => …, which keeps it
+            2:3 `this` is undefined here: use an arrow function, (x) => …, to keep the outer `this`
         x = 1
-            6:5 `x` is not declared: write `let x`, or `this.x` for what the node remembers
+            6:5 `x` is not declared: write `let x`, or use `this.x` to keep it between steps
         this.x = y
             6:14 `y` is not declared
         const a = 1; a = 2
@@ -282,15 +282,15 @@ fn what_goes_wrong_in_javascript() {
         for (const entry of this.log) { }
             6:25 `this.log` is undefined or null here
         const [a] = 5
-            6:17 `5` is no list here
+            6:17 `5` is not iterable
         const { a } = this.log
             6:19 `this.log` is undefined or null here
         [1].forEach(function () { this.x = 1 })
-            6:31 `this` is undefined here: write the inner function as (x) => …, which keeps it
+            6:31 `this` is undefined here: use an arrow function, (x) => …, to keep the outer `this`
         Date.now()
-            6:5 there is no `Date` here: the node's clock is `node.now`
+            6:5 `Date` isn't available: use `node.now` to get the time
         setTimeout(() => 1, 5)
-            6:5 there is no `setTimeout` here: a node sets a timer with `node.setTimer(name, ms)`
+            6:5 `setTimeout` isn't available: use `node.setTimer(name, ms)` instead
         null.x = 1
             6:5 `null` is undefined or null here
         [3, 1].sort((a, b) => a.x.y)
@@ -320,7 +320,7 @@ fn a_value_that_is_undefined_is_named_only_where_it_is_known() {
     ];
     let said = run(&bodies);
     let sentences: Vec<&str> = said.lines().filter(|line| line.contains('`')).collect();
-    let pattern = "a pattern such as `{ a, b }` or `[a, b]` gets undefined, which has no parts";
+    let pattern = "can't destructure undefined with a pattern such as `{ a, b }` or `[a, b]`";
     let expected = [
         "`e[at - 1]` is undefined or null here",
         pattern,

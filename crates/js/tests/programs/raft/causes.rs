@@ -28,7 +28,7 @@ fn lines(explanation: &Explanation) -> Vec<u32> {
 fn the_comparison_behind_a_variable_comes_first() {
     let (step, why) = explained_edit("big-switch", ("lastLogTerm > my", "lastLogTerm >= my"));
     assert_eq!((step.lines[0].0, why.causes[0].line), (91, 88), "{why:?}");
-    assert_eq!(why.causes[0].part, "this gave true");
+    assert_eq!(why.causes[0].part, "this evaluated to true");
     assert!(why.causes[0].text.starts_with("const upToDate = "), "{why:?}");
 }
 
@@ -121,7 +121,7 @@ fn a_condition_that_skips_a_save_is_named() {
 fn a_commit_of_an_unsaved_entry_is_traced_to_its_append() {
     let edit = ("action });\n      this.writeToDisk(node);", "action });\n");
     let (_, why) = explained_edit("ticking-class", edit);
-    assert!(says(&why, "and has not saved it"), "{why:?}");
+    assert!(says(&why, "but hasn't saved it"), "{why:?}");
     assert_eq!(why.causes[0].line, 77, "{why:?}");
 }
 
@@ -131,7 +131,7 @@ fn votes_of_an_earlier_election_are_traced_to_the_beginning_of_this_one() {
     let counts_itself = ("this.votes.add(from);", "this.votes.add(from).add(node.id);");
     let edits = [("this.votes = new Set([node.id]);", ""), counts_itself];
     let (_, why) = explained(&edited(raft("big-switch"), &edits));
-    assert!(says(&why, "and left `votes` as it was"), "{why:?}");
+    assert!(says(&why, "without resetting `votes`"), "{why:?}");
     assert_eq!(why.causes[0].line, 58, "{why:?}");
 }
 

@@ -87,7 +87,7 @@ fn a_false_number_is_traced_to_the_leaders_line_that_set_it() {
     let edit = (right, "success) {\n      this.matchIndex[from] = this.lastLogIndex();");
     assert_says(
         &traced(LAB_CLASS, edit, "[from] = this.lastLogIndex()"),
-        "does not have its entry",
+        "doesn't have the leader's entry",
     );
 }
 
@@ -120,9 +120,9 @@ fn a_message_from_a_helper_is_traced_to_the_line_that_made_it() {
 fn an_old_read_says_whether_its_leader_was_new_or_deposed() {
     let edit = ("Math.max(this.volatile.commit, l.noopIndex)", "this.volatile.commit");
     let why = traced(SMALL_BATCHES, edit, "const index = this.volatile.commit");
-    assert_says(&why, "has not yet committed an entry of its term");
+    assert_says(&why, "hasn't yet committed an entry from its own term");
     let why = traced(READY_LOOP, ("if (read.ctx <= m.ctx) ", ""), "read.acks.add(from)");
-    assert_says(&why, "answers as the leader of term");
+    assert_says(&why, "is responding as the leader of term");
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_snapshot_is_traced_to_the_lines_that_made_and_restored_it() {
 #[test]
 fn an_answer_for_a_replaced_entry_is_named() {
     let why = traced(LOG_MODULE, ("this.pending_writes.clear();", ""), "this.pending_writes.set(");
-    assert_says(&why, "although another entry had replaced it");
+    assert_says(&why, "even though the request's entry had been overwritten");
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn a_tail_that_survives_a_conflicting_snapshot_breaks_no_commit() {
 #[test]
 fn a_stall_names_the_lines_of_the_exchange_that_repeats() {
     let why = traced(READY_LOOP, ("prev < base.index", "prev <= base.index"), "prev <= base.index");
-    assert_says(&why, "but stays at 0 of its");
+    assert_says(&why, "but is stuck at 0 of the leader's");
 }
 
 #[test]
@@ -199,7 +199,7 @@ fn a_vote_that_a_shared_function_clears_is_traced_to_its_call() {
 fn a_missing_save_is_placed_after_the_last_change() {
     let why =
         traced(ROLE_TABLES, ("restore(s);\n    persist(s, node);", "restore(s);"), "restore(s);");
-    assert_eq!(why.causes[0].part, "no save follows this");
+    assert_eq!(why.causes[0].part, "nothing is saved after this");
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn a_follower_that_does_not_confirm_a_snapshot_again_is_found() {
     let edit =
         ("<= this.commitIndex) return node.send(from, reply);", "<= this.commitIndex) return;");
     let why = traced(LAB_CLASS, edit, "prevLogIndex < this.lastIncludedIndex");
-    assert_says(&why, "but stays at");
+    assert_says(&why, "but is stuck at");
     assert_eq!(why.causes.len(), 2, "{why:?}");
 }
 
@@ -290,13 +290,13 @@ fn a_snapshot_must_not_replace_later_applied_entries() {
 #[test]
 fn a_missing_timer_is_traced_to_the_change_of_role() {
     let edit = ("if (this.role === \"leader\") this.resetElection(node);", "");
-    assert_says(&traced(GO_LAB, edit, "this.role = \"follower\";"), "and set no timer then");
+    assert_says(&traced(GO_LAB, edit, "this.role = \"follower\";"), "without setting a timer");
 }
 
 #[test]
 fn a_snapshot_that_leaves_a_field_behind_is_traced_to_the_line_beside_it() {
     let why = traced(FUNCTIONS, ("s.applied = s.disk.offset;", ""), "s.commit = s.disk.offset;");
-    assert_says(&why, "and left `applied` as it was");
+    assert_says(&why, "without updating `applied`");
     // Each read begins another exchange without end, so the flood comes soon.
     let writes = (1..=15).map(|it| format!("set k {it} via n1\n")).collect::<String>();
     let reads = (1..=90).map(|it| format!("as c{it} get k from n1 &\n")).collect::<String>();
@@ -321,14 +321,14 @@ fn an_index_beyond_the_log_is_traced_to_the_hint_or_the_election() {
     assert!(why.causes[0].text.contains("retry: top(d) + 1"), "{why:?}");
     let right = "this.nextIndex[p] = this.last().index + 1;";
     let wrong = format!("if (!(p in this.nextIndex)) {right}");
-    assert_says(&traced(GO_LAB, (right, &wrong), &wrong), "left from an earlier term");
+    assert_says(&traced(GO_LAB, (right, &wrong), &wrong), "left over from an earlier term");
 }
 
 #[test]
 fn a_stale_read_is_traced_to_acknowledgments_of_an_earlier_term() {
     let edit =
         ("this.ackedSeq[p] = 0;", "this.seq = 0; if (!(p in this.ackedSeq)) this.ackedSeq[p] = 0;");
-    assert_says(&traced(GO_LAB, edit, edit.1), "left from an earlier term");
+    assert_says(&traced(GO_LAB, edit, edit.1), "left over from an earlier term");
 }
 
 #[test]
