@@ -30,8 +30,8 @@ impl fmt::Display for UnknownBehavior {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "this run needs a newer version of Kvorum (it has behavior {}, and this version plays \
-             up to {}): reload the page, or install the new version",
+            "this run needs a newer version of Kvorum (it uses simulation version {}, but this \
+             release only supports up to {}), so reload the page or upgrade Kvorum",
             self.0,
             Behavior::NEWEST
         )

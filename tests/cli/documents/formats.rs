@@ -43,7 +43,7 @@ fn the_formats_document_has_examples_that_other_readers_can_read() {
     assert!(Assignment::parse(&assignment).is_ok() && Answer::parse(&answer).is_ok());
 
     let said = Bookmark {
-        introduction: Introduction::new("Who leads?", "Look at n2."),
+        introduction: Introduction::new("Who is the leader?", "Look at n2."),
         start: LinkStart::Beginning,
         ..bookmark
     };
@@ -131,7 +131,7 @@ fn assignment() -> Assignment {
     let known = |id: &str| Task::Known(Slug::new(id).expect("an id"));
     Assignment {
         title: "Elections".to_string(),
-        note: "Until Friday".to_string(),
+        note: "Due Friday".to_string(),
         parts: vec![known("first-election"), known("quiet-election")],
         locks_solutions: false,
     }

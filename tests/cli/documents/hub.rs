@@ -23,10 +23,10 @@ const MESSAGES: &str = "docs/reference/hub-messages.md";
 fn the_hubs_document_has_the_messages_of_the_code() {
     let [of_terminals, of_pages] = limits_of_the_hub();
     let of_terminals = format!(
-        "{of_terminals}\n| The length of a key, in bytes. It can't be empty. | {} |\n\
-        | The length of a value, in bytes. | {} |\n\
-        | The number of keys. | {MAX_STORE_KEYS} |\n\
-        | The length of all keys and values together, in bytes. | {MAX_STORE_BYTES} |",
+        "{of_terminals}\n| The size of a key, in bytes. A key can't be empty. | {} |\n\
+        | The size of a value, in bytes. | {} |\n\
+        | The number of keys in the store. | {MAX_STORE_KEYS} |\n\
+        | The total size of all keys and values, in bytes. | {MAX_STORE_BYTES} |",
         Key::MAX_BYTES,
         Value::MAX_BYTES
     );
@@ -35,7 +35,7 @@ fn the_hubs_document_has_the_messages_of_the_code() {
         ("bytes", bytes_of_a_message()),
         ("examples", examples()),
         ("limits", of_pages),
-        ("version", format!("The version of the messages is {}.", kvorum_hub_protocol::VERSION)),
+        ("version", format!("The current protocol version is {}.", kvorum_hub_protocol::VERSION)),
     ];
     assert_made(MESSAGES, &parts);
     read_examples();
@@ -67,7 +67,7 @@ fn terminal() -> String {
         let CurlAnswer { status, body } = ask(&mut playground, path);
         vec![code(path), status.to_string(), code(&body)]
     };
-    table(&["request", "status", "answer"], paths.into_iter().map(row))
+    table(&["Request", "Status", "Response"], paths.into_iter().map(row))
 }
 
 fn ask(playground: &mut Playground, request: &str) -> CurlAnswer {
@@ -97,18 +97,18 @@ fn bytes_of_a_message() -> String {
         FromParticipant::Join { id: "7f3a".to_string(), name: "Ada".to_string(), client: None };
     let version = message.since().to_le_bytes();
     let pieces: [(&[u8], &str); 7] = [
-        (&version, "the version that introduced this message, least significant byte first"),
-        (&[0], "the variant: `Join` is number 0 of `FromParticipant`"),
-        (&[4], "`id` has 4 bytes"),
-        (b"7f3a", "`id`"),
-        (&[3], "`name` has 3 bytes"),
-        (b"Ada", "`name`"),
-        (&[0], "`client` is not there"),
+        (&version, "The version that introduced this message, least significant byte first"),
+        (&[0], "The index of the `Join` variant in `FromParticipant`"),
+        (&[4], "The length of `id`, in bytes"),
+        (b"7f3a", "The contents of `id`"),
+        (&[3], "The length of `name`, in bytes"),
+        (b"Ada", "The contents of `name`"),
+        (&[0], "The value of `client`, which is `None`"),
     ];
     let whole: Vec<u8> = pieces.iter().flat_map(|(bytes, _)| bytes.to_vec()).collect();
     assert_eq!(whole, kvorum_hub_protocol::write(&message));
     let rows = pieces.map(|(bytes, meaning)| vec![code(&hex(bytes)), meaning.to_string()]);
-    table(&["bytes", "meaning"], rows)
+    table(&["Bytes", "Meaning"], rows)
 }
 
 fn example<T: Message + Debug>(name: &str, message: &T) -> Vec<String> {
@@ -133,7 +133,7 @@ fn examples() -> String {
         example("ToParticipant", &ToParticipant::Answer { status: 200, body }),
         example("FromParticipant", &FromParticipant::Answer { question: 1, choice: 0 }),
     ];
-    table(&["type", "message", "bytes"], rows)
+    table(&["Type", "Message", "Bytes"], rows)
 }
 
 /// Decodes the document's examples with the types that the hub and the page use.

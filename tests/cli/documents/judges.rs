@@ -19,7 +19,7 @@ fn properties() -> String {
         let what = format!("**{}.** {}", property.title(), property.means());
         vec![code(property.name()), what, property.section().to_string()]
     };
-    let head = ["property", "what it demands", "source"];
+    let head = ["Property", "Description", "Source"];
     table(&head, Property::ALL.into_iter().map(row))
 }
 
@@ -28,14 +28,14 @@ fn rules() -> String {
         let name = if about.rule.on_by_default() {
             code(about.name)
         } else {
-            format!("{} (off at first)", code(about.name))
+            format!("{} (off by default)", code(about.name))
         };
         let famous =
             format!("[{}](../../content/counterexamples/{}.kvorum)", code(about.falls), about.name);
         let what = sentence(about.guards);
         vec![name, what, about.section.to_string(), famous]
     };
-    table(&["rule", "what it demands", "source", "what breaks"], Rule::TABLE.iter().map(row))
+    table(&["Rule", "Description", "Source", "Property at risk"], Rule::TABLE.iter().map(row))
 }
 
 /// Turns `no vote` into `No vote.`
@@ -62,8 +62,8 @@ fn modified() -> String {
         let modified = Recording::parse(&text).expect("a recording").modified();
         vec![
             code(line),
-            if modified.is_empty() { "no".to_string() } else { format!("yes: {modified}") },
+            if modified.is_empty() { "No".to_string() } else { format!("Yes ({modified})") },
         ]
     };
-    table(&["action", "modified"], lines.into_iter().map(row))
+    table(&["Action", "Marks the run as modified?"], lines.into_iter().map(row))
 }

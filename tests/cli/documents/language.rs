@@ -161,36 +161,32 @@ fn defaults() -> String {
     let election =
         format!("{} to {}, chosen at random", raft.election_timeout_min, raft.election_timeout_max);
     let rows = [
-        ("election timeout", election, "timing election"),
-        ("heartbeat", format!("every {}", raft.heartbeat_interval), "timing heartbeat"),
-        ("entries in one message", format!("at most {}", raft.max_batch), "timing batch"),
+        ("Election timeout", election, "timing election"),
+        ("Heartbeat interval", raft.heartbeat_interval.to_string(), "timing heartbeat"),
+        ("Entries per message", format!("Up to {}", raft.max_batch), "timing batch"),
+        ("Idle timeout for client sessions", cluster.session_lasts().to_string(), "timing session"),
         (
-            "time after which an unused client session ends",
-            cluster.session_lasts().to_string(),
-            "timing session",
-        ),
-        (
-            "clock drift that leases allow for",
+            "Clock drift tolerated by leases",
             format!("{}%", raft.clock_drift_percent),
             "timing drift",
         ),
         (
-            "latency of a message",
+            "Message latency",
             format!("{} to {}", link.latency_min, link.latency_max),
             "network latency",
         ),
-        ("time of a disk write", Disk::FSYNC.to_string(), "disk NODE fsync"),
-        ("snapshot", format!("after every {every} entries"), "snapshot every"),
+        ("Disk write latency", Disk::FSYNC.to_string(), "disk NODE fsync"),
+        ("Snapshot interval", format!("{every} entries"), "snapshot every"),
     ];
     let row = |(setting, default, command): (&str, String, &str)| {
         vec![setting.to_string(), default, code(command)]
     };
-    let table = table(&["setting", "default", "command"], rows.map(row));
+    let table = table(&["Setting", "Default", "Command"], rows.map(row));
     let repeats = |times: &usize| parse_command(&format!("repeat {times} {{ delete a }}")).is_ok();
     format!(
-        "{table}\nA cluster has at most {MAX_NODES} nodes. A key has at most {} bytes, and a \
-         value at most {} KiB.\nA client gives up on a request after {CLIENT_TIMEOUT} of cluster \
-         time. A `repeat` runs at most {} commands.",
+        "{table}\nA cluster can have up to {MAX_NODES} nodes. Keys are limited to {} bytes and \
+         values to {} KiB.\nA client gives up on a request after {CLIENT_TIMEOUT} of cluster \
+         time. A `repeat` block can run up to {} commands.",
         Key::MAX_BYTES,
         Value::MAX_BYTES / 1_024,
         (1..).take_while(repeats).count(),
@@ -202,7 +198,7 @@ fn expectations() -> String {
         Ok(Some(Command::Expect(expect))) => variant(&expect),
         other => panic!("{line}: {other:?}"),
     };
-    table(&["expectation", "what must be true"], kinds(items(SCRIPT, "Expect"), EXPECTATIONS, kind))
+    table(&["Expectation", "What must be true"], kinds(items(SCRIPT, "Expect"), EXPECTATIONS, kind))
 }
 
 fn counted() -> String {
@@ -215,7 +211,7 @@ fn counted() -> String {
             item.about.replace("`SLOW_WRITE_THRESHOLD`", &SLOW_WRITE_THRESHOLD.to_string()),
         ]
     };
-    table(&["number", "what it counts"], Metric::TABLE.iter().zip(items).map(row))
+    table(&["Name", "What it counts"], Metric::TABLE.iter().zip(items).map(row))
 }
 
 fn waits() -> String {
@@ -227,9 +223,10 @@ fn waits() -> String {
     let span =
         items("crates/script/src/wait.rs", "Wait").into_iter().filter(|item| item.name == "For");
     let all = span.chain(items("crates/script/src/wait.rs", "Condition")).collect();
-    let table = table(&["wait", "until"], kinds(all, WAITS, kind));
+    let table = table(&["Command", "When the wait ends"], kinds(all, WAITS, kind));
     format!(
-        "{table}\nWithout `for at most`, a script gives up after {} of cluster time.",
+        "{table}\nBy default, the script fails if the condition isn't met within {} of cluster \
+         time. Use `for at most` to set a different limit.",
         Wait::LIMIT
     )
 }
@@ -240,7 +237,7 @@ fn reads() -> String {
         assert_eq!(variant(&consistency), item.name);
         vec![code(consistency.name()), item.about]
     };
-    table(&["read", "what it sees"], Consistency::ALL.into_iter().zip(items).map(row))
+    table(&["Kind of read", "Description"], Consistency::ALL.into_iter().zip(items).map(row))
 }
 
 fn messages() -> String {
@@ -256,5 +253,5 @@ fn questions() -> String {
     // language does not.
     let mut all = items("crates/script/src/question.rs", "Question");
     all.retain(|item| !["Broken", "Field"].contains(&item.name.as_str()));
-    table(&["question", "what it explains"], kinds(all, QUESTIONS, kind))
+    table(&["Question", "What it explains"], kinds(all, QUESTIONS, kind))
 }

@@ -10,8 +10,8 @@ fn the_plans_of_the_page_are_listed() {
         vec![part.minute.to_string(), format!("*{}*", part.title()), part.prompt.to_string()]
     };
     let plan = |LecturePlan { minutes, parts, .. }: &LecturePlan| {
-        let title = format!("a class of {minutes} minutes");
-        table(&["minute", &title, "for the room"], parts.iter().map(row)) + "\n"
+        let title = format!("{minutes}-minute class");
+        table(&["Minute", &title, "Prompt for students"], parts.iter().map(row)) + "\n"
     };
     assert_made("docs/teach/class.md", &[("plans", LECTURE_PLANS.iter().map(plan).collect())]);
 }

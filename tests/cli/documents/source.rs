@@ -120,7 +120,7 @@ pub(crate) fn types(file: &str, names: &[&str]) -> String {
             vec![code(&name), holds, item.about.clone()]
         };
         let head =
-            if is_enum { ["variant", "holds", "meaning"] } else { ["field", "type", "meaning"] };
+            if is_enum { ["Variant", "Fields", "Meaning"] } else { ["Field", "Type", "Meaning"] };
         format!("#### {name}\n\n{}\n", table(&head, items.iter().map(row)))
     };
     names.iter().map(described).collect()
@@ -133,7 +133,7 @@ pub(crate) fn limits(file: &str, values: &[(&str, String)]) -> String {
     assert_eq!(names, values.iter().map(|(name, _)| *name).collect::<Vec<_>>());
     let rows = items.iter().zip(values);
     table(
-        &["limit", "value"],
+        &["Limit", "Value"],
         rows.map(|(item, (_, value))| vec![item.about.clone(), value.clone()]),
     )
 }

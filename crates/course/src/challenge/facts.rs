@@ -54,13 +54,13 @@ fn candidates(view: &View) -> Vec<(String, String)> {
     let mut add = |told: String, claim: String| all.push((told, claim));
     match view.summary.leader {
         Some(leader) => add(format!("{leader} is the leader"), format!("leader {leader}")),
-        None => add("Nobody leads".to_string(), "no leader".to_string()),
+        None => add("There is no leader".to_string(), "no leader".to_string()),
     }
     for (answer, told) in [
         ("ok", "The last request succeeded"),
-        ("none", "The last request was not answered in time"),
-        ("not-found", "The last request did not find its key"),
-        ("mismatch", "The last request found another value"),
+        ("none", "The last request timed out"),
+        ("not-found", "The last request didn't find the key"),
+        ("mismatch", "The last request found an unexpected value"),
     ] {
         add(told.to_string(), format!("answer {answer}"));
     }
@@ -74,7 +74,9 @@ fn candidates(view: &View) -> Vec<(String, String)> {
             _ => "follows",
         };
         let told = match standing {
-            _ if is_rival => "still believes that it leads",
+            _ if is_rival => "still believes it's the leader",
+            "leads" => "is a leader",
+            "follows" => "is a follower",
             "is candidate" => "is a candidate",
             standing => standing,
         };
@@ -96,9 +98,9 @@ fn candidates(view: &View) -> Vec<(String, String)> {
     add(format!("The learners are {}", names(true)), format!("learners {}", names(true)));
     add("All running nodes store the same data".to_string(), "agree".to_string());
     for property in kvorum_sim::check::Property::ALL {
-        add(format!("{property} is broken"), format!("violates {property}"));
+        add(format!("{property} is violated"), format!("violates {property}"));
     }
-    add("No property is broken".to_string(), "holds".to_string());
+    add("No property is violated".to_string(), "holds".to_string());
     all
 }
 
@@ -109,18 +111,16 @@ fn count(what: Metric, run: &Playthrough) -> Option<(String, GoalTiming, String)
     let (none, one, many) = match what {
         // A single leader is offered by name instead.
         Metric::Leaders if number < 2 => return None,
-        Metric::Leaders => ("", "", "nodes believe that they lead"),
+        Metric::Leaders => ("", "", "nodes believe they're the leader"),
         Metric::TermsWithLeader => ("", "term had a leader", "terms had a leader"),
         Metric::TermsWithoutLeader => (
             "No term ends without a leader",
             "term has ended without a leader",
             "terms have ended without a leader",
         ),
-        Metric::OverwrittenEntries => (
-            "No entry is replaced by another",
-            "entry was replaced by another",
-            "entries were replaced by others",
-        ),
+        Metric::OverwrittenEntries => {
+            ("No entry is overwritten", "entry was overwritten", "entries were overwritten")
+        }
         Metric::AcknowledgedWrites => ("", "write has succeeded", "writes have succeeded"),
         Metric::WritesSinceElection => (
             "",
@@ -134,9 +134,9 @@ fn count(what: Metric, run: &Playthrough) -> Option<(String, GoalTiming, String)
         ),
         Metric::FailedWrites => ("No write fails", "write has failed", "writes have failed"),
         Metric::StaleReads => (
-            "No read returns an old value",
-            "read returned an old value",
-            "reads returned an old value",
+            "No read returns a stale value",
+            "read returned a stale value",
+            "reads returned a stale value",
         ),
     };
     let name = what.name();
