@@ -220,7 +220,7 @@ fn a_search_says_what_it_took_the_fields_of_a_program_for() {
     let program = include_str!("../../crates/js/tests/programs/raft/data/own-names.js");
     let path = file("own-names.js", program).display().to_string();
     let (_, said) = done(&["swarm", "--program", &path, "--seeds", "2..3"]);
-    assert!(said.contains("Kvorum took `persistent.term` for the term, "), "{said}");
+    assert!(said.contains("Kvorum uses `persistent.term` as the term, "), "{said}");
     let (_, said) = done(&["swarm", "--program", &path, "--seeds", "2..3", "--json"]);
     assert!(said.contains(r#""commitIndex":"committed""#), "{said}");
 }

@@ -26,57 +26,60 @@ type Refusals = &'static [(&'static str, &'static str)];
 
 /// For all processes that Kvorum has started.
 const PROCESSES: Refusals = &[
-    ("clock", "the processes share the clock of this machine"),
-    ("cpu", "the processes share the processor of this machine"),
-    ("disk", "the processes share the disk of this machine"),
-    ("network", "the network's speed is set when the cluster is started"),
-    ("link", "links between real nodes can be cut, but have no other settings"),
-    ("clients", "for background clients on a real cluster, start it with `--storm`"),
-    ("chaos", "for random faults on a real cluster, start it with `--storm`"),
+    ("clock", "all of the processes share this machine's clock"),
+    ("cpu", "all of the processes share this machine's CPU"),
+    ("disk", "all of the processes share this machine's disk"),
+    ("network", "the network's speed can only be set when the cluster starts"),
+    ("link", "you can cut links between real nodes, but you can't configure them"),
+    ("clients", "to run background clients on a real cluster, start it with `--storm`"),
+    ("chaos", "to inject random faults into a real cluster, start it with `--storm`"),
 ];
 
 /// For every etcd, whether or not Kvorum started it.
 const ETCD: Refusals = &[
-    ("rule", "a real etcd always follows all rules of Raft: none can be switched off"),
+    ("rule", "you can't turn off Raft's rules in a real etcd cluster"),
     ("snapshot", "etcd itself decides when to take a snapshot"),
-    ("timing hold", "etcd's timers are set when it is started"),
-    ("program", "the nodes of this cluster run etcd"),
+    ("timing hold", "etcd's timers can only be set when it starts"),
+    ("program", "the nodes in this cluster can only run etcd"),
 ];
 
 const STARTED_ETCD: Refusals = &[
     (
         "timeout",
-        "a real election timer can't be made to run out: pause or kill the leader, and wait",
+        "you can't force a real election timer to fire; pause or kill the leader and wait instead",
     ),
-    ("duplicate", "a real connection delivers each message once"),
-    ("demote", "etcd can't demote a member: remove it, then add it as a learner"),
-    ("members", "etcd changes one member at a time: add and remove them"),
+    ("duplicate", "a real connection delivers each message only once"),
+    ("demote", "etcd can't demote a member; remove it and add it as a learner instead"),
+    ("members", "etcd changes one member at a time, so use `add` and `remove`"),
 ];
 
 const PROGRAM: Refusals = &[
-    ("rule", "the nodes run a program, which has its own rules: change its code"),
-    ("timeout timing hold", "the program keeps its own timers"),
-    ("snapshot", "Maelstrom's protocol has no request for a snapshot"),
-    ("transfer", "Maelstrom's protocol has no request to transfer leadership"),
+    ("rule", "the nodes run a custom program, so edit its code to change the rules"),
+    ("timeout timing hold", "the program manages its own timers"),
+    ("snapshot", "Maelstrom's protocol doesn't support snapshot requests"),
+    ("transfer", "Maelstrom's protocol doesn't support leadership transfers"),
     ("add remove demote members", "Maelstrom's protocol has no change of members"),
     ("delete", "Maelstrom's protocol has no delete"),
-    ("program", "the program is chosen when the cluster is started"),
+    ("program", "you can't change the program after the cluster has started"),
 ];
 
 const ENDPOINTS: Refusals = &[
     (
         "kill wipe restart pause resume timeout clock cpu disk",
-        "Kvorum did not start this cluster, and leaves its processes and machines alone",
+        "Kvorum didn't start this cluster, so it doesn't control its processes or machines",
     ),
     (
         "partition heal cut mend network link drop delay deliver duplicate",
-        "Kvorum sees this cluster only through its API: its messages can't be reached",
+        "Kvorum only has access to this cluster's API, so it can't intercept its messages",
     ),
     (
         "add remove demote members",
         "Kvorum does not change the members of a cluster that it did not start",
     ),
-    ("clients chaos", "Kvorum puts no load or faults on a cluster that it did not start"),
+    (
+        "clients chaos",
+        "Kvorum won't generate load or inject faults in a cluster that it didn't start",
+    ),
 ];
 
 const READ_ONLY: Refusals = &[(
@@ -84,7 +87,7 @@ const READ_ONLY: Refusals = &[(
     "Kvorum only reads this cluster: to change it, start Kvorum with `--write`",
 )];
 
-const RECORDING: &str = "these are the logs of a past run, so you can't change it";
+const RECORDING: &str = "this run was imported from logs, so you can't change it";
 
 /// Tells the page to disable every action, since a past run can't be changed.
 pub(super) fn permit_nothing(why: &str) -> Permission {
@@ -109,14 +112,15 @@ impl System {
     /// Tells the page which actions to disable.
     pub(super) fn permission(self) -> Permission {
         let why = match self {
-            Self::Etcd => "a real etcd can't do this",
-            Self::Program => "this can't be done to the processes of a program",
+            Self::Etcd => "a real etcd cluster can't do this",
+            Self::Program => "this isn't supported for programs that run as processes",
             Self::Endpoints => {
-                "Kvorum only reads this cluster; `--write` allows writes and transfers, and \
-                 nothing else"
+                "Kvorum is in read-only mode, and `--write` only enables writes and leadership \
+                 transfers"
             }
             Self::WritableEndpoints => {
-                "Kvorum did not start this cluster: it only sends requests and transfers leadership"
+                "Kvorum didn't start this cluster, so it can only send requests and transfer \
+                 leadership"
             }
             Self::Logs => return permit_nothing(RECORDING),
         };
@@ -194,7 +198,7 @@ impl System {
                 Err(UnsupportedCommand("recorded lines only work in a simulated cluster"))
             }
             Command::Why(_) => {
-                Err(UnsupportedCommand("`why` only works as a single line in the page's console"))
+                Err(UnsupportedCommand("`why` only works on its own in the app's console"))
             }
             Command::Cluster(..) | Command::Wait(_) | Command::Unresolved(_) | Command::Help => {
                 Ok(())
@@ -212,21 +216,21 @@ impl System {
             | Expect::Snapshot { .. }
             | Expect::Count { .. } => Err(UNPREDICTABLE_NUMBERS),
             Expect::Memory { .. } => {
-                Err(UnsupportedCommand("a real process does not show its memory"))
+                Err(UnsupportedCommand("Kvorum can't see a real process's memory"))
             }
             Expect::Lease { .. } => {
-                Err(UnsupportedCommand("a real cluster does not show its leases"))
+                Err(UnsupportedCommand("Kvorum can't see a real cluster's leases"))
             }
             Expect::Members { on: Some(_), .. } | Expect::Learners { on: Some(_), .. } => {
                 Err(UnsupportedCommand(
-                    "a real cluster shows one list of members for all nodes: leave out `on`",
+                    "a real cluster reports one member list for all nodes, so leave out `on`",
                 ))
             }
             Expect::Value { .. } | Expect::Agree(_) => self.check_stores(),
             Expect::Holds | Expect::Linearizable | Expect::Violates(_) if self.is_endpoints() => {
                 Err(UnsupportedCommand(
-                    "no property is judged: the messages and the other clients of this cluster \
-                     are not seen",
+                    "Kvorum can't check properties because it can't see this cluster's messages or \
+                     its other clients",
                 ))
             }
             _ => Ok(()),
@@ -237,16 +241,16 @@ impl System {
         match self {
             Self::Etcd => Ok(()),
             _ => Err(UnsupportedCommand(
-                "Kvorum does not see the stores of these nodes: `get` the key, and expect an \
-                 answer",
+                "Kvorum can't see these nodes' stores; use `get` followed by `expect answer` \
+                 instead",
             )),
         }
     }
 }
 
 const UNPREDICTABLE_NUMBERS: UnsupportedCommand = UnsupportedCommand(
-    "terms and indexes of a real cluster are not known in advance: expect a leader, a value or an \
-     answer",
+    "terms and indexes are unpredictable in a real cluster; check the leader, a value, or a \
+     response instead",
 );
 
 /// [`System::check_action`] for an etcd that Kvorum has started.

@@ -74,7 +74,9 @@ impl Member {
         self.log.reaches(status.commit_index);
         let term = Term(status.term);
         match (led, leads) {
-            (true, false) if status.leader.is_none() => journal.remark(node, "it no longer leads."),
+            (true, false) if status.leader.is_none() => {
+                journal.remark(node, "it's no longer the leader.")
+            }
             (true, false) => {
                 journal.shift(node, RaftChange::Became { stance: RoleKind::Follower, term })
             }
@@ -98,16 +100,17 @@ impl Member {
         if health.problem != before.problem {
             let words = match health.problem.as_deref() {
                 _ if health.is_unasked() => {
-                    "Kvorum does not ask it, since it is not among your endpoints"
+                    "Kvorum doesn't poll it because it isn't one of your endpoints"
                 }
                 Some(problem) => problem,
-                None => "it answers again",
+                None => "it's reachable again",
             };
             journal.remark(node, &format!("{}.", words.trim_end_matches('.')));
         }
         for error in health.errors.iter().filter(|error| !before.errors.contains(error)) {
             if error == NO_LEADER {
-                journal.remark(node, "it knows no leader, and only a majority can elect one.");
+                journal
+                    .remark(node, "it has no known leader, and it takes a majority to elect one.");
             } else {
                 journal.remark(node, &format!("it reports an error: {error}"));
             }

@@ -166,7 +166,7 @@ fn gradescope_gets_a_test_for_each_task_also_for_an_empty_submission() {
 #[test]
 fn an_answer_that_cannot_be_read_is_marked_in_each_table_of_students_and_counted() {
     let (_, table, warning) = grade(&["damaged-link.csv", "--students", "--csv"]);
-    assert_eq!(warning, "1 answer of 1 student can't be read, and earned no point.\n");
+    assert_eq!(warning, "1 submission from 1 student couldn't be read and earned no points.\n");
     let rows: Vec<&str> = table.lines().collect();
     assert!(
         rows[0].ends_with(",unreadable") && rows[1].contains("damaged-link.csv:3: "),
@@ -228,5 +228,5 @@ fn a_name_with_and_without_an_answer_gets_a_warning() {
     let table =
         temporary("mistyped.csv", &format!("Name,Student ID,Link\n\"Lee, Ann\",54,{}\n", answer()));
     let warning = grade(&["--students", &table, "ids/roster.csv"]).2;
-    assert!(warning.contains("both with and without an answer: Ann Lee."), "{warning}");
+    assert!(warning.contains("both with and without a submission: Ann Lee."), "{warning}");
 }

@@ -43,7 +43,7 @@ fn a_guessed_commit_index_that_no_follower_uses_is_not_judged() {
     let folder = edited(&RAFT.replace("commitIndex", "mark"), FOLLOWER_COMMIT, "");
     let report = folder.text("test raft.js --runs 5", 0);
     assert_eq!(first_line(&report), "ok: no violation was found; not judged: catch-up");
-    assert_has(&report, &["no commit of a follower was seen in the program's state"]);
+    assert_has(&report, &["the program's state never showed a follower committing an entry"]);
 }
 
 #[test]

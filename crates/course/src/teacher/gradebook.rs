@@ -75,8 +75,8 @@ impl Gradebook {
         warnings.extend(self.flagged_warning());
         if !self.split_names.is_empty() {
             warnings.push(format!(
-                "Listed both with and without an answer: {}. If two rows are one student, their \
-                 ids or addresses differ between your files.",
+                "These names appear both with and without a submission: {}. If two rows belong to \
+                 the same student, the ID or email address differs between your files.",
                 self.split_names.join("; ")
             ));
         }
@@ -87,9 +87,9 @@ impl Gradebook {
         let answers = self.unreadable.iter().flatten().count() as u64;
         let students = self.unreadable.iter().filter(|own| !own.is_empty()).count() as u64;
         (answers > 0).then(|| {
-            let answers = counted(answers, "answer", "answers");
+            let answers = counted(answers, "submission", "submissions");
             format!(
-                "{answers} of {} can't be read, and earned no point.",
+                "{answers} from {} couldn't be read and earned no points.",
                 counted(students, "student", "students")
             )
         })

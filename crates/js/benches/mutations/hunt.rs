@@ -13,9 +13,9 @@ use crate::clock::Stopwatch;
 
 #[derive(Clone, Copy, ValueEnum)]
 pub(crate) enum SearchKind {
-    /// The storms of the seeds from 0 on, as in `kvorum swarm`
+    /// Try each seed in order, starting from 0, as `kvorum swarm` does
     Plain,
-    /// The search that steers by new states and new lines
+    /// Steer the search toward runs that reach new states or new lines of code
     Steered,
 }
 
@@ -90,7 +90,7 @@ impl fmt::Display for Outcome {
         write!(f, "{} runs, {:.1} s: ", self.runs, self.seconds)?;
         match self.finding {
             Some(finding) => write!(f, "found {finding}")?,
-            None => write!(f, "no finding")?,
+            None => write!(f, "no failure found")?,
         }
         self.wrong_step.iter().try_for_each(|step| {
             let lines: Vec<u32> = self.lines().iter().map(|lines| *lines.start()).collect();

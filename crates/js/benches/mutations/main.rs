@@ -1,5 +1,6 @@
-//! The benchmark of mutations, which `cargo xtask mutations` runs. It prints a line for each
-//! mutant, and then a table.
+//! The mutation testing benchmark behind `cargo xtask mutations`. It makes small changes to correct
+//! programs and checks whether Kvorum detects them. It prints the result for each mutant, followed
+//! by a summary table.
 
 #[path = "../clock/mod.rs"]
 mod clock;
@@ -22,28 +23,30 @@ use self::mutation::subjects::{KEPT_RAFTS, RAFTS, gap_mutants, named_mutants, sa
 use self::mutation::survivors::{Harm, Survivor};
 use self::table::Trial;
 
-/// Measure how many mechanical mutations of correct programs Kvorum finds
+/// Mutate correct programs and measure how many of the mutants Kvorum detects
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask mutations")]
 struct Arguments {
+    /// Which programs to mutate
     #[arg(value_enum, default_value = "rafts")]
     programs: Programs,
-    /// The search for the mutants of a Raft
+    /// The search strategy to use for Raft implementations
     #[arg(long, value_enum, default_value = "steered")]
     search: SearchKind,
-    /// The seconds of one core for each Raft and each of its mutants
+    /// How many seconds to spend on each Raft implementation and each mutant, using one core
     #[arg(long, default_value_t = 60.0)]
     seconds: f64,
-    /// Try only so many mutants of each program, chosen at random
+    /// Test a random sample of this many mutants from each program
     #[arg(long, value_name = "COUNT")]
     sample: Option<usize>,
-    /// The seed of the sample
+    /// The random seed used to choose the sample
     #[arg(long, default_value_t = 0)]
     seed: u64,
-    /// Try only the programs and mutants whose names contain this text. Can be repeated.
+    /// Test only the programs and mutants whose names contain this text. You can use this option
+    /// more than once
     #[arg(long, value_name = "TEXT")]
     only: Vec<String>,
-    /// Count the mutants that survivors.txt calls harmless as survivors, without a search
+    /// Skip the mutants that survivors.txt lists as harmless, and count them as survivors
     #[arg(long)]
     skip_harmless: bool,
     /// `cargo bench` passes this flag.
@@ -53,11 +56,11 @@ struct Arguments {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum Programs {
-    /// The Rafts that were written from the paper
+    /// Raft implementations based on the paper
     Rafts,
-    /// Further Rafts, on which the search must not be tuned
+    /// Held-out Raft implementations, which must not be used to tune the search
     Kept,
-    /// The gaps of the stages' solutions, with the stages' own storms
+    /// The code that students fill in for each exercise, checked by that exercise's own tests
     Stages,
 }
 
@@ -109,7 +112,7 @@ fn measure_rafts(rafts: &[(&str, &str)], arguments: &Arguments) -> bool {
             is_sound &= outcome.finding.is_none() || harm != Some(Harm::Harmless);
             let trial = Trial { mutant, outcome, harm };
             if trial.outcome.breaks_safety() && !trial.is_right() {
-                println!("    the report misses the line");
+                println!("    the report doesn't point to the mutated line");
             }
             trials.push(trial);
         }

@@ -32,7 +32,7 @@ pub(crate) fn measure(
         rows += &format!("| {number} | {tried} | {failed} | {with_line} | {passed} | {wrong} |\n");
         is_sound &= wrong == 0;
     }
-    println!("\n| stage | mutants | fail | of these, with a line | pass | wrong verdicts |");
+    println!("\n| exercise | mutants | failed | line reported | passed | wrong verdicts |");
     print!("|--:|--:|--:|--:|--:|--:|\n{rows}");
     is_sound
 }

@@ -33,7 +33,7 @@ pub(crate) fn print(programs: &[(&str, usize, Vec<Trial>)]) {
     println!(
         "\n| program | mutants | tried | found: error or stall | found: unsafe | of these, right \
          line | the mutated line itself | median seconds | survivors: harmless | can stall | \
-         unsafe | not read |\n|---|{}",
+         unsafe | not reviewed |\n|---|{}",
         "--:|".repeat(11)
     );
     for (name, mutants, trials) in programs {

@@ -23,11 +23,11 @@ pub(crate) fn complaint(name: &str, failure: Option<&ExerciseFailure>) -> Option
     let is_harmless = Survivor::named(name).is_some_and(|it| it.harm == Harm::Harmless);
     match failure {
         None if is_harmless => None,
-        None => Some("it passes, but survivors.txt does not call it harmless"),
-        Some(_) if is_harmless => Some("it fails, but survivors.txt calls it harmless"),
+        None => Some("it passes, but survivors.txt doesn't list it as harmless"),
+        Some(_) if is_harmless => Some("it fails, but survivors.txt lists it as harmless"),
         Some(failure) if failure.link.is_none() => Some("it can't run"),
         Some(failure) if failure.lines.is_empty() && failure.clue.is_none() => {
-            Some("it fails without a line or a clue")
+            Some("it fails, but the report gives no line number or clue")
         }
         Some(_) => None,
     }

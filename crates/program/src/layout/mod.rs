@@ -66,31 +66,46 @@ impl Layout {
     }
 }
 
+/// Formats a list as `a`, `a and b`, or `a, b, and c`.
+fn join_list(items: &[String], conjunction: &str) -> String {
+    match items {
+        [rest @ .., last] if rest.len() > 1 => format!("{}, {conjunction} {last}", rest.join(", ")),
+        _ => items.join(&format!(" {conjunction} ")),
+    }
+}
+
 /// Says what each field was taken for, and which ones are missing.
 impl fmt::Display for Layout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (mut found, mut missing) = (Vec::new(), Vec::new());
         for field in StateField::ALL {
             match self.name_of(field) {
-                Some(name) => found.push(format!("`{name}` for the {field}")),
+                Some(name) => found.push(format!("`{name}` as the {field}")),
                 None => missing.push(field.to_string()),
             }
         }
         let base = self.memory.name_of_snapshot_index();
-        found.extend(base.map(|name| format!("`{name}` for the end of the snapshot")));
+        found.extend(base.map(|name| format!("`{name}` as the end of the snapshot")));
         if found.is_empty() {
-            return write!(f, "Kvorum found none of Raft's fields; `{STATEMENT}` can name them.");
+            return write!(
+                f,
+                "Kvorum found none of Raft's fields. You can identify them with `{STATEMENT}`."
+            );
         }
-        write!(f, "Kvorum took {}.", found.join(", "))?;
+        write!(f, "Kvorum uses {}.", join_list(&found, "and"))?;
         if self.has_lost_log {
             f.write_str(
-                " It can't follow a log whose first entries get deleted, unless a number in the \
-                 memory counts them.",
+                " It can't follow a log whose first entries have been deleted unless the program \
+                 keeps a count of them in a field.",
             )
         } else if missing.is_empty() {
             Ok(())
         } else {
-            write!(f, " It found no {}; `{STATEMENT}` can name a field.", missing.join(", no "))
+            write!(
+                f,
+                " It found no {}. You can identify missing fields with `{STATEMENT}`.",
+                join_list(&missing, "or")
+            )
         }
     }
 }

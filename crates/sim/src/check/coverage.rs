@@ -29,6 +29,10 @@ const TRANSFERS: Unit = Unit::new("leadership transfer", "leadership transfers")
 const FOLLOWER_COMMITS: Unit = Unit::new("commit of a follower", "commits of followers");
 const STEPS: Unit = Unit::new("step of a program", "steps of a program");
 
+const SEND_REQUESTS: &str = "Send some reads and writes, and wait for the responses.";
+const CHECK_PROGRAM: &str = "If the program implements Raft, let it run longer or check that \
+                             Kvorum recognizes its state (see docs/reference/programs.md).";
+
 /// The properties whose judges need state that only the built-in Raft shows.
 const BUILT_IN_ONLY: [Property; 6] = [
     Property::QuorumOverlap,
@@ -87,23 +91,22 @@ impl Run {
         }
         let (count, unit) = self.evidence(property);
         let (absence, advice) = match unit {
-            Unit::ANSWERS | WRITES => {
-                ("no {} was seen", "Send some reads and writes, and wait for the responses.")
+            Unit::ANSWERS => ("there were no responses to check", SEND_REQUESTS),
+            WRITES => ("no write was acknowledged", SEND_REQUESTS),
+            STEPS => ("no custom program has run", "Run a program on the nodes."),
+            FOLLOWER_COMMITS => {
+                ("the program's state never showed a follower committing an entry", CHECK_PROGRAM)
             }
-            STEPS => ("no {} was seen", "Run a program on the nodes."),
-            _ if has_programs => (
-                "no {} was seen in the program's state",
-                "If the program implements Raft, let it run longer or check that Kvorum recognizes \
-                 its state (docs/reference/programs.md).",
-            ),
+            _ if has_programs => ("no {} was seen in the program's state", CHECK_PROGRAM),
             CHANGES | CONFIGS => ("no {} was seen", "Add or remove a node."),
-            REFUSALS => {
-                ("no {} was seen", "Request a membership change while another is in progress.")
-            }
+            REFUSALS => (
+                "no leader rejected a request",
+                "Request a membership change while another is in progress.",
+            ),
             TRANSFERS => ("no {} was seen", "Transfer leadership to another node."),
             _ => (
                 "no {} was seen",
-                "Let a cluster of several nodes run longer, with a majority of them up.",
+                "Use a cluster with several nodes, keep a majority up, and let it run longer.",
             ),
         };
         Judgment::of_count(count, unit, absence, advice)

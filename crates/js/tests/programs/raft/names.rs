@@ -24,7 +24,7 @@ fn fields(program: &str) -> String {
     source(program).layout().to_string()
 }
 
-const NONE: &str = "Kvorum found none of Raft's fields; `raftFields` can name them.";
+const NONE: &str = "Kvorum found none of Raft's fields. You can identify them with `raftFields`.";
 
 #[test]
 fn the_fields_of_every_style_are_found() {
@@ -38,8 +38,8 @@ fn the_fields_of_every_style_are_found() {
             ["currentTerm", "votedFor", "state", "log", "commitIndex"]
         };
         let said = format!(
-            "Kvorum took `{term}` for the term, `{vote}` for the vote, `{role}` for the role, \
-             `{log}` for the log, `{commit}` for the commit index."
+            "Kvorum uses `{term}` as the term, `{vote}` as the vote, `{role}` as the role, \
+             `{log}` as the log, and `{commit}` as the commit index."
         );
         assert_eq!(fields(&program), said, "{name}");
     }
@@ -52,7 +52,7 @@ fn other_protocols_are_not_taken_for_raft() {
     }
     for name in ["paxos", "primary-backup"] {
         let said = fields(&Example::program(name).unwrap());
-        assert!(said.starts_with("Kvorum took `state` for the role. It found no term"), "{said}");
+        assert!(said.starts_with("Kvorum uses `state` as the role. It found no term"), "{said}");
     }
 }
 
@@ -60,7 +60,7 @@ fn other_protocols_are_not_taken_for_raft() {
 fn a_program_can_state_its_fields() {
     let stating =
         |fields: &str| edited(OWN_NAMES, &[("({\n", &format!("({{ raftFields: {fields},\n"))]);
-    assert!(fields(&stating("{ commitIndex: 'applied' }")).contains("`applied` for the commit"));
+    assert!(fields(&stating("{ commitIndex: 'applied' }")).contains("`applied` as the commit"));
     assert!(fields(&stating("{ log: null }")).contains("It found no log"));
     assert!(fields(&stating("{ votedFor: 'typo' }")).contains("It found no vote"));
     assert_eq!(fields(&stating("null")), NONE);
@@ -72,7 +72,7 @@ fn a_log_whose_deleted_entries_are_not_counted_is_not_judged() {
         "if (this.applied === 40) this.persistent.entries.splice(0, 40);\n  },\n\n  request(";
     let edits = [("entries: [] }", "entries: [], base: 0 }"), ("  },\n\n  request(", compacts)];
     let said = fields(&edited(OWN_NAMES, &edits));
-    assert!(said.contains("for the role. It can't follow a log"), "{said}");
+    assert!(said.contains("as the role. It can't follow a log"), "{said}");
 }
 
 #[test]
@@ -198,7 +198,7 @@ fn votes_may_be_numbers_from_0_or_1_beside_a_constant_on_disk() {
     let from_1 = edited(raft("ticking-class"), &constants);
     let shift = [("name.slice(1))", "name.slice(1)) - 1"), ("knownLeader}", "knownLeader + 1}")];
     for program in [edited(&from_1, &shift), from_1] {
-        assert!(fields(&program).contains("`vote` for the vote"), "{}", fields(&program));
+        assert!(fields(&program).contains("`vote` as the vote"), "{}", fields(&program));
         let story = "wait leader\nset a 1\nwait 200ms
             kill n1\nkill n2\nkill n3\nrestart n1\nrestart n2\nrestart n3\nwait leader\nset a 2";
         assert_eq!(play_with(&program, story).unwrap().wrong_step(), None);

@@ -84,7 +84,7 @@ fn every_style_of_snapshots_is_judged_in_full() {
     for (place, (name, program)) in styles().into_iter().enumerate() {
         let said = source(&program).layout().to_string();
         assert!(
-            said.ends_with(&format!("`{name}` for the end of the snapshot.")),
+            said.ends_with(&format!("`{name}` as the end of the snapshot.")),
             "{place}: {said}"
         );
         let run = play_with(&program, STORY).unwrap();
