@@ -211,7 +211,7 @@ fn a_behavior_of_a_newer_version_is_refused_with_what_to_do() {
     assert!(matches!(bad, BadLink::Newer(_)), "{bad:?}");
     for told in [refused.to_string(), bad.to_string()] {
         assert!(told.contains("needs a newer version of Kvorum"), "{told}");
-        assert!(told.contains("reload the page, or install the new version"), "{told}");
+        assert!(told.contains("reload the page or upgrade Kvorum"), "{told}");
     }
     let mixed = text_of(&run).replacen("behavior 0", "behavior 1", 1);
     assert_eq!(Archive::parse(&mixed), Err(RecordingError::Damaged), "one run has one behavior");

@@ -1,5 +1,5 @@
 //! Implements `cargo xtask`, the command that builds, serves, tests, and benchmarks Kvorum. Each
-//! task installs any missing tools and reports its progress, leaving most of the real work to Cargo
+//! task installs the tools it needs or tells you how to, and leaves most of the real work to Cargo
 //! and a browser.
 //!
 //! Start reading at `cli.rs`, which defines the subcommands and dispatches them to their modules.

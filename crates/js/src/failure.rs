@@ -47,7 +47,7 @@ impl Limit {
                 "function calls are nested {MAX_CALL_DEPTH} levels deep: check for infinite \
                  recursion"
             ),
-            Self::Text => "a string has grown larger than 5 MB",
+            Self::Text => "a string keeps growing or is larger than 5 MB",
             Self::Long => "this step never ends or does too much work",
         };
         at(place, why)

@@ -26,12 +26,13 @@ const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 #[command(
     // As in Maelstrom, the last value of a repeated flag counts.
     args_override_self = true,
-    mut_arg("nodes", |flag| flag.help("The number of nodes. In real time, the default is 5, or 3 \
-        for etcd. In simulated time, this sets the maximum cluster size, from 3 to 7")),
-    mut_arg("latency", |flag| flag.help("Delay each message by this many milliseconds. The \
-        default is 10. Implies --real-time")),
-    mut_arg("patience", |flag| flag.help("How long a client waits for a response, in \
-        milliseconds. The default is 5000. Implies --real-time"))
+    mut_arg("nodes", |flag| flag.long_help(None).help("The number of nodes. In real time, the \
+        default is 5, or 3 for etcd. In simulated time, this sets the maximum cluster size, from \
+        3 to 7")),
+    mut_arg("latency", |flag| flag.long_help(None).help("Delay each message by this many \
+        milliseconds. The default is 10. Implies --real-time")),
+    mut_arg("patience", |flag| flag.long_help(None).help("How long a client waits for a \
+        response, in milliseconds. The default is 5000. Implies --real-time"))
 )]
 pub(crate) struct TestArgs {
     /// What to test: a folder containing a Raft implementation in Go, a JavaScript file, or a

@@ -53,7 +53,7 @@ pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
     if let Some(flag) = args.process_flag() {
         bail!(
             "{flag} only applies to programs that run as separate processes. A folder of Go code \
-             runs inside the simulator, so remove this flag."
+             runs inside the simulator, so change or remove this flag."
         );
     }
     let lab = LoadedLab::open(target)?;

@@ -139,8 +139,8 @@ pub(super) fn search_and_report(
         if let Some(limit) = limit.filter(|limit| began.elapsed() > *limit) {
             let limit = span(limit);
             report.notes.push(format!(
-                "shrinking was stopped after {limit}. To shrink this run further, repeat the test \
-                 with the command below"
+                "shrinking was stopped after {limit}. To shrink this run further, use the repeat \
+                 command in this report"
             ));
         }
         let small = small.ok_or(

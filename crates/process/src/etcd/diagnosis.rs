@@ -25,7 +25,8 @@ pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: D
                 .map_or("this version of etcd".to_string(), |version| format!("etcd {version}"));
             format!(
                 "{etcd} only reports its status to users with the root role. Specify one with \
-                 --user, or upgrade to at least 3.5.32 or 3.6.12, which accept any user"
+                 --user, or upgrade to a release that accepts any user (3.5.32 or later for \
+                 3.5, and 3.6.12 or later for 3.6)"
             )
         }
         ApiError::NotApi { text, .. } if text.contains("CommonName") => {

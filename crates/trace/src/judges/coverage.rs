@@ -6,7 +6,7 @@ use super::{JUDGED_PROPERTIES, Judges};
 use crate::message::RaftMessage;
 use crate::trace::System;
 
-const REPORTS: Unit = Unit::new("follow-up status report", "follow-up status reports");
+const REPORTS: Unit = Unit::new("repeated report of a node", "repeated reports of nodes");
 
 /// The evidence so far.
 #[derive(Clone, Debug, Default)]

@@ -138,7 +138,7 @@ fn a_text_can_not_grow_without_end() {
     ] {
         let outcome = start(body);
         assert!(
-            outcome.starts_with("4:") && outcome.contains("a string has grown"),
+            outcome.starts_with("4:") && outcome.contains("a string keeps growing"),
             "{body}: {outcome}"
         );
     }
@@ -151,7 +151,7 @@ fn measuring_texts_changes_neither_results_nor_places() {
     let expected = r#"{ a: [4, 0, 3, 1, "x2", "string", "xx", 4, 5, "xx", "xx", 4] }"#;
     assert_eq!(start(sums).trim(), expected);
     let outcome = start(&format!("{sums};\r\nfor (let i = 0; i < 25; i++) s += s"));
-    assert!(outcome.contains("string has grown"), "these sums are measured: {outcome}");
+    assert!(outcome.contains("string keeps growing"), "these sums are measured: {outcome}");
     assert_eq!(start("s = s + s; this.a.b.c()"), start("s = s - s; this.a.b.c()"));
 }
 

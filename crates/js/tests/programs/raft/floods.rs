@@ -33,7 +33,7 @@ fn a_flood_ends_its_node_with_a_sentence() {
         line 2: its timers fired more than 1000 times in 100ms; use longer delays
         line 2: more than 1000 timers are running at once; stop the ones you don't need, or reuse their names
         line 3: it sent more than 1200 messages in 100ms; check for messages that trigger each other in an endless loop
-        line 2: a string has grown larger than 5 MB
+        line 2: a string keeps growing or is larger than 5 MB
         `this.24` is larger than 5 MB
     "#]].assert_eq(&outcome);
 }
