@@ -169,7 +169,7 @@ fn the_teachers_list_is_that_of_the_files() {
             let (title, id, effort) = (entry.title(), entry.id, entry.effort());
             format!("| {chapter} | {title} | `{id}` | {effort} | {} |\n", entry.about())
         };
-        let head = "| chapter | title | id | effort | what it is about |\n|---|---|---|---|---|\n";
+        let head = "| Chapter | Title | ID | Effort | Description |\n|---|---|---|---|---|\n";
         head.to_string() + &entries.iter().map(row).collect::<String>()
     };
     let list =

@@ -4,46 +4,58 @@
 use kvorum_playground::view::{Shape, label_of_type};
 use serde::{Deserialize, Serialize};
 
-/// The content of a message. Unused fields have their default, and are not serialized.
+/// The contents of a message. Unused fields keep their default values and aren't serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RaftMessage {
+    /// The type of message.
     pub kind: Kind,
+    /// Usually the sender's current term. Pre-vote requests and granted pre-votes carry the term of
+    /// the proposed election instead.
     #[serde(skip_serializing_if = "is_zero")]
     pub term: u64,
     /// The term of the entry at `index`.
     #[serde(skip_serializing_if = "is_zero")]
     pub log_term: u64,
-    /// In an append, the entry before the new ones; in its answer, the last entry that both nodes
-    /// have; in a vote request, the last entry of the candidate.
+    /// A log index whose meaning depends on `kind`. In `App`, it identifies the entry just before
+    /// the new ones, and in a successful `AppResp`, the last entry that the two nodes share. In a
+    /// vote request, it identifies the candidate's last entry, and in `Snap`, the last entry that
+    /// the snapshot covers.
     #[serde(skip_serializing_if = "is_zero")]
     pub index: u64,
+    /// The log entries that the message carries.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub entries: Vec<Entry>,
+    /// The commit index that the leader is announcing to the follower.
     #[serde(skip_serializing_if = "is_zero")]
     pub commit: u64,
+    /// Whether the sender rejected the request or denied the vote.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub reject: bool,
-    /// In a refused append, the last entry of the follower.
+    /// When a follower rejects an append, this is the index of its last entry that might match the
+    /// leader's log.
     #[serde(skip_serializing_if = "is_zero")]
     pub reject_hint: u64,
     /// Whether the leader asked the candidate to start this election.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub transfer: bool,
-    /// The type that a program has given it.
+    /// The name that the sending program uses for this type of message.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// The beginning of the JSON that a program has sent.
+    /// The JSON that the program sent, truncated if it's long.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub json: String,
 }
 
-/// An entry of the log.
+/// A log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
+    /// The term in which the entry was created.
     pub term: u64,
+    /// The entry's position in the log.
     pub index: u64,
-    /// `set color blue`, `empty`, `add a voter`.
+    /// A short description of the entry, such as `set color blue` or `add a voter`. A no-op entry
+    /// is described as `empty`.
     pub what: String,
 }
 
@@ -80,24 +92,36 @@ fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
-/// The kinds of messages, by etcd's names without their `Msg`.
+/// The type of a message. The variants use etcd's names without the `Msg` prefix.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
-    /// A follower passes a client's proposal on to the leader.
+    /// A follower forwards a client's proposal to the leader.
     Prop,
+    /// The leader asks a follower to append entries to its log (`AppendEntries`).
     App,
+    /// A follower accepts or rejects an `App` message.
     AppResp,
+    /// A candidate requests a vote (`RequestVote`).
     Vote,
+    /// A node grants or denies a vote.
     VoteResp,
+    /// The leader sends a snapshot to a follower (`InstallSnapshot`).
     Snap,
+    /// The leader tells a follower that it's still running.
     Heartbeat,
+    /// A follower acknowledges a heartbeat.
     HeartbeatResp,
+    /// A node asks the leader to transfer leadership.
     TransferLeader,
+    /// The leader tells its chosen successor to start an election immediately.
     TimeoutNow,
-    /// A follower asks the leader which entry it must have applied before it answers a read.
+    /// A follower asks the leader how much of the log it needs to apply before it can serve a read.
     ReadIndex,
+    /// The leader responds to `ReadIndex` with the index that the follower must wait for.
     ReadIndexResp,
+    /// Before starting an election, a node asks whether the recipient would vote for it.
     PreVote,
+    /// A node grants or denies a pre-vote.
     PreVoteResp,
     /// Any other message.
     #[default]

@@ -14,80 +14,87 @@ use super::message::RaftMessage;
 /// The longest trace that is read, in bytes: hours of a cluster at a speed that people can follow.
 pub const MAX_TRACE_BYTES: usize = 64 * 1024 * 1024;
 
-/// An observed event with its time.
+/// An observed event and the time at which it happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceEvent {
-    /// Microseconds since the cluster was started, or since it was seen first.
+    /// The time in microseconds since the cluster was started or first observed.
     pub at: Time,
     pub what: TraceEventKind,
 }
 
-/// The content of a trace event. Nodes are named by their numbers, 3 for `n3`.
+/// What happened in a trace event. Nodes are identified by number, so 3 means `n3`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TraceEventKind {
-    /// The first event of a trace.
+    /// The first event in a trace, which describes the system being observed.
     Begun(SystemInfo),
-    /// The members, as the cluster reports them.
+    /// The cluster reported its current membership.
     Members { voters: Vec<u32>, learners: Vec<u32> },
-    /// A process started for the first time. Later kills and restarts are "done" events.
+    /// A node's process started for the first time. Later kills and restarts are recorded as `done`
+    /// events.
     Started { node: u32 },
-    /// A process ended by itself, with the last line that it printed.
+    /// A node's process exited on its own. `said` is the last line it printed.
     Ended { node: u32, said: String },
-    /// A line that a process wrote to its log or to stderr.
+    /// A node wrote a line to its log file or to stderr.
     Printed { node: u32, line: String },
-    /// A process does not follow the protocol. The sentence comes after the node's name and a
-    /// colon.
+    /// A node didn't follow the protocol. `sentence` describes the problem and is displayed after
+    /// the node's name and a colon.
     Problem { node: u32, sentence: String },
-    /// The writer of the trace has found a violation, perhaps one that the other events don't show:
-    /// `liveness`, or a workload.
+    /// The tool that wrote the trace found a violation of `property`, which is described in
+    /// `sentence`. Some violations, such as a failed `liveness` or workload check, may not be
+    /// apparent from the other events.
     Violated { property: String, sentence: String },
-    /// Something was done to the cluster. `action` is the command in the script language:
+    /// An action was performed on the cluster. `action` is written as a script command, such as
     /// `kill n1`.
     Done { action: String },
-    /// A member's answer to a status request.
+    /// A node responded to a status request.
     Status(Status),
-    /// A node has written down its state, in its log or in a trace.
+    /// A node recorded its own state in a log file or trace.
     Reported(Report),
-    /// A member's name and address, and whether it answers. The latest event of a member counts.
+    /// An update on a node's name, its address, and whether it's responding. It replaces any
+    /// earlier `health` event for that node.
     Health(Health),
-    /// The data in a member's store.
+    /// The contents of a node's store. `entries` lists the observed keys and values, `len` is the
+    /// total number of keys, and `digest` is a short hash of the store.
     Stored { node: u32, entries: Vec<(String, String)>, len: usize, digest: String },
-    /// A message has left its sender.
+    /// A node sent a message.
     Sent(Mail),
-    /// A message is delayed: it is held until the delay is over, or until somebody releases it.
+    /// A message is being held until its delay expires or someone releases it.
     Held { id: u64 },
-    /// The network has made a copy of a message in flight. `copy` is the number of the copy.
+    /// The network duplicated a message in flight. `copy` is the ID of the new message.
     Duplicated { id: u64, copy: u64, arrives_at: Time },
     /// A message arrived or was lost.
     Over { id: u64, fate: Fate },
-    /// Something on the wire could not be decoded. It was passed on.
+    /// Kvorum couldn't decode some of the traffic between two nodes but forwarded it anyway.
     Undecoded { from: u32, to: u32 },
-    /// A client has sent a request. `action` is the request in the script language:
+    /// A client sent a request. `action` is written as a script command, such as
     /// `as c2 set color blue`.
     Asked { request: u64, action: String, to: u32, arrives_at: Time },
-    /// The node that was asked has answered.
+    /// A node sent its response to a client's request.
     Replied { request: u64, arrives_at: Time },
-    /// The client has the answer, or has given up.
+    /// The client received a response or gave up waiting for one.
     Answered { request: u64, answer: TraceAnswer },
 }
 
 /// A description of the observed system.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SystemInfo {
-    /// Its name and version: `etcd 3.5.1`.
+    /// The system's name and version, such as `etcd 3.5.1`.
     pub engine: String,
-    /// When the trace began, in milliseconds since 1970; 0 if that is unknown. Logs without a year
-    /// get 1972.
+    /// The trace's start time in milliseconds since the Unix epoch, or 0 if it's unknown. If a
+    /// log's timestamps don't include a year, Kvorum assumes 1972.
     #[serde(default)]
     pub began_ms: u64,
+    /// The interval between the leader's heartbeats.
     pub heartbeat: Duration,
+    /// The cluster's election timeout.
     pub election_timeout: Duration,
-    /// The delay that Kvorum adds to each message, so that you can follow it.
+    /// The delay that Kvorum adds to each message to make the traffic easier to follow.
     pub latency: Duration,
+    /// The kind of system being observed. The default is `etcd`.
     #[serde(default, skip_serializing_if = "System::is_etcd")]
     pub system: System,
-    /// Whether the nodes start with the data of an earlier run.
+    /// Whether the nodes started with data left over from an earlier run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_old_data: bool,
 }
@@ -96,16 +103,17 @@ pub struct SystemInfo {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum System {
-    /// Processes of etcd or of its Raft library, with their messages.
+    /// The nodes run etcd or its Raft library, and the trace includes their messages.
     #[default]
     Etcd,
-    /// Any other program, with its messages.
+    /// The nodes run some other program, and the trace includes their messages.
     Program,
-    /// An etcd cluster that Kvorum did not start, seen through its API and only read.
+    /// Kvorum observes an existing etcd cluster through its API, without writing to it.
     Endpoints,
-    /// The same, with the permission to write.
+    /// The same as `endpoints`, except that Kvorum is allowed to write to the cluster.
     WritableEndpoints,
-    /// The logs of nodes. They mention only some messages, and their clocks may differ.
+    /// The trace was built from the nodes' log files. Some messages may be missing, and the nodes'
+    /// clocks may disagree.
     Logs,
 }
 
@@ -120,38 +128,49 @@ impl System {
     }
 }
 
-/// A member of a cluster that is seen through its API.
+/// The health of a node that Kvorum observes through the cluster's API.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Health {
+    /// The node's number.
     pub node: u32,
-    /// Its name in the cluster.
+    /// The node's name in the cluster.
     pub name: String,
-    /// Its address for clients.
+    /// The URL that clients use to reach the node.
     pub url: String,
-    /// Why its state is unknown, as in `it does not answer`; `null` while it answers.
+    /// The reason that the node's state is unknown, or `null` if the node is responding.
     pub problem: Option<String>,
-    /// The errors that it reports itself, such as alarms.
+    /// Any errors that the node itself reports, such as alarms.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<String>,
 }
 
-/// A member's answer to a status request.
+/// A node's response to a status request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
+    /// The node's number.
     pub node: u32,
+    /// The node's current term.
     pub term: u64,
+    /// The current leader according to this node, or `null` if it doesn't know of one.
     pub leader: Option<u32>,
+    /// The index of the last entry that the node knows is committed.
     pub commit_index: u64,
+    /// The index of the last entry that the node has applied to its store.
     pub last_applied: u64,
 }
 
 /// A message on the wire.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mail {
+    /// The ID that later events use to refer to this message.
     pub id: u64,
+    /// The node that sent the message.
     pub from: u32,
+    /// The node that the message is addressed to.
     pub to: u32,
+    /// The time at which the message is due to arrive.
     pub arrives_at: Time,
+    /// The contents of the message.
     pub message: RaftMessage,
 }
 
@@ -159,38 +178,42 @@ pub struct Mail {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fate {
+    /// The message was delivered.
     Arrived,
-    /// A `drop` action or a fault dropped it.
+    /// The message was dropped by a `drop` action or a fault.
     Dropped,
-    /// The link is cut, or its connection has ended.
+    /// The message was lost because the link was cut or the connection closed.
     Cut,
-    /// The receiver was not running.
+    /// The receiving node wasn't running.
     Unreachable,
-    /// A log mentions the message, but not whether it arrived.
+    /// A log file mentions the message but doesn't say whether it arrived.
     Unknown,
 }
 
-/// An answer to a client.
+/// The result of a client's request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TraceAnswer {
+    /// The value was written.
     Written,
+    /// The key was deleted.
     Deleted,
+    /// The key to be deleted didn't exist.
     NotFound,
-    /// Compare and set found this value, or none.
+    /// A compare-and-set didn't find the expected value. The field holds the actual value, or
+    /// `null` if the key didn't exist.
     Mismatch(Option<String>),
+    /// A read succeeded. The field holds the value, or `null` if the key didn't exist.
     Value(Option<String>),
-    /// No answer to a write came in time.
+    /// A write timed out, so it may or may not have taken effect.
     Unknown,
-    /// No answer to a read came in time.
+    /// A read timed out.
     Unread,
-    /// The member that was asked has no vote, and has refused: nothing has happened.
-    NoVote {
-        node: u32,
-    },
-    /// Compare and set found another value, and the node did not say which.
+    /// The node rejected the request because it isn't a voter. The request had no effect.
+    NoVote { node: u32 },
+    /// A compare-and-set didn't find the expected value, and the node didn't report the actual one.
     Differed,
-    /// An error which promises that nothing has happened.
+    /// The request failed with an error that guarantees it had no effect.
     Failed(String),
 }
 
@@ -294,37 +317,45 @@ pub fn write(event: &TraceEvent) -> String {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Report {
+    /// The node's number.
     pub node: u32,
+    /// The node's current role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role: Option<Role>,
-    /// 0 if the term is unknown.
+    /// The node's current term, or 0 if it's unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub term: Option<u64>,
-    /// The candidate that it has voted for in `term`.
+    /// The candidate that the node voted for in `term`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vote: Option<u32>,
+    /// The current leader according to this node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leader: Option<u32>,
+    /// The index of the last entry that the node knows is committed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commit_index: Option<u64>,
+    /// The index of the last entry that the node has applied to its store.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_applied: Option<u64>,
-    /// The index of the last entry of its log.
+    /// The index of the last entry in the node's log.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_index: Option<u64>,
-    /// Whether it may have restarted without a line since its last report. The two are then not
-    /// compared.
+    /// Whether Kvorum should skip comparing this report with the node's previous one, for example
+    /// because the node may have restarted without logging it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub after_gap: bool,
 }
 
-/// The role of a member, as far as it was observed.
+/// A node's observed role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
+    /// The node accepts entries from a leader and responds to vote requests.
     Follower,
-    /// It asks for pre-votes.
+    /// The node is requesting pre-votes before it starts an election.
     PreCandidate,
+    /// The node has started an election and is requesting votes.
     Candidate,
+    /// The node has won the election for its term.
     Leader,
 }

@@ -24,16 +24,17 @@ use rustls_graviola::default_provider;
 /// Certificates and a login. The default is none.
 #[derive(Args, Clone, Default)]
 pub struct Credentials {
-    /// The certificate of the authority that signed those of the endpoints
+    /// Verify the endpoints' TLS certificates using this CA certificate
     #[arg(long, value_name = "FILE", requires = "endpoints")]
     pub cacert: Option<PathBuf>,
-    /// Your certificate, if the endpoints ask for one
+    /// Authenticate with this client certificate if the endpoints require one
     #[arg(long, value_name = "FILE", requires_all = ["endpoints", "key"])]
     pub cert: Option<PathBuf>,
-    /// The key of your certificate
+    /// Read the client certificate's private key from this file
     #[arg(long, value_name = "FILE", requires = "cert")]
     pub key: Option<PathBuf>,
-    /// Your user of etcd; the password follows a colon, or is in the variable ETCDCTL_PASSWORD
+    /// Log in to etcd as this user. If you omit the password, it's read from the ETCDCTL_PASSWORD
+    /// environment variable
     #[arg(long, value_name = "NAME[:PASSWORD]", requires = "endpoints")]
     pub user: Option<String>,
 }

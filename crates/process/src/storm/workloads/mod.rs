@@ -20,16 +20,16 @@ pub use self::topology::Topology;
 /// One of Maelstrom's workloads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Workload {
-    /// Read, write and compare-and-set; the answers must be linearizable
+    /// Check that reads, writes, and compare-and-set operations are linearizable
     #[default]
     LinKv,
-    /// Each answer repeats its request
+    /// Check that each response echoes its request
     Echo,
-    /// No id is generated twice
+    /// Check that no ID is generated twice
     UniqueIds,
-    /// Each acknowledged message reaches every node
+    /// Check that every acknowledged message reaches every node
     Broadcast,
-    /// Every node ends with the sum of all additions
+    /// Check that every node's counter converges on the sum of all increments
     GCounter,
 }
 
