@@ -17,8 +17,8 @@ fn each_change_of_leader_is_listed_with_its_causes() {
     let said = kvorum(&import, 0);
     let lines = [
         "7 of 7 lines understood\n",
-        "2025-03-01 10:00:00.000  n1 becomes the leader in term 7.\n  Unknown: Kvorum can't tell which node, \
-         if any, was the previous leader.\n",
+        "2025-03-01 10:00:00.000  n1 becomes the leader in term 7.\n  Unknown: Kvorum can't \
+         tell which node, if any, was the previous leader.\n",
         "2025-03-01 10:05:00.900  n2 has taken over from n1 by now, in term 8, after n1 had no \
          known leader for at least 0.897 s.\n  2025-03-01 10:05:00.000  n1: its disk is slow: slow \
          fdatasync, took 2.4s (slow-disk.log, line 2)\n",
