@@ -94,7 +94,11 @@ fn add(sum: &mut Judgment, other: Judgment) {
         (Broken { at, how }, Broken { at: other_at, how: other_how }) => {
             (other_at, other_how) < (at, how)
         }
-        (NotJudged(known), NotJudged(other)) => other.reason > known.reason,
+        // A lack of requests only explains the whole search if it explains every run. The text
+        // just breaks ties, so that the order of the runs doesn't matter.
+        (NotJudged(known), NotJudged(other)) => {
+            (!other.lacks_requests(), &other.reason) > (!known.lacks_requests(), &known.reason)
+        }
         (Broken { .. }, _) | (_, NotJudged(_)) => false,
         (_, Broken { .. }) | (NotJudged(_), _) => true,
     };

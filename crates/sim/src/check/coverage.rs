@@ -7,7 +7,7 @@
 
 use kvorum_program::module::Part;
 
-use super::{Judgment, Judgments, Metric, Property, Run, Unit};
+use super::{Judgment, Judgments, Metric, MissingEvidence, Property, Run, Unit};
 
 /// The evidence that no judge counts by itself.
 #[derive(Clone, Debug, Default)]
@@ -32,6 +32,13 @@ const STEPS: Unit = Unit::new("step of a program", "steps of a program");
 const SEND_REQUESTS: &str = "Send some reads and writes, and wait for the responses.";
 const CHECK_PROGRAM: &str = "If the program implements Raft, let it run longer or check that \
                              Kvorum recognizes its state (see docs/reference/programs.md).";
+
+impl MissingEvidence {
+    /// Whether the run simply had no completed requests to check.
+    pub fn lacks_requests(&self) -> bool {
+        self.advice == SEND_REQUESTS
+    }
+}
 
 /// The properties whose judges need state that only the built-in Raft shows.
 const BUILT_IN_ONLY: [Property; 6] = [
