@@ -59,8 +59,8 @@ pub(super) struct Headless {
 enum Command {
     /// Test your own program by injecting faults, and report any failures
     ///
-    /// JavaScript programs, Go projects, and programs that request ticks run in simulated time. All
-    /// other programs run in real time.
+    /// JavaScript programs, Go projects, and programs that let Kvorum drive their clock (by asking
+    /// for ticks) run in simulated time. All other programs run in real time.
     ///
     /// The test stops at the first failure and saves the run so that you can open it in the app.
     /// Press Ctrl-C to stop early and see the result so far.
@@ -72,8 +72,7 @@ enum Command {
   kvorum test -w broadcast --bin ./node --node-count 25 --time-limit 20 --rate 100 --latency 100
   kvorum test -- ./my-raft --seed 7     # everything after -- is passed to your program
 
-Exit status: 0 if the test passed, 1 if a property was violated, and 2 if the test was
-inconclusive or couldn't run.")]
+Exit status: 0 if the test passed, 1 if it failed, and 2 if it was inconclusive or couldn't run.")]
     Test(test::TestArgs),
     /// Open a saved run or a trace in the app
     #[command(after_help = "Examples:
@@ -95,7 +94,7 @@ inconclusive or couldn't run.")]
   kvorum class --listen 0.0.0.0:9000")]
     Class {
         /// The address to listen on
-        #[arg(long, default_value = "0.0.0.0:8080")]
+        #[arg(long, value_name = "ADDRESS", default_value = "0.0.0.0:8080")]
         listen: SocketAddr,
         #[command(flatten)]
         options: serve::Options,

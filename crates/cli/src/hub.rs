@@ -23,7 +23,7 @@ pub(super) struct Arguments {
     /// The address to listen on
     ///
     /// The default is 127.0.0.1:8081, or 0.0.0.0:8080 if you're hosting a class.
-    #[arg(long)]
+    #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
     /// Host a class, using the release build of the app in this folder
     ///

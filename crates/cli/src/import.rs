@@ -12,7 +12,7 @@ use kvorum_trace::trace::MAX_TRACE_BYTES;
 use kvorum_trace::{Dialect, Observation, readers, trace};
 
 use super::judgments::exit_status;
-use super::output::{print, say};
+use super::output::{print, quoted, say};
 use super::output_file::OutputOption;
 use super::replay::Report;
 use super::slips::{FileKind, imported_folder, wrong_files};
@@ -76,7 +76,9 @@ pub(super) fn import(args: &ImportArgs) -> CommandResult {
     drop(texts);
     let (name, bytes) = (args.save.display(), save(&import, &args.save)?);
     let saved = match bytes {
-        ..=MAX_TRACE_BYTES => format!("Saved {name}. To view it, drop the file onto the app."),
+        ..=MAX_TRACE_BYTES => {
+            format!("Saved {name}. To view it, run `kvorum open {}`.", quoted(&name.to_string()))
+        }
         _ => format!(
             "Saved {name}, but it's {} MB, and the app and `kvorum replay` can only open traces \
              up to {} MB. To view it, import a shorter section of the logs.",
@@ -130,7 +132,7 @@ fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
     let read = |file: &PathBuf| {
         let name = file.display().to_string();
         if file.is_dir() {
-            return Err(imported_folder(file));
+            return Err(imported_folder(file, files));
         }
         if name == "-" && !file.exists() {
             return Err("`-` isn't a file. To import from a pipe, use /dev/stdin instead. On \

@@ -36,7 +36,7 @@ pub(super) fn to_text(trace: &Observation) -> String {
         text += &format!("\nWhat {node} knew, according to its own log:\n");
         let skipped = phases.len().saturating_sub(MAX_PHASES);
         if skipped > 0 {
-            text += &format!("(use --json to see {skipped} more before these)\n");
+            text += &format!("(earlier periods omitted: {skipped}; use --json to see them)\n");
         }
         for phase in &phases[skipped..] {
             text += &format!("{}{node} {phase}\n", time(phase.at));

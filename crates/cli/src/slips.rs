@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Error, anyhow};
 use kvorum_lab::Lab;
 use kvorum_trace::readers;
 
@@ -48,7 +49,7 @@ impl FileKind {
             Self::Recording => ("a saved run or a trace", "replay", 1),
             Self::Log => ("a log", "import", usize::MAX),
         };
-        let argument = |file: &Path| format!(" {}", quoted(&file.to_string_lossy()));
+        let argument = |file: &Path| format!(" {}", path_argument(file));
         let arguments: String = files.into_iter().take(max_files).map(argument).collect();
         format!("this looks like {kind}, so try `kvorum {command}{arguments}` instead")
     }
@@ -62,40 +63,63 @@ pub(super) fn wrong_files(arguments: &[impl AsRef<Path>], expected: FileKind) ->
     Some(format!("{}: {}", first.display(), kind.advice(alike)))
 }
 
-/// The error for a folder that was passed to `kvorum import`, which only takes files.
-pub(super) fn imported_folder(folder: &Path) -> String {
-    let (name, argument) = (folder.display(), folder_argument(folder));
-    let logs = log_arguments(folder);
-    if Lab::find(folder).is_err() {
-        let logs = logs.unwrap_or_else(|| format!("{argument}/*"));
-        return format!(
-            "{name} is a folder. To import the logs in it, run `kvorum import {logs}`."
-        );
-    }
-    let advice = format!("{name} contains a Go program. To test it, run `kvorum test {argument}`.");
-    match logs {
-        Some(logs) => format!("{advice} To import its logs instead, run `kvorum import {logs}`."),
-        None => advice,
+/// The error for a folder among the `arguments` of `kvorum import`, which only takes files.
+pub(super) fn imported_folder(folder: &Path, arguments: &[PathBuf]) -> String {
+    let name = folder.display();
+    let import = log_arguments(folder).and_then(|_| import_command(arguments));
+    let test = Lab::find(folder).is_ok().then(|| {
+        let target = path_argument(folder);
+        format!("{name} contains a Go program. To test it, run `kvorum test {target}`.")
+    });
+    match (test, import) {
+        (Some(test), Some(import)) => format!("{test} To import its logs instead, run `{import}`."),
+        (Some(test), None) => test,
+        (None, Some(import)) => format!("{name} is a folder. To import the logs, run `{import}`."),
+        (None, None) => format!(
+            "{name} is a folder, and Kvorum didn't recognize any logs in it or in its immediate \
+             subfolders. Pass the log files themselves."
+        ),
     }
 }
 
-/// Extra advice for a folder that was passed to `kvorum test`, if it contains logs but no lab.
-pub(super) fn tested_folder(folder: &Path) -> Option<String> {
-    let logs = log_arguments(folder).filter(|_| Lab::find(folder).is_err())?;
-    Some(format!("To check the logs in this folder, run `kvorum import {logs}`."))
+/// Adds advice to an error from `kvorum test` if its targets are folders that don't contain a lab.
+pub(super) fn tested_folders(targets: &[String], why: Error) -> Error {
+    let folders = Vec::from_iter(targets.iter().map(PathBuf::from));
+    if !folders.iter().all(|folder| folder.is_dir() && Lab::find(folder).is_err()) {
+        return why;
+    }
+    match import_command(&folders) {
+        Some(import) => anyhow!(
+            "Kvorum found logs instead of a program. To check them, run `{import}`.\n{why:#}"
+        ),
+        None => anyhow!(
+            "{why:#}\nTo test a program that isn't written in Go, pass the command that starts \
+             it, as in `kvorum test python3 raft.py`."
+        ),
+    }
+}
+
+/// An import of these arguments, with each folder replaced by its logs. It has to cover them all,
+/// because a cluster can appear to be correct when some of its logs are missing.
+fn import_command(arguments: &[PathBuf]) -> Option<String> {
+    let expand = |path: &PathBuf| {
+        if path.is_dir() { log_arguments(path) } else { Some(path_argument(path)) }
+    };
+    let logs: Vec<_> = arguments.iter().filter_map(expand).collect();
+    (!logs.is_empty()).then(|| format!("kvorum import {}", logs.join(" ")))
 }
 
 /// Shell arguments for the logs in a folder. If it has none, this looks one level deeper, because
 /// tools such as Jepsen give each node its own subfolder.
 fn log_arguments(folder: &Path) -> Option<String> {
-    let (mut level, mut wildcard) = (vec![folder.to_owned()], folder_argument(folder));
+    let (mut level, mut wildcard) = (vec![folder.to_owned()], path_argument(folder));
     for _ in 0..2 {
         level = level.iter().flat_map(|it| visible_entries(it)).take(MAX_EXAMINED_FILES).collect();
         wildcard += "/*";
         let logs: Vec<_> =
             level.iter().filter(|file| FileKind::of(file) == Some(FileKind::Log)).collect();
         let argument = |log: &&PathBuf| match log.extension() {
-            _ if logs.len() <= MAX_LISTED_LOGS => quoted(&log.to_string_lossy()).to_string(),
+            _ if logs.len() <= MAX_LISTED_LOGS => path_argument(log),
             Some(extension) => format!("{wildcard}.{}", quoted(&extension.to_string_lossy())),
             None => wildcard.clone(),
         };
@@ -116,6 +140,6 @@ fn visible_entries(folder: &Path) -> impl Iterator<Item = PathBuf> {
     entries.filter(|it| !it.file_name().to_string_lossy().starts_with('.')).map(|it| it.path())
 }
 
-fn folder_argument(folder: &Path) -> String {
-    quoted(&folder.components().as_path().to_string_lossy()).to_string()
+fn path_argument(path: &Path) -> String {
+    quoted(&path.components().as_path().to_string_lossy()).to_string()
 }

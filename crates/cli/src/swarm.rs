@@ -77,8 +77,10 @@ pub(super) struct SearchArgs {
     /// for the first seed is saved instead
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
-    /// Turn off a Raft rule, or turn it on if it's off by default. You can use this option more
-    /// than once
+    /// Turn off a Raft rule, or turn it on if it's off by default
+    ///
+    /// You can use this option more than once. The names of the rules and properties are listed in
+    /// docs/reference/judges.md.
     #[arg(long = "rule-off", value_name = "NAME")]
     rules: Vec<String>,
     /// In about half of the runs, choose faults that are likely to exercise this rule, as the app's
@@ -94,6 +96,7 @@ pub(super) struct SearchArgs {
     #[arg(
         long,
         alias = "nodes",
+ value_name = "COUNT",
         default_value_t = MAX_SWARM_NODES,
         value_parser = clap::value_parser!(u32).range(3..=7)
     )]

@@ -42,7 +42,8 @@ fn a_slip_names_the_right_flag_or_command() {
         ("import raft.js a.kvorum", "`kvorum test raft.js`"),
         ("import raft.js own.txt", "--patterns"),
         ("import a.kvorum", "`kvorum run a.kvorum`"),
-        ("import empty/", "`kvorum import empty/*`"),
+        ("import empty/", "didn't recognize any logs"),
+        ("test empty/", "`kvorum test python3 raft.py`"),
         ("import -", "/dev/stdin"),
     ] {
         let (report, error) = folder.output(line, 2);
@@ -58,10 +59,13 @@ fn a_folder_of_logs_gets_an_import_command_that_works() {
         ("flat/journal", LOG),
         ("flat/notes.txt", "the first node is in charge"),
         ("nested/n1/etcd.log", LOG),
+        ("nested/n2/etcd.log", LOG),
     ]);
-    for (name, command) in
-        [("flat/", "import flat/journal flat/n1.log"), ("nested", "import nested/n1/etcd.log")]
-    {
+    for (name, command) in [
+        ("flat/", "import flat/journal flat/n1.log"),
+        ("nested", "import nested/n1/etcd.log nested/n2/etcd.log"),
+        ("nested/n1 nested/n2", "import nested/n1/etcd.log nested/n2/etcd.log"),
+    ] {
         for wrong_command in ["test", "import"] {
             let error = folder.output(&format!("{wrong_command} {name}"), 2).1;
             assert_has(&error, &[&format!("`kvorum {command}`")]);
@@ -90,6 +94,15 @@ fn importing_a_lab_suggests_testing_it() {
     fs::write(folder.0.path().join("lab/debug.log"), LOG).unwrap();
     let both = ["`kvorum test lab`", "`kvorum import lab/debug.log`"];
     assert_has(&folder.output("import lab", 2).1, &both);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_program_that_crashes_at_startup_is_not_blamed_for_lacking_ticks() {
+    let folder = Folder::with(&[]);
+    folder.add_executable("crash", "#!/bin/sh\necho missing library >&2\nexit 1");
+    assert_has(&folder.output("test ./crash --runs 3", 2).1, &["exited", "without this flag"]);
+    assert_has(&folder.output("test ./crash", 2).1, &["missing library"]);
 }
 
 #[test]

@@ -18,6 +18,14 @@ fn first_line(report: &str) -> &str {
 }
 
 #[test]
+fn one_run_without_writes_does_not_speak_for_the_whole_search() {
+    let store = include_str!("../../../content/programs/store.js");
+    let report = Folder::with(&[("store.js", store)]).text("test store.js --runs 3", 0);
+    let reason = report.lines().skip(1).find(|line| line.contains("acknowledged-writes"));
+    assert_has(reason.expect(&report), &["no committed entry was seen"]);
+}
+
+#[test]
 fn a_correct_program_with_pre_votes_passes_a_strict_test() {
     let report = Folder::with(&[("raft.js", PRE_VOTE)]).text("test raft.js --runs 100 --strict", 0);
     assert_eq!(first_line(&report), "ok: no violation was found");
@@ -71,7 +79,9 @@ fn a_forbidden_step_is_in_the_first_line_and_fails_a_strict_test() {
         &[&format!("ok: no violation was found, but {step}"), "without saving"],
     );
     let strict = format!("{test} --strict --junit result.xml");
-    assert_has(first_line(&folder.text(&strict, 1)), &[&format!("FAILED: {step}")]);
+    let report = folder.text(&strict, 1);
+    assert_has(&report, &["because you used --strict"]);
+    assert_has(first_line(&report), &[&format!("FAILED: {step}")]);
     assert_has(&folder.read("result.xml"), &["failures=\"1\"", "name=\"strict\"><failure"]);
     assert_eq!(folder.json(&strict, 1)["outcome"], "failed");
 }

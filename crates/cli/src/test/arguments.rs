@@ -35,8 +35,8 @@ const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
         response, in milliseconds. The default is 5000. Implies --real-time"))
 )]
 pub(crate) struct TestArgs {
-    /// What to test: a folder containing a Raft implementation in Go, a JavaScript file, or a
-    /// command that starts a program that speaks Maelstrom's protocol
+    /// What to test: a folder containing a Raft implementation in Go, a JavaScript file, a command
+    /// that starts a program that speaks Maelstrom's protocol, or `etcd`
     #[arg(required_unless_present = "bin", value_name = "TARGET")]
     target: Vec<String>,
     /// How long to search for a failure, such as 20s or 5m. The default is 60s, unless you use

@@ -21,7 +21,7 @@ use std::process::ExitCode;
 
 use anyhow::{Error, Result, anyhow, bail};
 use kvorum_process::nodes::NodeCommand;
-use kvorum_process::ticks::{self, ProcessEngine};
+use kvorum_process::ticks::{self, ProcessEngine, TickSupport};
 use kvorum_process::{interrupt, platform};
 
 use self::report::TestReport;
@@ -29,11 +29,14 @@ use super::isolation::isolate;
 use super::output::{Progress, print, say};
 use super::output_file::OutputOption;
 use super::real::nodes;
-use super::slips::{FileKind, tested_folder, wrong_files};
+use super::slips::{FileKind, tested_folders, wrong_files};
 use super::storm::StormTarget;
 use super::{EXIT_ERROR, files, search};
 
 pub(super) use self::arguments::TestArgs;
+
+const NO_TICKS: &str =
+    "the program doesn't ask for ticks (see docs/test-your-system/simulated-time.md)";
 
 pub(super) fn test(args: &TestArgs) -> ExitCode {
     let inputs = args.inputs();
@@ -51,17 +54,17 @@ pub(super) fn test(args: &TestArgs) -> ExitCode {
     let check_save = |file| OutputOption::Save.check(file, &inputs).map_err(Error::msg);
     let no_program = || wrong_files(&args.words(), FileKind::Program).map(Error::msg);
     let advise = |why| args.misspelled_flag().or_else(no_program).unwrap_or(why);
+    let about_folders = |why| tested_folders(&args.words(), why);
     let done = args.save.as_deref().map_or(Ok(()), check_save).and_then(|()| {
         if let Some(folder) = args.lab() {
-            let result = lab::test(args, folder).map_err(|why| match tested_folder(folder) {
-                Some(advice) => anyhow!("{why:#}\n{advice}"),
-                None => why,
-            });
-            return Ok(conclude(args, result));
+            return Ok(conclude(args, lab::test(args, folder).map_err(about_folders)));
         }
         crate::lab::refuse_part(&args.words(), args.part).map_err(advise)?;
         let Some(file) = args.javascript_file() else {
             let result = test_command(args).map_err(advise);
+            // A single word is a command here, even if a folder has the same name.
+            let result =
+                if args.words().len() > 1 { result.map_err(about_folders) } else { result };
             return Ok(conclude(args, result));
         };
         interrupt::catch()?;
@@ -100,15 +103,19 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
     };
     let obstacle = match (&subject, args.real_time_flag()) {
         (_, Some(flag)) => format!("{flag} requires real time"),
-        (StormTarget::Program(program), None) if asks_for_ticks(program)? => {
-            let dialect = nodes::dialect(args.setup.mapping.as_deref())?;
-            let engine = ProcessEngine::new(program.clone(), dialect);
-            interrupt::catch()?;
-            return simulated::test(args, engine.source(), Some(engine));
-        }
-        _ => {
-            "the program doesn't ask for ticks (see docs/test-your-system/simulated-time.md)".into()
-        }
+        (StormTarget::Program(program), None) => match probe(program)? {
+            TickSupport::Requested => {
+                let dialect = nodes::dialect(args.setup.mapping.as_deref())?;
+                let engine = ProcessEngine::new(program.clone(), dialect);
+                interrupt::catch()?;
+                return simulated::test(args, engine.source(), Some(engine));
+            }
+            TickSupport::NotRequested => NO_TICKS.into(),
+            TickSupport::Exited => "the program exited before it responded to `init`. If it fails \
+                to start, run the test without this flag to see its error output"
+                .into(),
+        },
+        (StormTarget::Etcd, None) => NO_TICKS.into(),
     };
     if let Some(flag) = args.simulated_time_flag() {
         bail!("{flag} requires simulated time, but {obstacle}.");
@@ -116,10 +123,10 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
     real_time::test(args, &subject)
 }
 
-fn asks_for_ticks(program: &NodeCommand) -> Result<bool> {
+fn probe(program: &NodeCommand) -> Result<TickSupport> {
     let progress = Progress::begin();
     progress.say(format_args!("waiting for a response to `init`"));
-    ticks::asks_for_ticks(program)
+    ticks::probe(program)
 }
 
 /// Says on stderr which test begins. `extent` is how long it lasts: `for 60s`.

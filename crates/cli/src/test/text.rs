@@ -58,8 +58,11 @@ fn parts(report: &TestReport) -> (&'static str, String) {
         text = format!(" in {part}{text}");
     }
     if report.warning().is_some() {
-        text += "No property was violated in these runs, so this step fails the test only if you \
-            use --strict.\n";
+        text += if report.is_strict {
+            "No property was violated, but this step fails the test because you used --strict.\n"
+        } else {
+            "No property was violated. To make this step fail the test, use --strict.\n"
+        };
     }
     if let Some(step) = &report.wrong_step {
         text += &format!("\n{}", step.to_text());
@@ -184,7 +187,7 @@ fn unreached(lines: &[SourceLine]) -> String {
         return "Every line of the program was executed.\n".to_owned();
     }
     let count = counted(lines.len() as u64, "line", "lines");
-    let mut text = format!("The following {count} had code that was never executed:\n");
+    let mut text = format!("{count} had code that was never executed:\n");
     let (quoted, others) = lines.split_at(lines.len().min(MAX_QUOTED_LINES));
     text.extend(quoted.iter().map(|line| format!("{:>6}:  {}\n", line.place(), line.text)));
     if !others.is_empty() {

@@ -47,7 +47,7 @@ use crate::lock;
 use crate::nodes::NodeCommand;
 use crate::nodes::protocol::{explains_better, printable};
 
-pub use self::probe::asks_for_ticks;
+pub use self::probe::{TickSupport, probe};
 
 /// How many of a process's last lines on stderr a protocol error quotes.
 const QUOTED_LINES: usize = 20;
