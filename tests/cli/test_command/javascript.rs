@@ -183,7 +183,7 @@ fn mistakes_in_the_command_are_explained() {
     for (arguments, words) in [
         ("missing.js", "missing.js: can't be read"),
         ("node.js", "kvorum test node node.js"),
-        ("raft.js --jsno", "`--jsno` isn't a known flag"),
+        ("raft.js --jsno", "Unknown flag `--jsno`"),
         ("raft.js --workload echo", "--workload only applies to programs that run as"),
         ("raft.js --nodes 9", "--nodes below 3 or above 7 only applies to programs that run as"),
         ("raft.js --property speed", "there is no property `speed`"),

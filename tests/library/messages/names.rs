@@ -144,7 +144,7 @@ fn the_document_has_every_key_of_a_mapping_and_examples_that_work() {
     let document = include_str!("../../../docs/reference/raft-messages.md");
     for part in ["types", "fields"] {
         let why = Dialect::read(&format!(r#"{{"{part}": {{"x": "y"}}}}"#)).expect_err(part);
-        let keys = why.split_once("one of ").and_then(|(_, rest)| rest.split_once(';'));
+        let keys = why.split_once("one of ").and_then(|(_, rest)| rest.split_once(", and "));
         for key in keys.expect("a list of keys").0.split(", ") {
             assert!(document.contains(&format!("`{key}`")), "{key}");
         }
