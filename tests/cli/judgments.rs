@@ -122,7 +122,10 @@ fn a_storm_without_its_faults_is_inconclusive() {
     let storm = ["run", "--on", &echo, "--storm", "0.1", "--workload", "echo", "--nodes", "1"];
     let with = |faults| [&storm[..], &["--patience", "60000", "--faults", faults]].concat();
     let said = kvorum(&with("pause,drop"), 2);
-    assert_has(&said, &["echo: holds (", "faults: pause 1\n", "INCONCLUSIVE: ", "happen: drop."]);
+    assert_has(
+        &said,
+        &["echo: holds (", "faults: pause 1\n", "INCONCLUSIVE: ", "never occurred: drop."],
+    );
     let object = kvorum_json(&with("partition"), 2);
     assert_eq!(object["judgments"]["echo"]["outcome"], "holds");
     assert!(object["inconclusive"]["reason"].is_string(), "{object}");

@@ -113,7 +113,7 @@ fn the_report_calls_a_node_n0_and_its_recording_replays() {
         "the ID [18446744073709551617,\"same\"] was",
         " n0 responded to {",
         "no faults",
-        "n0 as `n1`",
+        "n0 appears as `n1`",
     ];
     assert_has(&report, &parts);
     let file = suggested(&report, "Watch it in the app: ").strip_prefix("open ").expect(&report);

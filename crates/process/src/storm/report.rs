@@ -174,7 +174,7 @@ impl Report {
             ),
             (
                 storm.spares_nodes(),
-                "No node was killed because the program didn't save anything in $KVORUM_DATA. To \
+                "No nodes were killed because the program didn't save anything in $KVORUM_DATA. To \
                  test restarts anyway, use --faults kill.",
             ),
             (
