@@ -56,6 +56,7 @@ pub(super) fn Head(props: &HeadProps) -> Html {
     let outsider = outsider_words(node, props.membership);
     let words = outsider.map_or_else(|| role_words(node), String::from);
     let shown = match node.role {
+        _ if node.status == Status::Paused => short_words(node),
         // The tally has the count.
         Some(role @ RoleView::Candidate) if props.has_tally => role.to_string(),
         _ if is_full || outsider.is_some() => words.clone(),
@@ -79,10 +80,9 @@ pub(super) fn Head(props: &HeadProps) -> Html {
         }
     });
     let role = Some(html! { <span class="card-role" title={words}>{ shown }</span> });
-    let vote = (is_role_first && node.has(Part::Vote)).then(|| vote(node));
     let (beside_name, second_line) = match props.density {
         _ if is_small => (term, [role, None]),
-        _ if is_role_first => (role, [term, vote]),
+        _ if is_role_first => (role, [term, detail(node)]),
         _ => (None, [role, term]),
     };
     let id = node.id;
@@ -138,6 +138,17 @@ fn badge(props: &HeadProps) -> Html {
             />
             { icons::sign(signs::role(node.status, node.role), "") }
         </svg>
+    }
+}
+
+/// The text beside a full card's term. This is normally the node's vote, but a paused node shows
+/// its role here because “Paused” has taken the role's usual place.
+fn detail(node: &NodeView) -> Option<Html> {
+    match node.role {
+        Some(role) if node.status == Status::Paused && node.has(Part::Role) => {
+            Some(html! { <span class="card-role">{ role.to_string() }</span> })
+        }
+        _ => node.has(Part::Vote).then(|| vote(node)),
     }
 }
 

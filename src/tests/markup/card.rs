@@ -136,6 +136,15 @@ async fn a_card_says_its_role_term_and_digest_in_words() {
 }
 
 #[tokio::test]
+async fn a_paused_card_shows_its_status_and_its_role_on_separate_lines() {
+    let paused = NodeView { status: Status::Paused, ..node() };
+    let markup = markup(card_props(paused, Density::Full)).await;
+    let document = Document::parse(&markup).expect("markup");
+    let lines = Vec::from_iter(all(&document, "class", "card-title").map(text));
+    assert_eq!(lines, ["n1PausedKill", "term 4Candidate"]);
+}
+
+#[tokio::test]
 async fn a_block_shows_how_safe_its_entry_is() {
     let markup = markup(card_props(node(), Density::Full)).await;
     let document = Document::parse(&markup).expect("markup");
