@@ -190,7 +190,7 @@ impl Page {
     /// click that misses it is repeated.
     pub async fn click(&self, role: &str, name: &str) -> WebDriverResult<()> {
         if self.sight == RoleSource::Elements {
-            return self.find(role, name).await?.click().await;
+            return engines::click(self, &self.find(role, name).await?).await;
         }
         let what = format!("the {role} {name:?} at rest, with nothing over it");
         let aim = "(role, name) => { const it = one(role, name); return it && aim(it); }";
@@ -205,7 +205,7 @@ impl Page {
                 Ok((element.css_value("pointer-events").await? != "none").then_some(()))
             })
             .await?;
-            return element.click().await;
+            return engines::click(self, element).await;
         }
         let what = format!("{element} at rest, with nothing over it");
         self.click_aimed(&what, "aim", &[element.to_json()?]).await

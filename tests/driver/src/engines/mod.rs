@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
-use thirtyfour::{Capabilities, WebDriver};
+use thirtyfour::{Capabilities, WebDriver, WebElement};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
@@ -156,4 +156,21 @@ fn screen() -> (Process, String) {
 fn free_port() -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     listener.local_addr().expect("the port's number").port()
+}
+
+/// Clicks an element. If that takes scrolling, this waits for the page to be redrawn first, because
+/// a click that WebKit's driver sends right after scrolling can land on a different element.
+pub(crate) async fn click(page: &Page, element: &WebElement) -> WebDriverResult<()> {
+    let reveal = "const [it, done] = arguments;
+        const top = () => it.getBoundingClientRect().top;
+        const settle = before => {
+            const now = top();
+            if (now === before) return done();
+            requestAnimationFrame(() => requestAnimationFrame(() => settle(now)));
+        };
+        const start = top();
+        it.scrollIntoView({ block: 'nearest' });
+        settle(start);";
+    page.driver().execute_async(reveal, vec![element.to_json()?]).await?;
+    element.click().await
 }
