@@ -9,7 +9,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use clap::Args;
 use kvorum_process::etcd::{Cluster, Credentials, EtcdExecutable, Options, Pace};
-use kvorum_trace::trace::System;
+use kvorum_process::live::Live;
+use kvorum_trace::trace::{System, TraceEventKind};
 use tokio::net::TcpListener;
 
 use super::SaveTarget;
@@ -102,6 +103,13 @@ impl EtcdConfig {
 pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(config.options().await?).await?;
     inform!("a real etcd cluster, at http://{}", listener.local_addr()?);
+    let summary = cluster.journal().look(kvorum_trace::Cluster::retell);
+    if matches!(summary.first(), Some(TraceEventKind::Begun(info)) if info.has_old_data) {
+        inform!(
+            "Resuming the stored cluster with its existing members. To delete its data and start \
+             a new cluster, add --new."
+        );
+    }
     inform!(
         "The cluster's data is in {}. Press Ctrl-C to stop all processes.",
         config.data.display()

@@ -1,4 +1,4 @@
-//! A member leaves nothing behind: no process, and no open port.
+//! A member that stops leaves its data behind for the next start, but no process or open port.
 
 use std::fs;
 use std::net::{Ipv4Addr, TcpStream};
@@ -37,17 +37,45 @@ fn wrapper(folder: &Path) -> PathBuf {
     file
 }
 
+/// A command that starts a server for the cluster in `data`, with a minimal app in `folder`.
+fn hub_command(folder: &Path, data: &Path) -> Command {
+    let page = r#"<meta name="kvorum-hub" content="none">"#;
+    fs::write(folder.join("index.html"), page).expect("a file");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
+    command.arg("--page").arg(folder);
+    command.arg("--etcd").arg(wrapper(folder)).arg("--data").arg(data);
+    command.args(["--fast", "--listen", "127.0.0.1:0", "--with-parent"]);
+    command
+}
+
+#[tokio::test]
+async fn the_server_says_when_it_resumes_a_stored_cluster() {
+    for is_new in [false, true] {
+        let (folder, data) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+        let first = Server::start(&mut hub_command(folder.path(), data.path()));
+        let listens = |node| port(data.path(), node, "peer").is_some_and(is_open);
+        let members = ["1", "2", "3"];
+        until("the start of etcd", || members.into_iter().all(listens)).await;
+        until("n1's data", || data.path().join("n1").exists()).await;
+        drop(first);
+        until("the end of etcd", || !members.into_iter().any(listens)).await;
+
+        let mut second =
+            Server::start(hub_command(folder.path(), data.path()).args(is_new.then_some("--new")));
+        let mut output = String::new();
+        second.wait_for(|line| {
+            output.push_str(line);
+            line.contains("Ctrl-C").then_some(())
+        });
+        assert_eq!(output.contains("Resuming the stored cluster"), !is_new, "{output}");
+    }
+}
+
 #[tokio::test]
 async fn etcd_and_its_wrapper_end_when_kvorum_is_killed() {
     let folder = TempDir::new().unwrap();
     let data = folder.path().join("data");
-    let page = r#"<meta name="kvorum-hub" content="none">"#;
-    fs::write(folder.path().join("index.html"), page).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
-    command.arg("--page").arg(folder.path());
-    command.arg("--etcd").arg(wrapper(folder.path())).arg("--data").arg(&data);
-    command.args(["--fast", "--listen", "127.0.0.1:0", "--with-parent"]);
-    let kvorum = Server::start(&mut command);
+    let kvorum = Server::start(&mut hub_command(folder.path(), &data));
     let listens = || port(&data, "1", "peer").is_some_and(is_open);
     until("the start of n1", listens).await;
     drop(kvorum);
