@@ -260,7 +260,10 @@ enum HeadlessCommand {
     #[command(after_help = "Examples:
   kvorum grade answers/
   kvorum grade --assignment assignment.txt --students --csv moodle.zip > grades.csv
-  kvorum grade --assignment assignment.txt --gradescope submission/ > results.json")]
+  kvorum grade --assignment assignment.txt --gradescope submission/ > results.json
+
+Exit status: 0 if every submission passed, 1 if any failed or is missing, and 2 if grading couldn't
+run. With --gradescope, the status is 0 whenever there are results.")]
     Grade(grade::GradeArgs),
     /// Run a script and print each event as a JSON object on its own line
     #[command(after_help = "Examples:
