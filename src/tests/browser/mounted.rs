@@ -1,6 +1,8 @@
 //! Mounts the app in the test document, and drives it through its elements as a user would.
 
 use std::cell::RefCell;
+use std::pin::pin;
+use std::task::{Context, Waker};
 
 use gloo_timers::future::TimeoutFuture;
 use js_sys::Promise;
@@ -78,6 +80,7 @@ impl MountedApp {
     pub(crate) async fn until<T>(&self, what: &str, condition: impl Fn() -> Option<T>) -> T {
         let deadline = now() + DEADLINE_MS;
         loop {
+            finish_rendering();
             if let Some(value) = condition() {
                 return value;
             }
@@ -232,6 +235,13 @@ impl MountedApp {
         self.click("Get").await;
         self.shows(&answer(&format!("get {key}")), expected).await;
     }
+}
+
+/// Runs Yew's queued work. When rendering is slow, Yew yields to the browser between a parent and
+/// its children, so a test could otherwise see a half-updated app.
+fn finish_rendering() {
+    // The first poll does all the work. Awaiting the future would hang if the app has panicked.
+    let _ = pin!(yew::scheduler::flush()).poll(&mut Context::from_waker(Waker::noop()));
 }
 
 pub(crate) async fn next_frame() {
