@@ -94,8 +94,8 @@ pub(super) fn deny(toolbox: &Toolbox) -> Result<Command> {
     Ok(command)
 }
 
-/// `cargo test` for the page in headless Chrome, with `wasm-bindgen-test`. It shares its libraries
-/// with the page of that profile.
+/// Builds the command that runs the app's `wasm-bindgen-test` tests in headless Chrome. The tests reuse
+/// most of the libraries compiled for the app in `profile`, but Yew is compiled again with its `test` feature.
 pub(crate) fn in_browser(toolbox: &Toolbox, profile: &str) -> Result<Command> {
     let (browser, folder) = (Browser::found()?, toolbox.target()?);
     fs::create_dir_all(&folder)?;
