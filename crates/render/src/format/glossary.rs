@@ -291,7 +291,7 @@ const ADDITIONAL_TERMS: &[Entry] = &[
     entry(
         "durable",
         &[],
-        "Data is durable once it has been written to disk, where it will survive a crash.",
+        "Data is durable once it has been flushed to disk (fsync), so it will survive a crash.",
     ),
     entry(
         "election restriction",
@@ -328,7 +328,7 @@ const ADDITIONAL_TERMS: &[Entry] = &[
         "pre-vote",
         &["pre-votes", "prevote"],
         "With pre-vote, a node asks the others whether they would vote for it before it starts an \
-         election. It increases its term only if a majority say yes.",
+         election. It starts a new term only if a majority say yes.",
     ),
     entry(
         "ReadIndex",
@@ -378,7 +378,7 @@ const ADDITIONAL_TERMS: &[Entry] = &[
         "stickiness",
         &["leader stickiness"],
         "With leader stickiness, a node ignores a RequestVote, including its term, if it has heard \
-         from a leader within the minimum election timeout.",
+         from a leader within the minimum election timeout. Leadership transfers are exempt.",
     ),
     entry(
         "up to date",
