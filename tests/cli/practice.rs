@@ -25,7 +25,7 @@ fn kvorum(arguments: &[&str]) -> (Option<i32>, String, String) {
 fn a_seed_determines_the_worksheet() {
     let (status, worksheet, errors) = kvorum(&["practice", "--seed", "7", "--count", "20"]);
     assert_eq!((status, &*errors), (Some(0), ""));
-    let expected = ProblemSet::new(Kinds::MIXED, 20, 7).unwrap().worksheet().unwrap();
+    let expected = ProblemSet::with_version(1, Kinds::MIXED, 20, 7).unwrap().worksheet().unwrap();
     assert_eq!(worksheet.trim_end(), expected.trim_end());
     assert_ne!(worksheet, kvorum(&["practice", "--seed", "8", "--count", "20"]).1);
 }
@@ -33,9 +33,12 @@ fn a_seed_determines_the_worksheet() {
 #[test]
 fn a_random_seed_is_shown_and_reproduces_the_problems() {
     let (_, problems, note) = kvorum(&["practice", "--json"]);
-    let (_, seed) = note.trim().split_once("--seed ").expect("the seed is shown");
+    let (_, flags) = note.trim().split_once("add ").expect("the seed is shown");
     assert_eq!(problems.lines().count(), 8);
-    assert_eq!(kvorum(&["practice", "--json", "--seed", seed]).1, problems);
+    assert!(flags.ends_with("--generator 2"), "{flags}");
+
+    let again: Vec<&str> = ["practice", "--json"].into_iter().chain(flags.split(' ')).collect();
+    assert_eq!(kvorum(&again).1, problems);
 }
 
 #[test]
@@ -59,7 +62,8 @@ fn an_absurd_count_or_an_unknown_kind_is_an_error() {
     let counts = counts.map(|count| ("--count", count, "must have between 1 and"));
     let kinds =
         ["votes", "vote,", ""].map(|kinds| ("--kinds", kinds, "The kinds are vote, append"));
-    for (flag, value, reason) in counts.into_iter().chain(kinds) {
+    let versions = ["0", "3", "-1", "new"].map(|version| ("--generator", version, "from 1 to 2"));
+    for (flag, value, reason) in counts.into_iter().chain(kinds).chain(versions) {
         let (status, output, errors) = kvorum(&["practice", flag, value]);
         assert_eq!((status, &*output), (Some(2), ""), "{flag} {value}");
         assert!(errors.contains(reason), "{flag} {value}: {errors}");

@@ -3,10 +3,12 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use kvorum_practice::{DEFAULT_COUNT, Error, Kinds, MAX_COUNT, Problem, ProblemSet};
+use kvorum_practice::{
+    DEFAULT_COUNT, Error, FIRST_VERSION, Kinds, MAX_COUNT, Problem, ProblemSet, VERSION,
+};
 
 use crate::CommandResult;
-use crate::output::say;
+use crate::output::{say, try_print_error};
 
 /// A random seed stays below this limit so that it's easy to type again.
 const RANDOM_SEED_LIMIT: u64 = 1_000_000;
@@ -18,6 +20,13 @@ pub(super) struct PracticeArgs {
     /// If you don't give a seed, Kvorum picks one at random and prints it to standard error.
     #[arg(long, value_name = "NUMBER", allow_negative_numbers = true)]
     seed: Option<u64>,
+    /// Use this version of the problem generator
+    ///
+    /// Version 2 has more scenarios and is used unless you give a seed. With a seed, the default is
+    /// version 1, so that commands you saved earlier still print the same problems.
+    #[arg(long, value_name = "VERSION")]
+    #[arg(value_parser = parse_generator, allow_negative_numbers = true)]
+    generator: Option<u32>,
     /// Generate this many problems
     ///
     /// The count must be between 1 and 10,000.
@@ -48,22 +57,37 @@ fn parse_count(text: &str) -> Result<u32, Error> {
     text.parse().ok().filter(|count| (1..=MAX_COUNT).contains(count)).ok_or(Error::InvalidCount)
 }
 
+fn parse_generator(text: &str) -> Result<u32, String> {
+    match text.parse() {
+        Ok(version @ FIRST_VERSION..=VERSION) => Ok(version),
+        _ => Err(format!("Choose a version from {FIRST_VERSION} to {VERSION}.")),
+    }
+}
+
 pub(super) fn practice(arguments: &PracticeArgs) -> CommandResult {
-    let seed = arguments.seed.map_or_else(pick_seed, Ok)?;
-    print_set(arguments, seed).map_err(|error| error.to_string())?;
+    let default_version = if arguments.seed.is_some() { FIRST_VERSION } else { VERSION };
+    let version = arguments.generator.unwrap_or(default_version);
+    let seed = match arguments.seed {
+        Some(seed) => seed,
+        None => pick_seed(version)?,
+    };
+
+    print_set(arguments, version, seed).map_err(|error| error.to_string())?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn pick_seed() -> Result<u64, String> {
+fn pick_seed(version: u32) -> Result<u64, String> {
     let random = getrandom::u64()
         .map_err(|why| format!("Kvorum couldn't pick a seed ({why}). Choose one with --seed."))?;
     let seed = random % RANDOM_SEED_LIMIT;
-    eprintln!("To get these problems again, add --seed {seed}");
+    try_print_error(format_args!(
+        "To get these problems again, add --seed {seed} --generator {version}"
+    ));
     Ok(seed)
 }
 
-fn print_set(arguments: &PracticeArgs, seed: u64) -> Result<(), Error> {
-    let set = ProblemSet::new(arguments.kinds, arguments.count, seed)?;
+fn print_set(arguments: &PracticeArgs, version: u32, seed: u64) -> Result<(), Error> {
+    let set = ProblemSet::with_version(version, arguments.kinds, arguments.count, seed)?;
     if arguments.json {
         for id in set.problem_ids() {
             say!("{}", Problem::generate(id)?.to_json());

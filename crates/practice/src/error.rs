@@ -33,7 +33,8 @@ impl fmt::Display for Error {
             Self::UnknownVersion(version) => write!(
                 f,
                 "These practice problems need version {version} of the problem generator, but \
-                 this copy of Kvorum has version {VERSION}. Try a newer release of Kvorum."
+                 this copy of Kvorum supports versions 1 to {VERSION}. Try a newer release of \
+                 Kvorum."
             ),
             Self::UnknownKind => write!(
                 f,

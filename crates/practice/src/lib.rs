@@ -57,7 +57,17 @@ pub use set::{DEFAULT_COUNT, Grade, MAX_COUNT, MAX_HOMEWORK_COUNT, ProblemSet, S
 pub use statement::{MessageCard, Statement};
 
 /// The version of the generator that new links and assignments use.
-pub const VERSION: u32 = 1;
+pub const VERSION: u32 = 2;
+
+/// The version to use when a link or a command gives a seed but doesn't name a generator.
+pub const FIRST_VERSION: u32 = 1;
+
+fn check_version(version: u32) -> Result<(), Error> {
+    if !(FIRST_VERSION..=VERSION).contains(&version) {
+        return Err(Error::UnknownVersion(version));
+    }
+    Ok(())
+}
 
 #[cfg(test)]
 mod tests;

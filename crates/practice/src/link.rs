@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use crate::{DEFAULT_COUNT, Error, Kinds, ProblemId, ProblemSet, VERSION};
+use crate::{DEFAULT_COUNT, Error, FIRST_VERSION, Kinds, ProblemId, ProblemSet, check_version};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Link {
@@ -28,10 +28,9 @@ impl Link {
 
     fn parse(query: &str, kinds: &str) -> Result<Self, Error> {
         // People write links by hand too. Those must keep their meaning when `VERSION` changes.
-        let version = number(query, "generator")?.unwrap_or(1);
-        if version != VERSION {
-            return Err(Error::UnknownVersion(version));
-        }
+        let version = number(query, "generator")?.unwrap_or(FIRST_VERSION);
+        check_version(version)?;
+
         let chosen = if kinds.is_empty() { None } else { Some(Kinds::parse(kinds)?) };
         if let Some(code) = parameter(query, "problem") {
             let kind = chosen.and_then(Kinds::only).ok_or(Error::DamagedLink("practice"))?;

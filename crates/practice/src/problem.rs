@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     AppendResponse, Error, Kind, LeaderResponse, PossibleResponse, Question, Response,
-    SafeResponse, VERSION, VoteResponse, WinnersResponse, generate,
+    SafeResponse, VoteResponse, WinnersResponse, check_version, generate,
 };
 
 /// Everything that determines a problem.
@@ -30,9 +30,7 @@ impl ProblemId {
     }
 
     pub(crate) fn validate(self) -> Result<Self, Error> {
-        if self.version != VERSION {
-            return Err(Error::UnknownVersion(self.version));
-        }
+        check_version(self.version)?;
         let exists = self.scenario < generate::scenario_count(self.kind);
         exists.then_some(self).ok_or(Error::UnknownProblem)
     }

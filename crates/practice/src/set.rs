@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use crate::generate::random::Random;
 use crate::generate::{easy_count, scenario_count};
 use crate::words::form;
-use crate::{Error, Kind, Kinds, Problem, ProblemId, Response, VERSION};
+use crate::{
+    Error, FIRST_VERSION, Kind, Kinds, Problem, ProblemId, Response, VERSION, check_version,
+};
 
 pub const DEFAULT_COUNT: u32 = 8;
 pub const MAX_COUNT: u32 = 10_000;
@@ -76,9 +78,7 @@ impl ProblemSet {
     }
 
     pub fn with_version(version: u32, kinds: Kinds, count: u32, seed: u64) -> Result<Self, Error> {
-        if version != VERSION {
-            return Err(Error::UnknownVersion(version));
-        }
+        check_version(version)?;
         if !(1..=MAX_COUNT).contains(&count) {
             return Err(Error::InvalidCount);
         }
@@ -124,6 +124,26 @@ impl ProblemSet {
     pub fn variant_for(&self, student_name: &str) -> Self {
         let name = student_name.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
         self.with_seed(Digest(self.seed).then(name.as_bytes()).0)
+    }
+
+    /// Whether a student can retake this set with new problems.
+    pub fn has_attempts(&self) -> bool {
+        self.version > FIRST_VERSION
+    }
+
+    /// The problems for one of a student's attempts at an assigned set.
+    ///
+    /// Choose `attempt` at random. If attempts were counted instead, a student could read the
+    /// answers and then get the same problems again in a private window.
+    #[must_use]
+    pub fn variant_for_attempt(&self, student_name: &str, attempt: u32) -> Self {
+        let variant = self.variant_for(student_name);
+        if !self.has_attempts() {
+            return variant;
+        }
+
+        // Seeds are hashed before they're used, so even adjacent ones give unrelated problems.
+        variant.with_seed(variant.seed.wrapping_add(attempt.into()))
     }
 
     /// The kinds take turns, and each kind goes through all its scenarios before it repeats one.
@@ -182,10 +202,13 @@ impl ProblemSet {
     fn from_slug_fields(fields: &str) -> Option<Result<Self, Error>> {
         let mut fields = fields.split('-');
         let version = fields.next()?.parse().ok()?;
-        if version != VERSION {
-            return Some(Err(Error::UnknownVersion(version)));
+        if let Err(error) = check_version(version) {
+            return Some(Err(error));
         }
+
         let kinds = Kinds::try_from(fields.next()?.parse::<u8>().ok()?).ok()?;
-        Some(Self::new(kinds, fields.next()?.parse().ok()?, fields.next()?.parse().ok()?))
+        let count = fields.next()?.parse().ok()?;
+        let seed = fields.next()?.parse().ok()?;
+        Some(Self::with_version(version, kinds, count, seed))
     }
 }

@@ -81,6 +81,8 @@ impl AssignedSet {
 pub struct PracticeSubmission {
     pub set: AssignedSet,
     pub name: String,
+    /// The random number that identifies this attempt, or 0 if the set doesn't have attempts.
+    pub attempt: u32,
     /// The seed of the problems that were answered. The grader checks that it belongs to `name`.
     pub seed: u64,
     /// The responses in the order of the problems. The list may be shorter than the set.
@@ -89,8 +91,19 @@ pub struct PracticeSubmission {
 
 impl PracticeSubmission {
     pub fn new(set: AssignedSet, name: &str, responses: Vec<Option<Response>>) -> Self {
+        Self::for_attempt(set, name, 0, responses)
+    }
+
+    pub fn for_attempt(
+        set: AssignedSet,
+        name: &str,
+        attempt: u32,
+        responses: Vec<Option<Response>>,
+    ) -> Self {
         let name = name.trim().to_string();
-        Self { seed: set.set.variant_for(&name).seed(), set, name, responses }
+        let attempt = if set.set.has_attempts() { attempt } else { 0 };
+        let seed = set.set.variant_for_attempt(&name, attempt).seed();
+        Self { set, name, attempt, seed, responses }
     }
 
     /// Reads the submission in an answer. Returns `None` if the answer is for another kind of task.
@@ -114,7 +127,13 @@ impl PracticeSubmission {
         if version != set.set.version() || responses.len() > count as usize {
             return Err(Error::DamagedResponse);
         }
-        Ok(Self { set, name: answer.name.clone(), seed, responses })
+
+        let attempt = if set.set.has_attempts() {
+            u32::deserialize(&work["attempt"]).map_err(|_| Error::DamagedResponse)?
+        } else {
+            0
+        };
+        Ok(Self { set, name: answer.name.clone(), attempt, seed, responses })
     }
 
     /// The problems that were answered.
@@ -124,7 +143,7 @@ impl PracticeSubmission {
 
     /// Whether a student with this name gets the problems that were answered.
     pub fn is_variant_for(&self, name: &str) -> bool {
-        self.set.set.variant_for(name) == self.variant()
+        self.set.set.variant_for_attempt(name, self.attempt) == self.variant()
     }
 
     pub fn answered(&self) -> usize {
@@ -132,11 +151,15 @@ impl PracticeSubmission {
     }
 
     pub fn to_answer(&self) -> Answer {
-        let work = json!({
+        let mut work = json!({
             "generator": self.set.set.version(),
             "responses": self.responses,
             "seed": self.seed,
         });
+        if self.set.set.has_attempts() {
+            work["attempt"] = self.attempt.into();
+        }
+
         // Every answer has a run, so this one gets an empty run that any release can read.
         let cluster_config = ClusterConfig { nodes: 1, seed: 0 };
         let recording = Recording { cluster_config, actions: Vec::new() };

@@ -32,6 +32,13 @@ macro_rules! misconceptions {
                 }
             }
 
+            /// The mistaken belief, as a clause that can follow "assuming that".
+            pub const fn belief(self) -> &'static str {
+                match self {
+                    $(Self::$name => $belief),*
+                }
+            }
+
             /// A full sentence that is addressed to the student.
             pub const fn description(self) -> &'static str {
                 match self {

@@ -9,7 +9,7 @@ use kvorum_sim::cluster::{Body, Cluster};
 use serde_json::Value;
 use test_support::sweep;
 
-use super::{all_problems, generate, problems, set};
+use super::{all_problems, generate, problems, version_1_set};
 use crate::generate::random::Random;
 use crate::generate::{append_entries, logs, node_state};
 use crate::{Kind, Kinds, NodeState, Problem, Question, Response, Watch, blackboard_exercise};
@@ -29,7 +29,10 @@ fn node(problem: &Problem) -> Option<&NodeState> {
 /// Add a new generator version instead, and keep the old one working.
 #[test]
 fn version_1_never_changes() {
-    let sets = [set(Kinds::MIXED, 60, 7), set(Kind::Vote, 8, 1).variant_for("Ada Lovelace")];
+    let sets = [
+        version_1_set(Kinds::MIXED, 60, 7),
+        version_1_set(Kind::Vote, 8, 1).variant_for("Ada Lovelace"),
+    ];
     let from_sets = sets.iter().flat_map(|set| set.problem_ids()).map(generate);
     let digest = all_problems(6).chain(from_sets).fold(Digest(0), |digest, problem| {
         let line: Value = serde_json::from_str(&problem.to_json()).unwrap();

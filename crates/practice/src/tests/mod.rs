@@ -31,6 +31,10 @@ fn set(kinds: impl Into<Kinds>, count: u32, seed: u64) -> ProblemSet {
     ProblemSet::new(kinds.into(), count, seed).unwrap()
 }
 
+fn version_1_set(kinds: impl Into<Kinds>, count: u32, seed: u64) -> ProblemSet {
+    ProblemSet::with_version(1, kinds.into(), count, seed).unwrap()
+}
+
 fn feedback(problem: &Problem, response: &Response) -> Feedback {
     match problem.check(response) {
         Ok(Outcome::Checked(feedback)) => feedback,

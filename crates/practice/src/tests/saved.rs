@@ -1,6 +1,6 @@
 //! The formats that outlive a page: links, homework IDs, and progress.
 
-use super::set;
+use super::{set, version_1_set};
 use crate::{
     Error, Kind, Kinds, Link, MAX_HOMEWORK_COUNT, MAX_PROGRESS_BYTES, ProblemId, ProblemSet,
     Progress, Tally,
@@ -17,13 +17,17 @@ fn links_keep_their_spelling() {
         ("?practice", Link::Menu),
         ("?practice=vote,append", Link::Study(two_kinds)),
         ("?practice=safe&problem=3-81723&generator=1", Link::Problem(id(Kind::Safe, 81_723))),
-        ("?practice=mixed&set=7&count=20&generator=1", Link::Set(set(Kinds::MIXED, 20, 7))),
+        (
+            "?practice=mixed&set=7&count=20&generator=1",
+            Link::Set(version_1_set(Kinds::MIXED, 20, 7)),
+        ),
+        ("?practice=mixed&set=7&count=20&generator=2", Link::Set(set(Kinds::MIXED, 20, 7))),
     ] {
         assert_eq!(link.to_query(), query);
         assert_eq!(Link::from_query(query), Some(Ok(link)));
     }
     let by_hand = Link::from_query("?seed=3&set=7&practice=vote%2Cappend");
-    assert_eq!(by_hand, Some(Ok(Link::Set(set(two_kinds, 8, 7)))));
+    assert_eq!(by_hand, Some(Ok(Link::Set(version_1_set(two_kinds, 8, 7)))));
     assert_eq!(Link::from_query("?seed=3&count=0"), None);
 }
 
@@ -43,7 +47,8 @@ fn a_damaged_link_says_what_is_wrong() {
         ("?practice=vote&count=1000000", Error::InvalidCount),
         ("?practice=vote&set=1&count=99999999999999999999", Error::InvalidCount),
         ("?practice=vote&set=1&generator=", Error::DamagedLink("generator")),
-        ("?practice=future&set=1&generator=2", Error::UnknownVersion(2)),
+        ("?practice=future&set=1&generator=3", Error::UnknownVersion(3)),
+        ("?practice=vote&set=1&generator=0", Error::UnknownVersion(0)),
     ] {
         assert_eq!(Link::from_query(query), Some(Err(error)), "{query}");
     }
@@ -51,7 +56,9 @@ fn a_damaged_link_says_what_is_wrong() {
 
 #[test]
 fn a_set_fits_into_a_homework_id() {
-    assert_eq!(set(Kinds::MIXED, 8, 7).to_slug().unwrap(), "practice-1-63-8-7");
+    assert_eq!(set(Kinds::MIXED, 8, 7).to_slug().unwrap(), "practice-2-63-8-7");
+    let older = version_1_set(Kinds::MIXED, 8, 7);
+    assert_eq!(ProblemSet::from_slug("practice-1-63-8-7"), Some(Ok(older)));
     let longest = set(Kinds::MIXED, MAX_HOMEWORK_COUNT, u64::MAX);
     let slug = longest.to_slug().unwrap();
     assert!(slug.len() <= 60 && slug.chars().all(|it| matches!(it, 'a'..='z' | '0'..='9' | '-')));
@@ -65,7 +72,7 @@ fn a_set_fits_into_a_homework_id() {
         ("practice-1-64-8-7", Error::DamagedSlug),
         ("practice-1-63-0-7", Error::InvalidCount),
         ("practice-1-63-51-7", Error::TooManyForHomework),
-        ("practice-2-anything", Error::UnknownVersion(2)),
+        ("practice-3-anything", Error::UnknownVersion(3)),
     ] {
         assert_eq!(ProblemSet::from_slug(slug), Some(Err(error)), "{slug}");
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{feedback, generate, set};
+use super::{feedback, generate, set, version_1_set};
 use crate::generate::{easy_count, scenario_count};
 use crate::{Error, Kind, Kinds, MAX_COUNT, ProblemSet, Progress, Session};
 
@@ -23,7 +23,7 @@ fn a_set_rejects_an_absurd_count_or_an_unknown_version() {
     for count in [0, MAX_COUNT + 1, u32::MAX] {
         assert_eq!(ProblemSet::new(Kinds::MIXED, count, 1), Err(Error::InvalidCount));
     }
-    assert_eq!(ProblemSet::with_version(2, Kinds::MIXED, 8, 1), Err(Error::UnknownVersion(2)));
+    assert_eq!(ProblemSet::with_version(3, Kinds::MIXED, 8, 1), Err(Error::UnknownVersion(3)));
     let stored = serde_json::to_string(&set(Kinds::MIXED, 8, 1)).unwrap();
     assert_eq!(serde_json::from_str::<ProblemSet>(&stored).unwrap(), set(Kinds::MIXED, 8, 1));
     for (good, bad) in [("\"count\":8", "\"count\":0"), ("\"kinds\":63", "\"kinds\":0")] {
@@ -38,6 +38,18 @@ fn each_student_gets_a_variant_that_depends_on_their_name() {
     assert_eq!(assigned.variant_for("  ada   LOVELACE "), ada);
     assert_ne!(assigned.variant_for("Alan Turing").problem_ids(), ada.problem_ids());
     assert_ne!(assigned.with_seed(8).variant_for("Ada Lovelace"), ada);
+}
+
+#[test]
+fn each_attempt_has_new_problems_except_in_version_1() {
+    let assigned = set(Kinds::MIXED, 8, 7);
+    let attempts = (0..20).map(|attempt| assigned.variant_for_attempt("Ada", attempt));
+    let problems: BTreeSet<_> = attempts.flat_map(|variant| variant.problem_ids()).collect();
+    assert_eq!(problems.len(), 20 * 8);
+    assert_ne!(assigned.variant_for_attempt("Ada", 5), assigned.variant_for_attempt("Ben", 5));
+
+    let older = version_1_set(Kinds::MIXED, 8, 7);
+    assert_eq!(older.variant_for_attempt("Ada", 5), older.variant_for("Ada"));
 }
 
 #[test]

@@ -68,12 +68,12 @@ fn a_set_that_wasnt_assigned_is_flagged() {
 
 #[test]
 fn an_unknown_version_or_an_absurd_count_is_explained() {
-    let (newer, absurd) = (id_with("practice-1-", "practice-2-"), id_with("-8-", "-4000000-"));
-    assert_flagged(edited(|head| head["challenge"] = json!(newer)), "needs version 2");
+    let (newer, absurd) = (id_with("practice-2-", "practice-3-"), id_with("-8-", "-4000000-"));
+    assert_flagged(edited(|head| head["challenge"] = json!(newer)), "needs version 3");
     assert_flagged(edited(|head| head["practice"] = json!({ "generator": 9 })), "needs version 9");
     assert_flagged(edited(|head| head["challenge"] = json!(absurd)), "between 1 and 50 problems");
     assert_flagged(edited(|head| head["challenge"] = json!(id_with("-8-", "-51-"))), "and 50");
-    for (id, reason) in [(newer, "needs version 2"), (absurd, "is invalid")] {
+    for (id, reason) in [(newer, "needs version 3"), (absurd, "is invalid")] {
         let parts = vec![Part::Known(Slug::new(&id).unwrap())];
         let link = Assignment { parts, ..Assignment::default() }.to_fragment();
         let error = Assignment::parse(&link).unwrap_err().to_string();
@@ -91,6 +91,7 @@ fn a_damaged_submission_is_reported_as_unreadable() {
         edited(|head| head["challenge"] = json!("practice-1")),
         edited(|head| head["practice"]["generator"] = json!("one")),
         edited(|head| head["practice"]["seed"] = json!(-1)),
+        edited(|head| head["practice"]["attempt"] = Value::Null),
         edited(|head| head["practice"]["responses"] = json!(8)),
         edited(|head| head["practice"]["responses"] = json!(vec![Value::Null; 9])),
         edited(|head| head["practice"]["responses"][0] = json!({ "safe": { "entries": [] } })),
