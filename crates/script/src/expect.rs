@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use kvorum_raft::store::{Outcome, Value};
-use kvorum_raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
+use kvorum_raft::{Config, Entry, Node, NodeId, Role, Term, count};
 use kvorum_sim::check::{Linearizability, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{Answer, Cluster, RoleKind, Server, Status};
 use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::layout::StateField;
 
-use super::{Bound, Expect, ExpectedAnswer, NodeCondition, Scope};
+use super::{Bound, Expect, ExpectedAnswer, NodeCondition, Scope, expected_index};
 
 /// The error for expectations about state that programs don't expose.
 pub(super) const HIDDEN_STATE_ERROR: &str = "Kvorum can't see a custom program's store, members, \
@@ -172,7 +172,9 @@ impl Expect {
                 };
                 same(&format!("{key} on {}", server.id()), name(value.as_ref()), name(actual))
             }),
-            Self::Commit { index, bound, on } => check_commit(cluster, *index, *bound, *on),
+            Self::Commit { index, bound, on } => {
+                check_commit(cluster, expected_index::decode(*index), *bound, *on)
+            }
             Self::Log { terms, on } => check_log(cluster, terms, *on),
             Self::Members { voters, on } => {
                 each_config(cluster, *on, |config, of| check_members(config, &of, voters))
@@ -189,7 +191,7 @@ impl Expect {
                 let snapshot = server.node().and_then(Node::snapshot);
                 let last = snapshot.map(|snapshot| snapshot.about.last.index);
                 let what = format!("the last index in {}'s snapshot", server.id());
-                same(&what, index.get(), count(last))
+                same(&what, expected_index::decode(*index), count(last))
             }),
             Self::Memory { field, value, on } => {
                 each(cluster, *on, |server| check_memory(server, field, value))
@@ -241,15 +243,15 @@ fn check_memory(server: &Server, field: &str, wanted: &str) -> CheckResult {
     same(&format!("{field} on {node}"), format!("`{wanted}`"), format!("`{actual}`"))
 }
 
-fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> CheckResult {
+fn check_commit(cluster: &Cluster, index: u64, bound: Bound, on: Scope) -> CheckResult {
     let commit_index = |server: &Server| RaftState::of(server).commit_index;
     each(cluster, on, |server| match bound {
         Bound::Exactly | Bound::AtMost => {
             let what = format!("{}'s commit index", server.id());
-            within(&what, bound, index.get(), commit_index(server))
+            within(&what, bound, index, commit_index(server))
         }
         Bound::AtLeast => {
-            check_reached(std::iter::once((server.id(), commit_index(server))), index.get())
+            check_reached(std::iter::once((server.id(), commit_index(server))), index)
         }
     })
 }

@@ -32,6 +32,7 @@ mod complete;
 mod curl;
 pub mod examples;
 mod expect;
+mod expected_index;
 mod grammar;
 mod interpreter;
 mod mistake;

@@ -1,5 +1,6 @@
 //! Parses `wait` and `expect`.
 
+use kvorum_raft::Index;
 use kvorum_sim::check::{Metric, Property};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
@@ -11,7 +12,7 @@ use super::values::{
 use super::words::{
     In, bare, comes, expected, keyword, measured, name, optional, skip_space, word,
 };
-use crate::{Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait};
+use crate::{Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait, expected_index};
 
 pub(crate) fn wait(input: In<'_, '_>) -> ModalResult<Wait> {
     let Some(condition) = condition(input)? else {
@@ -88,7 +89,7 @@ pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
             Expect::Learners { learners, on: scope_if_any(input)? }
         }
         "lease" => Expect::Lease { on: node(input)?, held: true },
-        "snapshot" => Expect::Snapshot { index: index(input)?, on: scope(input)? },
+        "snapshot" => Expect::Snapshot { index: index_or_zero(input)?, on: scope(input)? },
         "memory" => {
             let text = |text: &str| Some(text.to_string());
             let field = word(input, "a field name", text)?;
@@ -140,7 +141,11 @@ fn negation(input: In<'_, '_>) -> ModalResult<Expect> {
 /// Reads the words after `commit`.
 fn commit(input: In<'_, '_>) -> ModalResult<Expect> {
     let bound = bound(input, "`least` or `most`, and an index")?;
-    Ok(Expect::Commit { index: index(input)?, bound, on: scope(input)? })
+    Ok(Expect::Commit { index: index_or_zero(input)?, bound, on: scope(input)? })
+}
+
+fn index_or_zero(input: In<'_, '_>) -> ModalResult<Index> {
+    word(input, "an index, or 0 for none", expected_index::parse)
 }
 
 /// Parses an optional `at least` or `at most`. `what` describes the expected input if another word
