@@ -8,7 +8,6 @@ use crate::course::guide::TableNeeds;
 use crate::model::appearance::AppearanceMessage;
 use crate::model::middle::{CardPart, MiddleMessage, Popup};
 use crate::stage::area::{self, Stage};
-use crate::stage::props::StageView;
 use crate::views::matrix::{LogTable, Logs, Sizes, legend, no_logs, use_throttled};
 use crate::widgets::size::use_size;
 
@@ -46,7 +45,7 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     // While the captions follow a user's request, the table has to keep up with them.
     let is_busy = view.settings.workload_clients > 0 && !view.is_paused && !view.has_request;
     let logs = use_throttled(
-        if has_table { logs_of(view) } else { Logs::default() },
+        if has_table { logs_of(&props.stage) } else { Logs::default() },
         has_table && is_busy,
     );
     // A new callback would make the table render again.
@@ -62,11 +61,12 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     }
 }
 
-fn logs_of(view: &StageView) -> Logs {
+fn logs_of(area::Props { view, session, .. }: &area::Props) -> Logs {
     Logs {
         nodes: view.nodes.clone(),
         sides: view.network.sides.clone(),
         failed_checks: view.failed_checks.clone(),
+        initial_size: session.shown().initial_size(),
     }
 }
 

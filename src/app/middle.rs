@@ -90,6 +90,7 @@ fn logs(page: &Page, snapshot: &Snapshot, subject: &Subject, session: Session) -
                     subject={subject.clone()}
                     sides={snapshot.view.sides.clone()}
                     failed_checks={snapshot.failed_checks.clone()}
+                    initial_size={page.shown().initial_size()}
                 />
             },
         ),

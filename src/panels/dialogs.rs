@@ -128,7 +128,7 @@ fn pairs(class: &'static str, rows: &[(&'static str, &'static str)]) -> Html {
 fn values() -> Html {
     let rows = [
         ("applied", "Applied: the value is in this node's store."),
-        ("waiting", "Pending: the value is in this node's log but could still be lost."),
+        ("waiting", "Pending: the value is in this node's log but hasn't been applied yet."),
         ("stale", "Out of date: another node has applied a newer write."),
     ];
     let row = |(state, words): (&'static str, &'static str)| {

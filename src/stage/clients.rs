@@ -3,6 +3,7 @@
 
 use kvorum_playground::view::MessageEnd;
 use kvorum_render::data::LastRequest;
+use kvorum_render::format::columns::{fitted, has_right_to_left};
 use kvorum_render::geometry::clients::{MIN_WIDTH_FOR_TEXT, MIN_WIDTH_FOR_TWO, TALL};
 use kvorum_render::geometry::layout::{Layout, Rect};
 use yew::{Callback, Html, html};
@@ -11,6 +12,7 @@ use crate::stage::props::StageView;
 use crate::state::session::Session;
 use crate::widgets::icons::{self, icon};
 use crate::widgets::request_trace::tone;
+use crate::widgets::value::direction;
 
 /// `user` has the callback that opens the form for requests. The stage of another branch has none.
 pub(super) fn clients(
@@ -78,11 +80,15 @@ fn requests(
         html! { <span class="client-line" {title}>{ content }</span> }
     };
     let request = |it: &LastRequest| {
-        html! { <><b>{ name(it.client) + ":" }</b><span translate="no">{ &it.operation }</span></> }
+        let operation = fitted_operation(&it.operation, place.width);
+        html! { <><b>{ name(it.client) + ":" }</b><span translate="no">{ operation }</span></> }
     };
     let answer = |it: &LastRequest| {
         let tone = if it.missed.is_some() { "stale" } else { it.kind.map_or("waiting", tone) };
-        html! { <span class="client-answer" data-tone={tone} translate="no">{ &it.answer }</span> }
+        let dir = direction(&it.answer);
+        html! {
+            <span class="client-answer" {dir} data-tone={tone} translate="no">{ &it.answer }</span>
+        }
     };
     let stale = |it: &LastRequest| it.missed.as_ref().map(|_| html! { <em>{ "stale" }</em> });
     if let Some(earlier) =
@@ -96,4 +102,17 @@ fn requests(
     let second = html! { <>{ answer(last) }<small>{ &last.source }</small>{ mark }</> };
     let third = missed.map(|missed| html! { <em>{ format!("stale: {missed}") }</em> });
     [request(last), second].into_iter().chain(third).map(|content| line(last, content)).collect()
+}
+
+/// CSS cuts off the right end of a request, which is where an Arabic or Hebrew value begins, so
+/// such a request is shortened here instead.
+fn fitted_operation(operation: &str, box_width: f64) -> String {
+    // In pixels.
+    const NAME_WIDTH: f64 = 56.0;
+    const CHAR_WIDTH: f64 = 8.0;
+
+    if !has_right_to_left(operation) {
+        return operation.to_string();
+    }
+    fitted(operation, ((box_width - NAME_WIDTH) / CHAR_WIDTH) as usize)
 }

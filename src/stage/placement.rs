@@ -70,7 +70,13 @@ pub(super) fn use_placement(
         } else {
             Layout::new(f64::from(*width), f64::from(*height), ids)
         };
-        let apart = if sides.is_empty() { None } else { sides::apart(&whole, sides) };
+        let apart = if sides.is_empty() {
+            None
+        } else if *is_readable {
+            sides::apart_and_readable(&whole, sides)
+        } else {
+            sides::apart(&whole, sides)
+        };
         let cracks = apart.as_ref().map_or(Vec::new(), |apart| sides::cracks(apart, sides)).into();
         let cards = apart.as_ref().unwrap_or(&whole);
         let layout = match *clients {

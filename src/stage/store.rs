@@ -4,7 +4,7 @@ use kvorum_playground::view::NodeView;
 use kvorum_render::data::{KeyRow, Staleness, StoreRows};
 use yew::{Html, html};
 
-use crate::widgets::value::value;
+use crate::widgets::value::{direction, value};
 
 /// Remembers the waiting values of a card, to show those that a new leader has overwritten.
 #[derive(Default)]
@@ -52,7 +52,14 @@ pub(super) fn rows(node: &NodeView, store: &StoreRows, name: &str, lost: &mut Lo
                 data-latest={row.is_latest.then_some("")}
                 data-in-memory={row.is_waiting_in_memory.then_some("")}
             >
-                <span class="pair-key" translate="no" title={row.key.clone()}>{ &row.key }</span>
+                <span
+                    class="pair-key"
+                    dir={direction(&row.key)}
+                    translate="no"
+                    title={row.key.clone()}
+                >
+                    { &row.key }
+                </span>
                 <span class="hidden">{ " = " }</span>
                 { applied(row).unwrap_or_default() }
                 { waiting(row).or_else(lost).unwrap_or_default() }

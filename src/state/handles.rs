@@ -4,6 +4,7 @@ use std::cell::{Ref, RefCell};
 use std::rc::Rc;
 
 use kvorum_playground::history::operation_history::{Operations, Version};
+use kvorum_render::geometry::operations::with_room_for_labels;
 
 use crate::browser::page;
 use crate::model::keys::keymap::Keymap;
@@ -94,7 +95,7 @@ impl OperationsCache {
         match &*known {
             Some((of, operations)) if *of == version => Rc::clone(operations),
             _ => {
-                let operations = Rc::new(self.session.shown().operations());
+                let operations = Rc::new(with_room_for_labels(self.session.shown().operations()));
                 *known = Some((version, Rc::clone(&operations)));
                 operations
             }

@@ -1,5 +1,6 @@
 //! A request's trace as a line of hops, and its answer in plain words.
 
+use kvorum_playground::projection::request_trace::stale_note;
 use kvorum_playground::view::{AnswerKind, HopView, RequestTraceView};
 use kvorum_render::format::durations::span;
 use kvorum_render::format::sentences::abridged;
@@ -17,8 +18,10 @@ const MAX_HOPS_IN_A_ROW: usize = 6;
 pub(crate) fn RequestTrace(props: &Props) -> Html {
     let RequestTraceView { id, took, answer, hops, .. } = &props.request_trace;
     let line = abridged(&props.request_trace.line());
+    let stale = stale_label(&props.request_trace);
     let (tone, words) = match answer {
         None => ("waiting", "waiting for a reply".to_string()),
+        Some(answer) if stale.is_some() => ("stale", abridged(&answer.text)),
         Some(answer) => (tone(answer.kind), abridged(&answer.text)),
     };
     let translate = translate_attribute(&props.request_trace);
@@ -35,11 +38,18 @@ pub(crate) fn RequestTrace(props: &Props) -> Html {
                 <span class="journey-answer" {translate}>{ words }</span>
                 <span class="journey-took">{ span(*took) }</span>
             </p>
+            { stale }
             <ol role="list" class="hops" data-layout={layout}>
                 { for (0..hops.len()).map(|number| hop(hops, number)) }
             </ol>
         </article>
     }
+}
+
+/// The warning next to the response of a stale read.
+pub(crate) fn stale_label(request: &RequestTraceView) -> Option<Html> {
+    let note = stale_note(request)?;
+    Some(html! { <span class="request-stale">{ format!("stale: {note}") }</span> })
 }
 
 pub(crate) fn tone(kind: AnswerKind) -> &'static str {

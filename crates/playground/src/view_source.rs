@@ -13,6 +13,7 @@ use super::history::charts::Charts;
 use super::history::event_log::LogLine;
 use super::history::message_trace::Spacetime;
 use super::history::operation_history::{Operations, Version};
+use super::history::stale_reads::StaleReads;
 use super::projection::{cluster, motion};
 use super::view::{
     ConsoleLine, Contradiction, MessageDetail, MessageFacts, Motion, Parts, Remark, RequestFacts,
@@ -68,6 +69,18 @@ pub trait ViewSource {
     #[doc(hidden)]
     fn request_facts(&self) -> Vec<RequestFacts> {
         Vec::new()
+    }
+
+    /// The recent reads that returned an outdated value, for Kvorum's own renderers.
+    #[doc(hidden)]
+    fn stale_reads(&self) -> StaleReads {
+        StaleReads::default()
+    }
+
+    /// The number of nodes that the cluster had before its first log entry, if that's known.
+    #[doc(hidden)]
+    fn initial_size(&self) -> Option<u32> {
+        None
     }
 
     /// The outcome for each property at the instant that is shown.
@@ -164,6 +177,14 @@ impl ViewSource for Playground {
 
     fn request_facts(&self) -> Vec<RequestFacts> {
         cluster::requests(&self.shown.run.playback)
+    }
+
+    fn stale_reads(&self) -> StaleReads {
+        self.shown.run.playback.operation_history.stale_reads.clone()
+    }
+
+    fn initial_size(&self) -> Option<u32> {
+        Some(self.recording().cluster_config.nodes)
     }
 
     fn director(&self) -> Option<&Director> {

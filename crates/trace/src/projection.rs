@@ -5,6 +5,7 @@ use std::sync::Arc;
 use kvorum_determinism::time::Time;
 use kvorum_playground::history::message_trace;
 use kvorum_playground::history::message_trace::{LineState, MessageTrace};
+use kvorum_playground::history::stale_reads::StaleReads;
 use kvorum_playground::projection::cluster::cut_sides;
 use kvorum_playground::projection::request_trace;
 use kvorum_playground::view::{
@@ -62,8 +63,10 @@ impl Cluster {
         pending.chain(&self.requests.ended).take(8)
     }
 
-    pub(super) fn request_facts(&self) -> Vec<RequestFacts> {
-        self.latest_requests().map(|trace| request_trace::request_facts(trace, None)).collect()
+    pub(super) fn request_facts(&self, stale_reads: &StaleReads) -> Vec<RequestFacts> {
+        self.latest_requests()
+            .map(|trace| request_trace::request_facts(trace, stale_reads))
+            .collect()
     }
 
     pub(super) fn traffic(&self, now: Time) -> Traffic {

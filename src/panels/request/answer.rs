@@ -6,14 +6,16 @@ use kvorum_render::format::columns::fitted;
 use kvorum_render::format::sentences::abridged;
 use yew::{Html, classes, html};
 
-use crate::widgets::request_trace::{tone, translate_attribute};
+use crate::widgets::request_trace::{stale_label, tone, translate_attribute};
 
 const MAX_SHORT_BYTES: usize = 16;
 
 #[inline(never)]
 pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused: bool) -> Html {
     let line = abridged(&request.line());
+    let stale = stale_label(request);
     let (tone, words) = match &request.answer {
+        Some(answer) if stale.is_some() => ("stale", fitted(&answer.text, 60)),
         Some(answer) => (tone(answer.kind), fitted(&answer.text, 60)),
         None if is_paused => ("waiting", "waiting because the cluster is paused".to_string()),
         None => ("waiting", "waiting for a reply".to_string()),
@@ -35,6 +37,7 @@ pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused
             </span>
             { long_value.map(|value| value_field(value)) }
             <span class="request-source">{ node.and_then(|node| source(request, node)) }</span>
+            { stale }
         </article>
     }
 }

@@ -244,6 +244,18 @@ async fn a_note_takes_no_row_from_a_key() {
     }
 }
 
+#[tokio::test]
+async fn a_note_does_not_replace_the_log_on_a_phone() {
+    let notes = vec![CardNote { text: "members n1–n6".to_string(), is_warning: false }];
+    let place = Rect::around(100.0, 100.0, (128.0, 96.0));
+
+    let markup = markup(card::Props { notes, place, ..card_props(node(), Density::Narrow) }).await;
+
+    let document = Document::parse(&markup).expect("markup");
+    assert_eq!(text(find(&document, "class", "card-notes")), "members n1–n6");
+    assert_eq!(all(&document, "class", "block").count(), 3);
+}
+
 /// Two stages have nodes of the same names. The read-only stage has no buttons and no ids, and its
 /// rings are its own.
 #[tokio::test]

@@ -26,6 +26,8 @@ pub(crate) struct Logs {
     /// The sides of a partition, or nothing if the network is whole.
     pub(crate) sides: Vec<Vec<NodeId>>,
     pub(crate) failed_checks: Vec<FailedCheck>,
+    /// The number of nodes that the cluster started with, for labeling the first membership change.
+    pub(crate) initial_size: Option<u32>,
 }
 
 impl Logs {

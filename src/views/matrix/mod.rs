@@ -19,7 +19,7 @@ use std::rc::Rc;
 use kvorum_board::Naming;
 use kvorum_playground::view::{NodeView, Part, Subject};
 use kvorum_raft::NodeId;
-use kvorum_render::data::log_table::{Column, ColumnWidths, columns};
+use kvorum_render::data::log_table::{Column, ColumnKind, TableLayout, TableSpace};
 use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, side_letter};
 use web_sys::{Element, Event, KeyboardEvent, MouseEvent};
 use yew::{
@@ -74,13 +74,13 @@ impl Sizes {
         self.font * if table >= 40 * self.font { 86 } else { 60 } / 10
     }
 
-    fn widths(self, table: usize, has_progress: bool) -> ColumnWidths {
+    fn space(self, table: usize, has_progress: bool) -> TableSpace {
         let names = 3 * self.font + 4;
         let progress = if has_progress { 2 * self.progress_width(table) } else { 0 };
-        ColumnWidths {
-            total: table.saturating_sub(names + progress),
-            wide: self.font * if self.is_one_line() { 86 } else { 61 } / 10,
-            narrow: self.font * 22 / 10,
+        TableSpace {
+            width: table.saturating_sub(names + progress),
+            font_size: self.font,
+            is_one_line: self.is_one_line(),
         }
     }
 }
@@ -98,15 +98,15 @@ const MAX_FOLLOWING_SCROLL: i32 = 16;
 /// The table as it was when the user scrolled back.
 struct Pinned {
     columns: Rc<[Column]>,
-    widths: ColumnWidths,
+    space: TableSpace,
     nodes: Vec<Rc<NodeView>>,
 }
 
 impl Pinned {
     /// Whether these columns still make sense, which they don't after resizing or rewinding.
-    fn fits(&self, nodes: &[Rc<NodeView>], widths: ColumnWidths) -> bool {
+    fn fits(&self, nodes: &[Rc<NodeView>], space: TableSpace) -> bool {
         let longest = |nodes: &[Rc<NodeView>]| nodes.iter().map(|node| node.log_len).max();
-        self.widths == widths && longest(&self.nodes) <= longest(nodes)
+        self.space == space && longest(&self.nodes) <= longest(nodes)
     }
 }
 
@@ -132,24 +132,24 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     let (top, is_scrolled) = *scroll;
     let (width, height) = (size.0.max(0) as usize, size.1.max(0) as usize);
     // The entries of a board have no commands worth reading.
-    let widths = sizes.widths(if naming.is_some() { 0 } else { width }, subject.progress);
+    let space = sizes.space(if naming.is_some() { 0 } else { width }, subject.progress);
     let pinned = use_mut_ref(|| None::<Pinned>);
     let mut pinned = pinned.borrow_mut();
-    pinned.take_if(|pinned| !is_scrolled || !pinned.fits(nodes, widths));
+    pinned.take_if(|pinned| !is_scrolled || !pinned.fits(nodes, space));
     let columns = match &*pinned {
         Some(pinned) => Rc::clone(&pinned.columns),
         // The prerendered first picture can't know the table's width, so it has no columns.
         None if width == 0 => Rc::default(),
-        None => latest_columns(props, widths, is_scrolled),
+        None => latest_columns(props, space, is_scrolled),
     };
     if is_scrolled && pinned.is_none() {
-        *pinned = Some(Pinned { columns: Rc::clone(&columns), widths, nodes: nodes.clone() });
+        *pinned = Some(Pinned { columns: Rc::clone(&columns), space, nodes: nodes.clone() });
     }
     let visible = visible_rows(nodes.len(), top, height / sizes.row + 1);
     let Sizes { row, font } = sizes;
-    let ColumnWidths { wide, narrow, .. } = widths;
+    let narrow = space.narrow_width();
     let style = format!(
-        "--row:{row}px;--font:{font}px;--wide:{wide}px;--narrow:{narrow}px;--progress:{}px",
+        "--row:{row}px;--font:{font}px;--narrow:{narrow}px;--progress:{}px",
         sizes.progress_width(width)
     );
     html! {
@@ -177,10 +177,11 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     }
 }
 
-fn latest_columns(props: &Props, widths: ColumnWidths, is_scrolled: bool) -> Rc<[Column]> {
+fn latest_columns(props: &Props, space: TableSpace, is_scrolled: bool) -> Rc<[Column]> {
     let nodes: Vec<&NodeView> = props.logs.nodes.iter().map(Rc::as_ref).collect();
-    let sources = props.logs.mark_sources(&props.subject);
-    columns(&nodes, sources, widths, is_scrolled || props.has_buttons).into()
+    let marks = props.logs.mark_sources(&props.subject);
+    let layout = TableLayout { nodes: &nodes, marks, initial_size: props.logs.initial_size, space };
+    layout.columns(is_scrolled || props.has_buttons).into()
 }
 
 /// Describes an entry in a tooltip when the user points at it, since its cell may cut off or omit
@@ -212,16 +213,16 @@ fn keep_scroll_keys(event: KeyboardEvent) {
 
 fn headings(Props { logs, subject, naming, .. }: &Props, columns: &[Column]) -> Html {
     let first_index = naming.as_ref().map_or(1, |naming| naming.first_index as u64);
-    let heading = |column: &Column| match *column {
-        Column::Gap(_) => html! { <th scope="col">{ "…" }</th> },
-        Column::Earlier(last) => html! { <th scope="col">{ format!("1–{last}") }</th> },
+    let heading = |column: &Column| match column.kind {
+        ColumnKind::Gap(_) => html! { <th scope="col">{ "…" }</th> },
+        ColumnKind::Earlier(last) => html! { <th scope="col">{ format!("1–{last}") }</th> },
         // Four digits would run into the neighboring columns.
-        Column::Narrow(index @ 1_000..) if naming.is_none() => html! {
+        ColumnKind::Narrow(index @ 1_000..) if naming.is_none() => html! {
             <th scope="col" data-entry={index.to_string()} data-short="" title={index.to_string()}>
                 { format!("…{:02}", index % 100) }
             </th>
         },
-        Column::Wide(index) | Column::Narrow(index) => {
+        ColumnKind::Wide(index) | ColumnKind::Narrow(index) => {
             html! { <th scope="col" data-entry={index.to_string()}>{ index + first_index - 1 }</th> }
         }
     };
@@ -280,6 +281,7 @@ fn rows(
                 {label}
                 node={Rc::clone(node)}
                 columns={Rc::clone(columns)}
+                initial_size={logs.initial_size}
                 before={before.cloned()}
                 marks={sources.marks(node, columns.iter().filter_map(|column| column.index()))}
                 side={side.filter(|_| sides.len() > 1).map(side_letter)}

@@ -23,13 +23,16 @@ pub(crate) struct Props {
     pub(crate) sides: Vec<Vec<NodeId>>,
     #[prop_or_default]
     pub(crate) failed_checks: Vec<FailedCheck>,
+    #[prop_or_default]
+    pub(crate) initial_size: Option<u32>,
     /// The names and indexes of the board that the cluster plays.
     #[prop_or_default]
     pub(crate) naming: Option<Naming>,
 }
 
 #[component]
-pub(crate) fn Matrix(Props { nodes, subject, sides, failed_checks, naming }: &Props) -> Html {
+pub(crate) fn Matrix(props: &Props) -> Html {
+    let Props { nodes, subject, sides, failed_checks, initial_size, naming } = props;
     let pointed = use_state_eq(|| None::<(NodeId, u64)>);
     if let Some(words) = no_logs(nodes) {
         return html! {
@@ -44,8 +47,12 @@ pub(crate) fn Matrix(Props { nodes, subject, sides, failed_checks, naming }: &Pr
     let words = (*pointed).and_then(|pointed| describe(nodes, pointed));
     let hint = "To read an entry, point at it or select it with Tab and the arrow keys.";
     let font = if page::media_matches("(max-width: 599px)") { 11 } else { 14 };
-    let logs =
-        Logs { nodes: nodes.clone(), sides: sides.clone(), failed_checks: failed_checks.clone() };
+    let logs = Logs {
+        nodes: nodes.clone(),
+        sides: sides.clone(),
+        failed_checks: failed_checks.clone(),
+        initial_size: *initial_size,
+    };
     html! {
         <div
             class="matrix"

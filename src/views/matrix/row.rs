@@ -4,7 +4,8 @@ use std::rc::Rc;
 
 use kvorum_playground::view::{EntryView, NodeView, RoleView, Safety, Status};
 use kvorum_render::data::log_marks::{LogMarks, rejection_note};
-use kvorum_render::data::log_table::{Column, command_label};
+use kvorum_render::data::log_table::label::entry_label;
+use kvorum_render::data::log_table::{Column, ColumnKind, entry_at};
 use kvorum_render::format::words::{safety_key, safety_words};
 use kvorum_render::geometry::signs;
 use yew::{Html, Properties, component, html};
@@ -12,12 +13,16 @@ use yew::{Html, Properties, component, html};
 use crate::canvas::palette::hue;
 use crate::widgets::icons;
 
+/// In pixels.
+const MIN_WIDTH_FOR_SNAPSHOT_LABEL: usize = 80;
+
 #[derive(Properties)]
 pub(super) struct Props {
     /// The node's name on a board.
     pub(super) label: Option<String>,
     pub(super) node: Rc<NodeView>,
     pub(super) columns: Rc<[Column]>,
+    pub(super) initial_size: Option<u32>,
     /// While the table is scrolled back, the node as it was when the user started scrolling.
     pub(super) before: Option<Rc<NodeView>>,
     pub(super) marks: LogMarks,
@@ -39,6 +44,7 @@ impl PartialEq for Props {
         shown(self) == shown(other)
             && (&self.label, &self.columns) == (&other.label, &other.columns)
             && (&self.marks, self.side) == (&other.marks, other.side)
+            && self.initial_size == other.initial_size
             && self.before.as_ref().map(Rc::as_ptr) == other.before.as_ref().map(Rc::as_ptr)
             && (Rc::ptr_eq(&self.node, &other.node) || self.node.log == other.node.log)
     }
@@ -103,16 +109,15 @@ fn cells(props: &Props) -> Html {
 
 #[inline(never)]
 fn snapshot(Props { node, marks, .. }: &Props, columns: &[Column]) -> Html {
-    let wide = columns.iter().filter(|column| is_wide(**column)).count();
-    let narrow = columns.len() - wide;
+    let width: usize = columns.iter().map(|column| column.width).sum();
     let mut indexes = columns.iter().filter_map(|column| column.index());
     let is_discussed = indexes.any(|index| marks.discussed.contains(&index));
-    let has_room = wide > 0 || narrow >= 3;
+    let has_room = width >= MIN_WIDTH_FOR_SNAPSHOT_LABEL;
     html! {
         <td
             key="snapshot"
             colspan={columns.len().to_string()}
-            style={format!("--cell:calc({wide}*var(--wide) + {narrow}*var(--narrow))")}
+            style={format!("--cell:{width}px")}
             title={format!("The snapshot covers everything up to entry {}", node.snapshot)}
             data-compacted=""
             data-discussed={is_discussed.then_some("")}
@@ -122,19 +127,22 @@ fn snapshot(Props { node, marks, .. }: &Props, columns: &[Column]) -> Html {
     }
 }
 
-fn is_wide(column: Column) -> bool {
-    matches!(column, Column::Wide(_) | Column::Earlier(_))
-}
-
 fn cell(props: &Props, column: Column, key: u64) -> Html {
-    let (Props { node, marks, .. }, is_wide) = (props, is_wide(column));
-    let index = match column {
-        Column::Wide(index) | Column::Narrow(index) => index,
-        Column::Gap(before) => return html! { <td key={format!("gap-{before}")}><div /></td> },
-        Column::Earlier(_) => {
+    let Props { node, marks, .. } = props;
+    let is_wide = column.is_wide();
+    let style = format!("--cell:{}px", column.width);
+
+    let index = match column.kind {
+        ColumnKind::Wide(index) | ColumnKind::Narrow(index) => index,
+        ColumnKind::Gap(before) => {
+            return html! { <td key={format!("gap-{before}")} {style}><div /></td> };
+        }
+        ColumnKind::Earlier(_) => {
             let hint = "To see earlier entries, go back on the timeline";
             let words = (node.log_len > 0).then_some("not shown");
-            return html! { <td key="earlier" data-wide="" title={hint}><div>{ words }</div></td> };
+            return html! {
+                <td key="earlier" data-wide="" title={hint} {style}><div>{ words }</div></td>
+            };
         }
     };
     let is_discussed = marks.discussed.contains(&index);
@@ -153,6 +161,7 @@ fn cell(props: &Props, column: Column, key: u64) -> Html {
     html! {
         <td
             {key}
+            {style}
             title={failed_check.map(rejection_note).or_else(conflict)}
             data-wide={is_wide.then_some("")}
             data-discussed={is_discussed.then_some("")}
@@ -165,15 +174,13 @@ fn cell(props: &Props, column: Column, key: u64) -> Html {
 
 /// A committed entry never changes, so it can be shown after it has dropped out of the node's view.
 fn entry(Props { node, before, .. }: &Props, index: u64) -> Option<&EntryView> {
-    fn find(node: &NodeView, index: u64) -> Option<&EntryView> {
-        node.log.get(node.log.binary_search_by_key(&index, |entry| entry.index).ok()?)
-    }
     let is_kept = |entry: &&EntryView| entry.safety == Safety::Committed && index <= node.log_len;
-    find(node, index).or_else(|| find(before.as_ref()?, index).filter(is_kept))
+    entry_at(node, index).or_else(|| entry_at(before.as_ref()?, index).filter(is_kept))
 }
 
-fn block(Props { node, has_buttons, .. }: &Props, entry: &EntryView, is_wide: bool) -> Html {
-    let command = is_wide.then(|| command_label(&entry.what));
+fn block(props: &Props, entry: &EntryView, is_wide: bool) -> Html {
+    let Props { node, has_buttons, initial_size, .. } = props;
+    let command = is_wide.then(|| entry_label(node, entry, *initial_size));
     let is_newest = entry.index == node.log_len;
     html! {
         <@{if *has_buttons { "button" } else { "div" }}

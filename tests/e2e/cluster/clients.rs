@@ -85,6 +85,27 @@ async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() 
         .await
 }
 
+#[tokio::test]
+async fn a_stale_read_is_reported_even_though_the_checker_skips_it() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=1000", async |page| {
+            let follower = page.leader(&[]).await? % 5 + 1;
+            page.command(&format!("partition n{follower}")).await?;
+            page.command("set city Oslo").await?;
+            page.answered("set city Oslo", "success").await?;
+            page.command(&format!("get city from n{follower} stale")).await?;
+            page.answered("get city", "stale: Oslo was saved").await?;
+
+            page.view("Clients").await?;
+            page.sees("1 read was stale").await?;
+            page.shows("list", "Latest stale reads", "because Oslo was already acknowledged")
+                .await?;
+            page.sees("The linearizability checker skipped 1 weaker read: get city").await?;
+            Ok(())
+        })
+        .await
+}
+
 /// The first bar of the first key: a filled spot on the canvas, in pixels of the page.
 const FIRST_BAR: &str = "
     const canvas = document.querySelector('#clients-canvas');

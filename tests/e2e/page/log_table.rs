@@ -44,6 +44,28 @@ async fn the_table_shows_which_nodes_have_an_entry_and_whether_it_is_committed()
 }
 
 #[tokio::test]
+async fn a_write_stays_readable_after_an_election_and_a_membership_change() -> Outcome {
+    const CUT_OFF_LABELS: &str = "return [...document.querySelectorAll('.log-panel code')]
+        .filter(it => it.scrollWidth > it.clientWidth).map(it => it.textContent)";
+    Window::LAPTOP
+        .open(START, async |page| {
+            let leader = page.leader(&[]).await?;
+            page.click("button", "Set").await?;
+            page.answered("set city Oslo", "success").await?;
+            page.press_on(leader, "Kill").await?;
+            page.leader(&[leader]).await?;
+            page.click("button", "Add node").await?;
+
+            for label in ["n6 votes", "+n6", "city=Oslo"] {
+                page.shows("table", "Logs of all nodes", label).await?;
+            }
+            assert_eq!(page.script(CUT_OFF_LABELS).await?, json!([]));
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
 async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() -> Outcome {
     let has_squares = "count => document.querySelectorAll('.card .block').length === count";
     Window::LAPTOP
@@ -63,9 +85,9 @@ async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() 
 }
 
 #[tokio::test]
-async fn a_lesson_about_a_message_is_readable_from_the_back_row() -> Outcome {
+async fn lessons_and_partitions_are_readable_from_the_back_row() -> Outcome {
     const SMALL_TEXT: &str = "return [...document.querySelectorAll(`.card-name, .card-role,
-            .card-term, .card-vote, .card-tally, .pairs li, .client-line, .guide-text, .answer,
+            .card-term, .card-vote, .card-tally, .card-side, .pairs li, .client-line, .guide-text, .answer,
             .message-callout, .log-panel :is(th, td, b, code)`)]
         .filter(it => it.textContent && it.checkVisibility())
         .filter(it => parseFloat(getComputedStyle(it).fontSize) * it.currentCSSZoom < 18)
@@ -83,6 +105,13 @@ async fn a_lesson_about_a_message_is_readable_from_the_back_row() -> Outcome {
 
             page.go("?lesson=first-election&step=5&projector&speed=1000").await?;
             page.shows("group", "n3", "voted for n4").await?;
+            assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
+
+            page.go(&format!("{START}&projector")).await?;
+            let old_leader = page.leader(&[]).await?;
+            page.click("button", "Split network").await?;
+            let leader = format!("n{}", page.leader(&[old_leader]).await?);
+            page.shows("group", &leader, &format!("voted for {leader}")).await?;
             assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
             Ok(())
         })

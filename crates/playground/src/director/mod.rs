@@ -35,6 +35,7 @@ mod reading;
 mod reasons;
 mod requests;
 mod situation;
+mod stale;
 mod story;
 mod subject;
 mod summary;
@@ -55,6 +56,7 @@ use situation::Situation;
 use story::Story;
 
 use crate::history::event_log::EventLog;
+use crate::history::stale_reads::StaleReads;
 use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
 pub(crate) use self::activity::is_news;
@@ -99,6 +101,7 @@ const MAX_WAITING: usize = 3;
 #[derive(Clone, Copy)]
 pub struct Scene<'a> {
     pub log: &'a EventLog,
+    pub stale_reads: &'a StaleReads,
     /// `None` for a real cluster.
     pub cluster: Option<&'a Cluster>,
     /// How often the instant has jumped.

@@ -4,7 +4,7 @@ use kvorum_determinism::time::{RealTime, Time};
 use kvorum_sim::cluster::{FactKind, Hold, Hop};
 
 use super::situation::{FirstTime, Situation};
-use super::{BeatKind, Director, Scene, Tally, breach, summary};
+use super::{BeatKind, Director, Scene, Tally, breach, stale, summary};
 use crate::history::LogLine;
 use crate::view::BranchDivergence;
 
@@ -87,7 +87,7 @@ impl Director {
                 self.story.note_request(fact);
             }
             for beat in summary::beats(lines(), scene.cluster) {
-                self.queue(beat);
+                self.queue(stale::annotate(beat, scene));
             }
             return;
         };
@@ -96,7 +96,7 @@ impl Director {
         }
         for line in lines() {
             if let Some(beat) = self.story.tell(cluster, line) {
-                self.queue(beat);
+                self.queue(stale::annotate(beat, scene));
             }
         }
     }

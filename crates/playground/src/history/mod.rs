@@ -22,6 +22,7 @@ pub mod playback;
 pub mod program;
 pub mod recent_keys;
 pub(crate) mod run;
+pub mod stale_reads;
 
 pub use base::{Base, Beginning};
 pub use event_log::LogLine;

@@ -422,7 +422,7 @@ fn latest_requests(playback: &Playback) -> Vec<&RequestTrace> {
 
 pub(crate) fn requests(playback: &Playback) -> Vec<RequestFacts> {
     let facts =
-        |trace| request_trace::request_facts(trace, playback.operation_history.missed_write(trace));
+        |trace| request_trace::request_facts(trace, &playback.operation_history.stale_reads);
     latest_requests(playback).into_iter().map(facts).collect()
 }
 
@@ -433,9 +433,7 @@ fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
         if cluster.has_programs() { None } else { Some(&copies) };
     let view = |trace| {
         let mut view = request_trace::request_trace(trace, cluster.now(), copies);
-        if let Some(missed) = playback.operation_history.missed_write(trace) {
-            request_trace::mark_stale(&mut view, missed);
-        }
+        request_trace::mark_if_stale(&mut view, &playback.operation_history.stale_reads);
         view
     };
     latest_requests(playback).into_iter().map(view).collect()

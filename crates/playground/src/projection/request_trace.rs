@@ -5,13 +5,14 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Outcome};
 use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace};
 
+use crate::history::stale_reads::StaleReads;
 use crate::view::{
     AnswerKind, AnswerView, HopView, MAX_EXCERPT_CHARS, RequestFacts, RequestTraceView,
     brief_answer, excerpt,
 };
 
 /// The released label of the last hop of a read that missed an acknowledged write.
-pub const STALE: &str = "stale";
+const STALE: &str = "stale";
 
 /// Returns how many nodes have a leader's entry, and how many are needed; `None` if unknown.
 pub(crate) type ReplicaCounter<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
@@ -166,26 +167,26 @@ fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<Ho
     hops
 }
 
-/// Marks the answer of a read that has missed a write.
+/// Marks a stale read in its last hop, because the released view type has no field for that.
 #[inline(never)]
-pub(super) fn mark_stale(read: &mut RequestTraceView, missed: &Command) {
-    let Some(answer) = read.hops.last_mut() else { return };
-    answer.label = STALE.to_string();
-    answer.title = describe_missed(missed);
-}
-
-fn describe_missed(missed: &Command) -> String {
-    match missed {
-        Command::Set { value, .. } | Command::Cas { new: value, .. } => {
-            format!("{} was saved", excerpt(value, MAX_EXCERPT_CHARS))
-        }
-        Command::Delete { .. } => "it was deleted".to_string(),
+pub fn mark_if_stale(request: &mut RequestTraceView, stale_reads: &StaleReads) {
+    if let Some(missed) = stale_reads.missed_write(request.id)
+        && let Some(response) = request.hops.last_mut()
+    {
+        response.label = STALE.to_string();
+        response.title = missed.to_string();
     }
 }
 
-/// A request as its client's box shows it. For a stale read, `missed` is the write that it missed.
+/// Reads the mark that [`mark_if_stale`] leaves, returning a note such as `Rome was saved`.
+pub fn stale_note(request: &RequestTraceView) -> Option<&str> {
+    let response = request.hops.last()?;
+    if response.label == STALE { Some(&response.title) } else { None }
+}
+
+/// A request as its client's box shows it.
 #[inline(never)]
-pub fn request_facts(request: &RequestTrace, missed: Option<&Command>) -> RequestFacts {
+pub fn request_facts(request: &RequestTrace, stale_reads: &StaleReads) -> RequestFacts {
     let hops = || request.hops.iter().rev().map(|(_, hop)| *hop);
     // A node may still be handling an earlier attempt, so only the client's own hops say where the
     // request is going.
@@ -206,7 +207,7 @@ pub fn request_facts(request: &RequestTrace, missed: Option<&Command>) -> Reques
         is_read: matches!(request.operation, Operation::Read { .. }),
         answer: answer.map(|answer| (answer_kind(answer), brief_answer(answer))),
         node: answer.and(replier).or(target),
-        missed: missed.map(describe_missed),
+        missed: stale_reads.missed_write(request.id.0).map(ToString::to_string),
     }
 }
 

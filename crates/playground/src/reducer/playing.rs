@@ -135,6 +135,7 @@ fn scene(shown: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> {
     });
     Scene {
         log: &playback.event_log,
+        stale_reads: &playback.operation_history.stale_reads,
         cluster: Some(playback.run.cluster()),
         jumps,
         is_playing,

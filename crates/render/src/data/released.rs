@@ -5,7 +5,7 @@
 //! and it passes all other text through untouched. Wherever a run is at hand, ask it for its facts
 //! instead.
 
-use kvorum_playground::projection::request_trace::{STALE, describe_set};
+use kvorum_playground::projection::request_trace::{describe_set, stale_note};
 use kvorum_playground::view::{
     AnswerKind, AnswerView, HopView, LogPosition, MAX_DESCRIBED_ENTRIES, MAX_EXCERPT_CHARS,
     MessageContent, MessageEnd, MessageFacts, MessageView, Motion, PRE_VOTE, ROUTINE, RequestFacts,
@@ -76,7 +76,7 @@ fn key_of_read(line: &str) -> Option<String> {
 fn request(released: &RequestTraceView) -> RequestFacts {
     let write = Write::in_line(&released.operation);
     let is_read = key_of_read(&released.operation).is_some();
-    let set = write.as_ref().filter(|write| !write.is_conditional);
+    let set = write.as_ref().filter(|write| write.expected.is_none());
     let set = set.and_then(|write| Some(describe_set(&write.key, write.value.as_ref()?)));
     let brief = |AnswerView { kind, text }: &AnswerView| {
         let words = match (kind, write.as_ref().map(|write| write.value.is_some())) {
@@ -98,6 +98,6 @@ fn request(released: &RequestTraceView) -> RequestFacts {
         is_read,
         answer: released.answer.as_ref().map(brief),
         node: released.hops.iter().rev().find_map(node).map(NodeId),
-        missed: released.hops.last().filter(|hop| hop.label == STALE).map(|hop| hop.title.clone()),
+        missed: stale_note(released).map(str::to_string),
     }
 }

@@ -273,7 +273,7 @@ impl<'a> NodeStore<'a> {
     fn last_write(&self, key: &str) -> Option<Option<String>> {
         let mut applied = self.writes(|entry| is_applied(self.node, entry));
         let (_, write) = applied.find(|(_, write)| write.key == key)?;
-        (!write.is_conditional).then_some(write.value)
+        write.expected.is_none().then_some(write.value)
     }
 
     /// The keys that wait in the log and are not in the store, each once.

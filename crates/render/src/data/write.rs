@@ -9,27 +9,35 @@ pub(super) struct Write {
     pub(super) key: String,
     /// `None` for a delete.
     pub(super) value: Option<String>,
-    /// Whether it is a compare and set, which may change nothing.
-    pub(super) is_conditional: bool,
+    /// The value that a compare-and-set expects. If it finds another one, it changes nothing.
+    pub(super) expected: Option<String>,
 }
 
 impl Write {
-    fn new(key: &str, value: Option<&str>, is_conditional: bool) -> Self {
-        Self { key: key.to_string(), value: value.map(str::to_string), is_conditional }
+    fn delete(key: &str) -> Self {
+        Self { key: key.to_string(), value: None, expected: None }
+    }
+
+    fn set(key: &str, value: &str) -> Self {
+        Self { key: key.to_string(), value: Some(value.to_string()), expected: None }
+    }
+
+    fn cas(key: &str, expected: &str, value: &str) -> Self {
+        Self { expected: Some(expected.to_string()), ..Self::set(key, value) }
     }
 
     pub(super) fn of(command: &Command) -> Self {
         match command {
-            Command::Set { key, value } => Self::new(key.as_str(), Some(value.as_str()), false),
-            Command::Cas { key, new, .. } => Self::new(key.as_str(), Some(new.as_str()), true),
-            Command::Delete { key } => Self::new(key.as_str(), None, false),
+            Command::Set { key, value } => Self::set(key.as_str(), value.as_str()),
+            Command::Cas { key, old, new } => Self::cas(key.as_str(), old.as_str(), new.as_str()),
+            Command::Delete { key } => Self::delete(key.as_str()),
         }
     }
 
     /// Cuts the texts like those of a node's view, so that they can be compared.
     pub(super) fn cut(self) -> Self {
         let cut = |text: String| excerpt(&text, MAX_EXCERPT_CHARS);
-        Self { key: cut(self.key), value: self.value.map(cut), ..self }
+        Self { key: cut(self.key), value: self.value.map(cut), expected: self.expected.map(cut) }
     }
 
     /// The write in an entry; `None` for other entries, and for those whose form is unknown.
@@ -43,10 +51,9 @@ impl Write {
             EntryText::Program(entry) => {
                 let text = |name| entry.get("op")?.get(name)?.as_str();
                 match text("type")? {
-                    "delete" => Some(Self::new(text("key")?, None, false)),
-                    verb @ ("set" | "cas") => {
-                        Some(Self::new(text("key")?, Some(text("value")?), verb == "cas"))
-                    }
+                    "delete" => Some(Self::delete(text("key")?)),
+                    "set" => Some(Self::set(text("key")?, text("value")?)),
+                    "cas" => Some(Self::cas(text("key")?, text("from")?, text("value")?)),
                     _ => None,
                 }
             }
@@ -58,9 +65,12 @@ impl Write {
         let (verb, rest) = word(line)?;
         let (key, rest) = word(rest)?;
         match verb.as_str() {
-            "delete" => Some(Self::new(&key, None, false)),
-            "set" => Some(Self::new(&key, Some(&word(rest)?.0), false)),
-            "cas" => Some(Self::new(&key, Some(&word(word(rest)?.1)?.0), true)),
+            "delete" => Some(Self::delete(&key)),
+            "set" => Some(Self::set(&key, &word(rest)?.0)),
+            "cas" => {
+                let (expected, rest) = word(rest)?;
+                Some(Self::cas(&key, &expected, &word(rest)?.0))
+            }
             _ => None,
         }
     }

@@ -2,6 +2,7 @@
 //! linearization.
 
 use kvorum_playground::history::operation_history::{Bar, KeyHistory, OperationStatus, Operations};
+use kvorum_playground::history::stale_reads::StaleReads;
 use kvorum_playground::view::{MarkKind, MessageEnd};
 
 use super::axis::Grid;
@@ -12,9 +13,14 @@ use crate::geometry::operations::{
 };
 use crate::geometry::signs::{self, Color};
 
+// Distances in pixels.
+const LABEL_PADDING: f64 = 5.0;
+const ROOM_FOR_FAULT_MARK: f64 = 16.0;
+
 /// Draws the operations.
 pub struct OperationsPainter<'a> {
     pub chart: Chart,
+    pub stale_reads: &'a StaleReads,
     pub focus: Option<Focus>,
     pub client_name: &'a dyn Fn(MessageEnd) -> String,
     /// The width of a text in [`Font::Mono`].
@@ -44,8 +50,10 @@ impl OperationsPainter<'_> {
             if contrary.is_empty() { (Color::Ink, "") } else { (Color::Fault, " ✕ no order") };
         let title = format!("{}{mark}", shortened(&history.key));
         list.text((LEFT + 2.0, top + TITLE / 2.0), title, Font::Name(Align::Left), color);
+
         for (place, bar) in history.bars.iter().enumerate() {
-            self.bar(list, top, bar, contrary.contains(&place));
+            let is_wrong = contrary.contains(&place) || self.stale_reads.contains(bar.id);
+            self.bar(list, top, bar, is_wrong);
         }
         self.order(list, top, order.iter().map(|place| &history.bars[*place]));
         for (place, bar) in history.bars.iter().enumerate() {
@@ -53,9 +61,9 @@ impl OperationsPainter<'_> {
         }
     }
 
-    fn bar(&self, list: &mut DisplayList, top: f64, bar: &Bar, is_contrary: bool) {
+    fn bar(&self, list: &mut DisplayList, top: f64, bar: &Bar, is_wrong: bool) {
         let (left, right, middle) = self.chart.bar(top, bar);
-        let edge = match (self.focus == Some(Focus::Request(bar.id)), is_contrary) {
+        let edge = match (self.focus == Some(Focus::Request(bar.id)), is_wrong) {
             (true, _) => Stroke::new(Color::Ink, 3.0),
             (false, true) => Stroke::new(Color::Fault, 3.0),
             (false, false) => Stroke::new(Color::Client, 1.5),
@@ -64,11 +72,11 @@ impl OperationsPainter<'_> {
         list.items.push(Item::Rect {
             place: Rect::around(left.midpoint(right), middle, (right - left, BAR_HEIGHT)),
             radius: 5.0,
-            fill: fill(bar, is_contrary).into(),
+            fill: fill(bar, is_wrong).into(),
             edge: Some(if is_dashed { edge.dashed([4.0, 3.0]) } else { edge }),
             opacity: if bar.ended.is_none() { 0.6 } else { 1.0 },
         });
-        if is_contrary {
+        if is_wrong {
             list.mark((right + 9.0, middle), signs::mark(MarkKind::Fault));
         }
     }
@@ -85,28 +93,53 @@ impl OperationsPainter<'_> {
         }
     }
 
-    /// An operation's label: on its bar, or after it if there is room.
-    fn label(&self, top: f64, history: &KeyHistory, bar: &Bar, is_contrary: bool) -> Option<Item> {
-        let (axis, (left, right, middle)) = (self.chart.axis, self.chart.bar(top, bar));
-        let text = format!("{}: {}", (self.client_name)(bar.client), shortened(&bar.label));
+    /// An operation's label, which goes on its bar or beside it. Crowded bars may get none.
+    fn label(&self, top: f64, history: &KeyHistory, bar: &Bar, is_wrong: bool) -> Option<Item> {
+        let axis = self.chart.axis;
+        let (left, right, middle) = self.chart.bar(top, bar);
+        if right < axis.left {
+            return None;
+        }
+
+        let client = (self.client_name)(bar.client);
+        let suffix = if self.stale_reads.contains(bar.id) { " (stale)" } else { "" };
+        let text = format!("{client}: {}{suffix}", shortened(&bar.label));
         let width = (self.text_width)(&text);
-        let later =
-            history.bars.iter().filter(|other| other.row == bar.row && other.began > bar.began);
-        let free_to = later.map(|other| axis.x(other.began)).fold(axis.right, f64::min);
+
         let dot = bar.effect.map(|effect| axis.x(effect));
-        let (x, color, halo) = match room_beside(dot, (left.max(LEFT) + 5.0, right - 5.0), width) {
-            Some(x) if bar.is_write => (x, Color::OnClient, fill(bar, is_contrary)),
+        let inside = (left.max(LEFT) + LABEL_PADDING, right - LABEL_PADDING);
+        let (x, color, halo) = match room_beside(dot, inside, width) {
+            Some(x) if bar.is_write => (x, Color::OnClient, fill(bar, is_wrong)),
             Some(x) => (x, Color::Ink, Color::Surface),
-            None if width + 26.0 <= free_to - right => (right + 16.0, Color::Ink, Color::Surface),
-            None => return None,
+            None => (self.label_x_outside(history, bar, width)?, Color::Ink, Color::Surface),
         };
+
         let font = Font::Mono(Align::Left);
         Some(Item::Text { at: (x, middle), text, font, color, halo: Some(halo) })
     }
+
+    /// Finds room for a label after its bar, or else before it.
+    fn label_x_outside(&self, history: &KeyHistory, bar: &Bar, width: f64) -> Option<f64> {
+        let axis = self.chart.axis;
+        let (left, right, _) = self.chart.bar(0.0, bar);
+        let neighbors = || history.bars.iter().filter(|it| it.row == bar.row && it.id != bar.id);
+
+        let next = neighbors().find(|other| other.began > bar.began);
+        let free_until = next.map_or(axis.right, |next| axis.x(next.began));
+        if right + ROOM_FOR_FAULT_MARK + width + LABEL_PADDING <= free_until {
+            return Some(right + ROOM_FOR_FAULT_MARK);
+        }
+
+        // In a shared row, a label before the bar would seem to belong to the previous one.
+        if neighbors().next().is_some() {
+            return None;
+        }
+        Some((left - width - 2.0 * LABEL_PADDING).max(LEFT))
+    }
 }
 
-fn fill(bar: &Bar, is_contrary: bool) -> Color {
-    match (bar.is_write, is_contrary) {
+fn fill(bar: &Bar, is_wrong: bool) -> Color {
+    match (bar.is_write, is_wrong) {
         (false, _) => Color::Surface,
         (true, false) => Color::Client,
         (true, true) => Color::Fault,

@@ -2,6 +2,7 @@
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::history::operation_history::Operations;
+use kvorum_playground::history::stale_reads::StaleReads;
 
 use super::svg::{Svg, TextStyle};
 use super::{CHART_WIDTH, WIDTH, display};
@@ -13,6 +14,7 @@ use crate::geometry::operations::{Chart, LEFT, TOP, height};
 /// Draws what clients did in the last `span` up to `now`.
 pub(super) fn operations(
     operations: &Operations,
+    stale_reads: &StaleReads,
     (span, now): (Duration, Time),
     title: &str,
 ) -> String {
@@ -20,6 +22,7 @@ pub(super) fn operations(
     let letter = display::text_style(Font::Mono(Align::Left)).letter();
     let painter = OperationsPainter {
         chart: Chart::new(span, now, (CHART_WIDTH, height)),
+        stale_reads,
         focus: None,
         client_name: &|client| client.to_string(),
         text_width: &|text| columns(text) as f64 * letter,

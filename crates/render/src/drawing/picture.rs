@@ -13,7 +13,7 @@ use super::svg::Svg;
 use super::{charts, differences, logs, operations, spacetime};
 use crate::format::clock::clock_text;
 use crate::format::words::NO_LOGS;
-use crate::geometry::operations::known_span;
+use crate::geometry::operations::{known_span, with_room_for_labels};
 use crate::geometry::spacetime::DEFAULT_SPAN;
 use crate::geometry::span::Span;
 
@@ -124,9 +124,9 @@ impl Picture {
             Self::Logs => logs::logs(&view, title),
             Self::Spacetime => spacetime::spacetime(&source.spacetime(), chosen.spacetime, title),
             Self::Clients => {
-                let operations = source.operations();
+                let operations = with_room_for_labels(source.operations());
                 let span = chosen.operations.unwrap_or_else(|| known_span(&operations, now));
-                operations::operations(&operations, (span, now), title)
+                operations::operations(&operations, &source.stale_reads(), (span, now), title)
             }
             Self::Charts => {
                 let span = chosen.charts.unwrap_or_else(|| Span::new(now, source.end(), None));

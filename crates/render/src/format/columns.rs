@@ -3,7 +3,9 @@
 /// Letters from here on, such as Chinese ones and emoji, are about twice as wide as Latin ones.
 const FIRST_WIDE: char = '\u{2600}';
 
-fn width(letter: char) -> usize {
+const RIGHT_TO_LEFT_MARK: char = '\u{200f}';
+
+pub(crate) fn width(letter: char) -> usize {
     if letter < FIRST_WIDE { 1 } else { 2 }
 }
 
@@ -26,5 +28,19 @@ pub fn fitted(text: &str, max: usize) -> String {
         used += width(*letter);
         used <= max
     };
-    text.chars().take_while(fits).chain(['…']).collect()
+    with_ellipsis(text.chars().take_while(fits).collect())
+}
+
+/// Whether the text contains Hebrew, Arabic, or another script that runs from right to left.
+pub fn has_right_to_left(text: &str) -> bool {
+    text.chars().any(|letter| matches!(letter, '\u{590}'..='\u{8ff}'))
+}
+
+pub(crate) fn with_ellipsis(mut text: String) -> String {
+    text.push('…');
+    // Without this mark, the ellipsis would appear on the right, where such a text begins.
+    if has_right_to_left(&text) {
+        text.push(RIGHT_TO_LEFT_MARK);
+    }
+    text
 }

@@ -106,7 +106,7 @@ const MAX_HEIGHT_SHARE: f64 = 0.21;
 pub(crate) const MAX_ONE_ROW_HEIGHT: f64 = 108.0;
 
 /// A card needs this width for text that can be read from the back of a room.
-const READABLE_WIDTH: f64 = 216.0;
+pub(super) const READABLE_WIDTH: f64 = 216.0;
 
 /// On a phone, wider cards would leave messages no room between the two sides of the ring.
 const MAX_PHONE_CARD_WIDTH: f64 = 128.0;

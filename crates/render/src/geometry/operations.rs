@@ -27,6 +27,24 @@ pub fn known_span(operations: &Operations, now: Time) -> Duration {
     all.max(Duration::from_millis(200))
 }
 
+/// Gives each bar of a short history its own row, so that there's room for every label.
+pub fn with_room_for_labels(mut operations: Operations) -> Operations {
+    const MAX_BARS: usize = 24;
+
+    let bar_count: usize = operations.keys.iter().map(|history| history.bars.len()).sum();
+    if bar_count > MAX_BARS {
+        return operations;
+    }
+
+    for history in &mut operations.keys {
+        history.rows = history.bars.len();
+        for (row, bar) in history.bars.iter_mut().enumerate() {
+            bar.row = row;
+        }
+    }
+    operations
+}
+
 /// The height of the whole diagram.
 pub fn height(operations: &Operations) -> f64 {
     TOP + BOTTOM + operations.keys.iter().map(key_height).sum::<f64>()

@@ -7,7 +7,8 @@ use kvorum_raft::NodeId;
 
 use crate::geometry::Point;
 use crate::geometry::layout::{
-    BUTTON, Density, Layout, MARGIN, MAX_NODES_WITH_ROOM, MIN_PATH, Rect, SIGN_ROOM, SIZES, Size,
+    BUTTON, Density, Layout, MARGIN, MAX_NODES_WITH_ROOM, MIN_PATH, READABLE_WIDTH, Rect,
+    SIGN_ROOM, SIZES, Size,
 };
 
 /// The least distance between the cards of two sides: room for their grounds and the crack.
@@ -36,6 +37,41 @@ impl Axis {
     }
 }
 
+/// One way of arranging the cards in bands.
+#[derive(Clone, Copy)]
+struct Arrangement {
+    axis: Axis,
+    /// Whether a side has about as many lanes as cards per lane, so that few links cross a card.
+    is_square: bool,
+    mark_room: f64,
+    /// The widest gap between the cards in a lane, as a multiple of a card's size.
+    max_spacing: f64,
+}
+
+impl Arrangement {
+    const SIDE_BY_SIDE: Self =
+        Self { axis: Axis::Across, is_square: true, mark_room: MARK_ROOM, max_spacing: 0.8 };
+}
+
+/// Like [`apart`], but shortens the messages' paths rather than make readable cards unreadable.
+#[inline(never)]
+pub fn apart_and_readable(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
+    let is_readable = |layout: &Layout| layout.nodes.values().all(|it| it.width >= READABLE_WIDTH);
+    let roomy = apart(whole, sides)?;
+    if is_readable(&roomy) || !is_readable(whole) {
+        return Some(roomy);
+    }
+
+    // The lanes end up close together, so spreading out each one gives the messages some room back.
+    let spread_out = Arrangement { max_spacing: 2.0, ..Arrangement::SIDE_BY_SIDE };
+    let smallest_readable = *SIZES.iter().rfind(|(width, ..)| *width >= READABLE_WIDTH)?;
+    bands(whole, sides, smallest_readable, spread_out)
+        .or_else(|| {
+            bands(whole, sides, smallest_readable, Arrangement { is_square: false, ..spread_out })
+        })
+        .or(Some(roomy))
+}
+
 /// Moves the sides of `whole` apart, with cards as large as possible but no larger than before.
 /// `None` if there is no partition, or if so many sides don't fit.
 #[inline(never)]
@@ -59,12 +95,16 @@ pub fn apart(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
         let has_two_rows = 2.0 * height + ROOMY_GAP <= free_height(whole, MARK_ROOM);
         let is_meant = whole.nodes.len() <= MAX_NODES_WITH_ROOM && first == Axis::Across;
         (is_meant && has_two_rows && !density.is_small())
-            .then(|| bands(whole, sides, size, first, true, MARK_ROOM))?
+            .then(|| bands(whole, sides, size, Arrangement::SIDE_BY_SIDE))?
     };
     let tight = |&(width, height, gap, density): &Size| {
         let size = &(width, height, gap.min(12.0), density);
         let fit = |mark_room: f64| {
-            let place = |&(axis, is_square)| bands(whole, sides, *size, axis, is_square, mark_room);
+            let place = |&(axis, is_square)| {
+                let arrangement =
+                    Arrangement { axis, is_square, mark_room, ..Arrangement::SIDE_BY_SIDE };
+                bands(whole, sides, *size, arrangement)
+            };
             tries.iter().find_map(place)
         };
         // On a phone, the switches of narrow cards matter more than the room for marks.
@@ -78,15 +118,12 @@ fn free_height(whole: &Layout, mark_room: f64) -> f64 {
     whole.height - BUTTON - mark_room - 2.0 * MARGIN
 }
 
-/// With `is_square`, a side has about as many lanes as cards in a lane, so that few links pass
-/// under a card.
+/// Places each side in a band of its own, or returns `None` if the cards don't fit.
 fn bands(
     whole: &Layout,
     sides: &[Vec<NodeId>],
     (width, height, gap, density): Size,
-    axis: Axis,
-    is_square: bool,
-    mark_room: f64,
+    Arrangement { axis, is_square, mark_room, max_spacing }: Arrangement,
 ) -> Option<Layout> {
     let card = axis.turn((width, height));
     let room = axis.turn((whole.width - 2.0 * MARGIN, free_height(whole, mark_room)));
@@ -113,7 +150,8 @@ fn bands(
     for side in &lanes {
         for lane in side {
             let steps = (lane.len() - 1) as f64;
-            let pitch = ((room.1 - card.1) / steps.max(1.0)).min(card.1 + gap.max(card.1 * 0.8));
+            let pitch =
+                ((room.1 - card.1) / steps.max(1.0)).min(card.1 + gap.max(card.1 * max_spacing));
             let start = MARGIN + (room.1 - steps * pitch) / 2.0;
             for (place, node) in lane.iter().enumerate() {
                 let (x, y) = axis.turn((along, start + place as f64 * pitch));

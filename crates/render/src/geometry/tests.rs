@@ -139,3 +139,16 @@ fn a_message_that_a_partition_stops_ends_at_the_crack() {
         }
     }
 }
+
+#[test]
+fn five_cards_stay_readable_in_a_partition_on_a_projector() {
+    let all = nodes(5);
+    // The stage beside the log table, and above it in a lesson.
+    for (width, height) in [(723.0, 464.0), (734.0, 470.0), (773.0, 328.0)] {
+        for (near, far) in (1..5).map(|at| all.split_at(at)) {
+            let whole = readable_layout(width, height, &all);
+            let split = sides::apart_and_readable(&whole, &[near.to_vec(), far.to_vec()]).unwrap();
+            assert!(split.nodes.values().all(|card| card.width >= 216.0), "{split:?}");
+        }
+    }
+}

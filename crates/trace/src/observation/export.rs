@@ -52,7 +52,7 @@ impl Exportable for Observation {
 
     fn still_facts(&self) -> StageFacts {
         let cluster = &self.shown().cluster;
-        StageFacts { traffic: cluster.traffic(self.now), requests: cluster.request_facts() }
+        StageFacts { traffic: cluster.traffic(self.now), requests: self.shown().request_facts() }
     }
 }
 
@@ -111,7 +111,7 @@ impl FrameSource for TraceReplay {
     }
 
     fn facts(&self, at: Time) -> StageFacts {
-        let requests = self.moment.cluster.request_facts();
+        let requests = self.moment.request_facts();
         StageFacts { traffic: self.moment.traffic(at), requests }
     }
 }

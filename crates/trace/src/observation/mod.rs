@@ -22,7 +22,8 @@ use kvorum_playground::history::event_log::EventLog;
 use kvorum_playground::history::message_trace::MessageTraces;
 use kvorum_playground::history::operation_history::OperationHistory;
 use kvorum_playground::view::{
-    ConsoleLine, ContraryFact, Explanation, Landmark, MessageFacts, Speed, TimeScale, Traffic,
+    ConsoleLine, ContraryFact, Explanation, Landmark, MessageFacts, RequestFacts, Speed, TimeScale,
+    Traffic,
 };
 use kvorum_playground::{Input, Permission, ViewSource};
 use kvorum_script::recording::RunPosition;
@@ -174,6 +175,14 @@ impl Moment {
         }
         self.traces.take_lines(now, cluster.servers().map(|(node, _)| (node, cluster.line(node))));
         self.operations.record(now, cluster.calls(), &cluster.judges.linearizability);
+        // An existing cluster may have other clients, whose writes would make reads look stale.
+        if !cluster.system().is_endpoints() {
+            self.operations.infer_stale_reads(cluster.calls());
+        }
+    }
+
+    fn request_facts(&self) -> Vec<RequestFacts> {
+        self.cluster.request_facts(&self.operations.stale_reads)
     }
 }
 
@@ -289,9 +298,10 @@ impl Observation {
     /// Lets real time pass.
     pub fn advance(&mut self, real: RealTime) {
         self.play(real);
-        let log = &self.past.as_ref().unwrap_or(&self.last).event_log;
+        let moment = self.past.as_ref().unwrap_or(&self.last);
         let scene = Scene {
-            log,
+            log: &moment.event_log,
+            stale_reads: &moment.operations.stale_reads,
             cluster: None,
             jumps: self.jumps,
             is_playing: self.playing,

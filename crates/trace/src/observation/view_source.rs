@@ -5,6 +5,8 @@ use kvorum_playground::director::Director;
 use kvorum_playground::history::charts::Charts;
 use kvorum_playground::history::message_trace::{MessageTrace, Spacetime};
 use kvorum_playground::history::operation_history::{Operations, Version};
+use kvorum_playground::history::stale_reads::StaleReads;
+use kvorum_playground::projection::request_trace::mark_if_stale;
 use kvorum_playground::view::{
     ClockView, ConsoleLine, Contradiction, MessageDetail, Motion, Parts, RequestFacts, Speed,
     TimeScale, Timeline, Traffic, Verdict, View,
@@ -60,7 +62,12 @@ impl ViewSource for Observation {
             end: self.end(),
             past: self.past.is_some() && self.shown().taken() < self.last.taken(),
         };
-        View { clock, ..self.shown().cluster.view(self.now) }
+
+        let mut view = View { clock, ..self.shown().cluster.view(self.now) };
+        for request in &mut view.request_traces {
+            mark_if_stale(request, &self.shown().operations.stale_reads);
+        }
+        view
     }
 
     fn motion(&self) -> Motion {
@@ -72,7 +79,11 @@ impl ViewSource for Observation {
     }
 
     fn request_facts(&self) -> Vec<RequestFacts> {
-        self.shown().cluster.request_facts()
+        self.shown().request_facts()
+    }
+
+    fn stale_reads(&self) -> StaleReads {
+        self.shown().operations.stale_reads.clone()
     }
 
     fn now(&self) -> Time {

@@ -6,7 +6,7 @@
 
 mod stale;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use kvorum_determinism::sorted::SortedSet;
@@ -15,6 +15,7 @@ use kvorum_raft::store::{ClientId, Command, Key, Outcome};
 use kvorum_sim::check::{Linearizability, Run, conflict};
 use kvorum_sim::cluster::{Answer, CallEvent, Operation, RequestId};
 
+use crate::history::stale_reads::StaleReads;
 use crate::view::{MessageEnd, RunId};
 
 /// The number of call events after which a stretch ends.
@@ -89,6 +90,11 @@ pub struct OperationHistory {
     last: CallSegment,
     /// The total number of call events, including dropped ones.
     count: u64,
+    pub stale_reads: StaleReads,
+    /// The value of the simulator's `stale-reads` counter after the last call event.
+    counted_stale_reads: u64,
+    /// The invocations of the latest writes whose outcome is unknown.
+    unanswered_writes: VecDeque<Rc<Call>>,
 }
 
 /// Consecutive call events.
@@ -140,12 +146,26 @@ impl OperationHistory {
     /// The history at the beginning of a run, whose judge may have inherited data.
     pub(crate) fn new(judge: &Linearizability) -> Self {
         let segment = || CallSegment { before: Rc::new(judge.clone()), ..CallSegment::default() };
-        Self { earlier: segment(), last: segment(), count: 0 }
+        Self {
+            earlier: segment(),
+            last: segment(),
+            count: 0,
+            stale_reads: StaleReads::default(),
+            counted_stale_reads: 0,
+            unanswered_writes: VecDeque::new(),
+        }
     }
 
     /// Adds the call events of the last event or action, which the judge has seen.
     pub(crate) fn happened(&mut self, run: &Run) {
-        self.record(run.cluster().now(), run.cluster().calls(), run.linearizability());
+        // Detection isn't in the first download, so it must not run before the first request.
+        let calls = run.cluster().calls();
+        if calls.is_empty() {
+            return;
+        }
+
+        self.record(run.cluster().now(), calls, run.linearizability());
+        self.detect_stale_reads(run);
     }
 
     /// Adds call events, which the judge has seen.
@@ -166,7 +186,7 @@ impl OperationHistory {
     }
 
     /// The kept call events, the earliest first.
-    fn calls(&self) -> impl Iterator<Item = &Rc<Call>> {
+    fn calls(&self) -> impl DoubleEndedIterator<Item = &Rc<Call>> {
         self.earlier.calls.iter().chain(&self.last.calls)
     }
 

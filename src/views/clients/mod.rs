@@ -4,6 +4,8 @@
 //! The bars are on a canvas, since they move with the clock. A text gives the verdict, and a table
 //! has the rest for users who can't see the canvas.
 
+mod verdict;
+
 use std::rc::Rc;
 
 use kvorum_determinism::time::{Duration, Time};
@@ -62,7 +64,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
     html! {
         <div class="clients">
             <div class="clients-head">
-                { judgment(handles, &operations) }
+                { verdict::verdict(handles, &operations) }
                 { zoom_buttons(&on_zoom) }
             </div>
             <div
@@ -85,7 +87,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
                 <span data-mark="write">{ "write" }</span>
                 <span data-mark="read">{ "read" }</span>
                 <span data-mark="weak">
-                    <span class="long">{ "weaker read (not included in the order)" }</span>
+                    <span class="long">{ "weaker read (skipped by the checker)" }</span>
                     <span class="short">{ "weaker read" }</span>
                 </span>
                 <span data-mark="effect">
@@ -115,71 +117,6 @@ fn shown_span(handles: &Handles, operations: &Operations) -> Duration {
     chosen.unwrap_or_else(|| known_span(operations, handles.session.now()))
 }
 
-/// The verdict on linearizability, with the contradicting operations of each key that violates it.
-fn judgment(handles: &Handles, operations: &Operations) -> Html {
-    let broken = operations.keys.iter().filter_map(|history| match &history.status {
-        OperationStatus::Contradictory { bars, .. } => Some((history, bars)),
-        OperationStatus::Ordered(_) | OperationStatus::Undecided => None,
-    });
-    let broken: Vec<_> = broken.collect();
-    let undecided = operations.keys.iter().filter(|of| of.status == OperationStatus::Undecided);
-    let undecided: Vec<String> = undecided.map(|of| format!("`{}`", of.key)).collect();
-    let (text, because) = if operations.keys.is_empty() {
-        let nothing =
-            "No client has sent a request yet. Set or get a key (k), or start the workload.";
-        (nothing.to_string(), "")
-    } else if !broken.is_empty() {
-        let because =
-            ": a single store running one operation at a time couldn't have given these responses.";
-        ("Not linearizable".to_string(), because)
-    } else if undecided.is_empty() {
-        let because = ": a single store could have given all these responses by running the \
-            operations in the order shown by the line.";
-        ("Linearizable".to_string(), because)
-    } else {
-        let undecided = undecided.join(", ");
-        let text = format!(
-            "There were too many concurrent operations on {undecided} to check every possible \
-             order."
-        );
-        (text, "")
-    };
-    html! {
-        <div class="clients-judgement" data-broken={(!broken.is_empty()).then_some("")}>
-            <p role="status">{ text_with_marks(&text) }<span class="long">{ because }</span></p>
-            { for broken.into_iter().map(|(history, bars)| contradiction(handles, history, bars)) }
-        </div>
-    }
-}
-
-fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Html {
-    let item = |place: &usize| {
-        let bar = &history.bars[*place];
-        html! {
-            <li key={bar.id.to_string()} data-request={bar.id.to_string()}>
-                { moment(&handles.session, bar.began) }
-                { " " }
-                { text_with_marks(&describe_operation(handles, bar)) }
-            </li>
-        }
-    };
-    let few = match bars.len() {
-        1 => "this operation is impossible on its own".to_string(),
-        count => format!(
-            "these {count} operations can't be put in a valid order, no matter what the others did"
-        ),
-    };
-    let title = format!("For `{}`, {few}:", history.key);
-    html! {
-        <>
-            <p>{ text_with_marks(&title) }</p>
-            <ul role="list" aria-label={format!("Contradictory operations on {}", history.key)}>
-                { for bars.iter().map(item) }
-            </ul>
-        </>
-    }
-}
-
 /// One operation in a sentence.
 fn describe_operation(handles: &Handles, bar: &Bar) -> String {
     let Bar { client, operation, began, ended, answer, .. } = bar;
@@ -188,7 +125,12 @@ fn describe_operation(handles: &Handles, bar: &Bar) -> String {
     match (ended, answer.as_deref().map(abridged)) {
         (Some(ended), Some(answer)) => {
             let took = span(ended.since(*began));
-            format!("{client} sent `{operation}` and got a response {took} later: {answer}.")
+            let sentence =
+                format!("{client} sent `{operation}` and got a response {took} later: {answer}.");
+            match handles.session.shown().stale_reads().missed_write(bar.id) {
+                Some(missed) => format!("{sentence} {}", missed.explanation()),
+                None => sentence,
+            }
         }
         _ => format!("{client} sent `{operation}`, but there's no response yet."),
     }
@@ -259,6 +201,7 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
     });
     let mut all: Vec<_> = all.collect();
     all.sort_by_key(|(began, history, place)| (*began, history.bars[*place].id));
+    let stale_reads = handles.session.shown().stale_reads();
     let row = |(began, history, place): &(Time, &KeyHistory, usize)| {
         let (bar, began) = (&history.bars[*place], *began);
         let took = bar.ended.map_or("…".to_string(), |ended| span(ended.since(began)));
@@ -270,7 +213,12 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
                 <td>{ handles.session.page().client_name(bar.client) }</td>
                 <td><code translate="no">{ abridged(&bar.operation) }</code></td>
                 <td>{ took }</td>
-                <td {translate}>{ abridged(bar.answer.as_deref().unwrap_or("pending")) }</td>
+                <td {translate}>
+                    { abridged(bar.answer.as_deref().unwrap_or("pending")) }
+                    if stale_reads.contains(bar.id) {
+                        <span class="request-stale">{ " (stale)" }</span>
+                    }
+                </td>
                 <td>{ place_words(history, *place) }</td>
             </tr>
         }
@@ -339,8 +287,10 @@ impl OperationsRenderer {
         let Some((ctx, ratio)) = self.picture.begin(document, palette, wanted) else { return };
         let operations = handles.operations.get();
         display::set_font(&ctx, palette, Font::Mono(Align::Left));
+        let stale_reads = handles.session.shown().stale_reads();
         let painter = OperationsPainter {
             chart: chart(handles, &operations, self.picture.size()),
+            stale_reads: &stale_reads,
             focus: handles.pointer.highlight().and_then(Highlight::focus),
             client_name: &|client| handles.session.page().client_name(client),
             text_width: &|text| ctx.measure_text(text).map_or(f64::MAX, |size| size.width()),

@@ -1,0 +1,124 @@
+//! The stale mark agrees with the `stale-reads` counter.
+
+use kvorum_determinism::rng::Rng;
+use kvorum_sim::check::Metric;
+use test_support::sweep;
+
+use crate::history::operation_history::OperationHistory;
+use crate::history::stale_reads::StaleReads;
+use crate::tests::driver::{act, go, pass, play_script};
+use crate::{Input, Playground, ViewSource};
+
+const N1_LEADS: &str = "cluster 3 seed 7\nhold elections\ntimeout n1\nwait leader\n";
+const READ_AFTER_FAILED_CAS: &str =
+    "set x a\ncas x z a\nwait agree\npartition n3\nset x b\nget x from n3 stale\n";
+
+fn run(script: &str) -> Playground {
+    play_script(&format!("{N1_LEADS}{script}"))
+}
+
+fn latest_mark(playground: &Playground) -> Option<String> {
+    playground.request_facts().remove(0).missed
+}
+
+/// The reads that would be marked if the same responses had come from a real cluster.
+fn inferred_reads(playground: &Playground) -> StaleReads {
+    let mut history = OperationHistory::default();
+    for call in playground.shown.run.playback.operation_history.calls() {
+        let events = std::slice::from_ref(&call.event);
+        history.record(call.at, events, playground.run().linearizability());
+        history.infer_stale_reads(events);
+    }
+    history.stale_reads
+}
+
+#[test]
+fn a_failed_cas_does_not_excuse_a_stale_read() {
+    let playground = run(READ_AFTER_FAILED_CAS);
+
+    assert_eq!(latest_mark(&playground).as_deref(), Some("b was saved"));
+    assert!(inferred_reads(&playground).contains(playground.request_facts()[0].id));
+}
+
+#[test]
+fn the_caption_says_that_a_read_was_stale() {
+    // A modified cluster gets its captions from the event log instead of the story.
+    for setup in ["", "rule read-confirmation off\n"] {
+        let mut playground = run(&format!("{setup}{READ_AFTER_FAILED_CAS}"));
+        go(&mut playground, Input::StepBack).unwrap();
+        go(&mut playground, Input::SeekEnd).unwrap();
+
+        let caption = &playground.director().beat().unwrap().text;
+        assert!(
+            caption.ends_with("That's stale, because `b` was already acknowledged."),
+            "{caption}"
+        );
+    }
+}
+
+#[test]
+fn a_stale_read_stays_marked_after_it_has_left_the_history() {
+    let mut playground = run(READ_AFTER_FAILED_CAS);
+    let read_at = playground.now();
+
+    act(&mut playground, "clients 8 keys 8 writes 50% every 5ms");
+    pass(&mut playground, 2_000);
+    assert!(playground.operations().since > read_at);
+    assert_eq!(latest_mark(&playground).as_deref(), Some("b was saved"));
+
+    act(&mut playground, "get x from n3 stale &");
+    pass(&mut playground, 50);
+    assert_eq!(latest_mark(&playground).as_deref(), Some("it had changed"));
+}
+
+/// With only three values, a failed or unanswered write often has the value that a read returns.
+fn random_line(rng: &mut Rng) -> String {
+    let client = rng.range(1..=9);
+    let node = rng.range(1..=3);
+    let old = rng.range(1..=3);
+    let new = rng.range(1..=3);
+
+    match rng.range(0..=9) {
+        0..=2 => format!("as c{client} set x v{new} via n1 &"),
+        3..=4 => format!("as c{client} cas x v{old} v{new} via n1 &"),
+        5 => format!("set x v{new} via n{node} once &"),
+        6 => format!("as c{client} delete x via n1 &"),
+        7..=8 => format!("partition n{node}"),
+        _ => "heal".to_string(),
+    }
+}
+
+#[test]
+fn a_response_is_marked_stale_exactly_when_the_counter_rises() {
+    let mut stale_count = 0;
+    let mut inferred_count = 0;
+    let mut unanswered_count = 0;
+
+    for seed in 0..sweep::size(20, 400) {
+        let mut rng = Rng::new(seed, 0);
+        let mut playground = play_script(&format!("cluster 3 seed {seed}\nwait leader\n"));
+
+        for step in 0..40 {
+            act(&mut playground, &random_line(&mut rng));
+            pass(&mut playground, rng.range(1..=80));
+
+            let count_before = playground.run().count(Metric::StaleReads);
+            act(&mut playground, &format!("get x from n{} stale &", rng.range(1..=3)));
+            pass(&mut playground, 40);
+            let is_counted = playground.run().count(Metric::StaleReads) > count_before;
+
+            let read = playground.request_facts().into_iter().find(|it| it.is_read).unwrap();
+            let is_inferred = inferred_reads(&playground).contains(read.id);
+            assert_eq!(read.missed.is_some(), is_counted, "seed {seed}, step {step}");
+            assert!(is_counted || !is_inferred, "false alarm with seed {seed}, step {step}");
+
+            stale_count += usize::from(is_counted);
+            inferred_count += usize::from(is_inferred);
+        }
+        unanswered_count += playground.run().count(Metric::FailedWrites);
+    }
+
+    // The sweep has to reach the hard cases, in which only the log reveals that a read is stale.
+    assert!(0 < inferred_count && inferred_count < stale_count, "{inferred_count}/{stale_count}");
+    assert!(unanswered_count > 0);
+}

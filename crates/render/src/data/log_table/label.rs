@@ -1,0 +1,145 @@
+//! The short labels of log entries, such as `city=Oslo`, `no-op`, and `+n6`.
+
+use kvorum_playground::view::{EntryText, EntryView, NodeView};
+use kvorum_raft::{Config, NodeId, Payload};
+use kvorum_sim::counts::counted;
+
+use crate::data::write::Write;
+use crate::format::columns::{self, fitted, has_right_to_left, with_ellipsis};
+
+/// As a percentage of the font size.
+const MAX_LABEL_WIDTH: usize = 1_100;
+
+/// Keys and expected values are shortened separately, to leave room for the new value.
+const MAX_OPERAND_CHARS: usize = 10;
+
+/// `initial_size` is the number of nodes that the cluster started with, if that's known.
+pub fn entry_label(node: &NodeView, entry: &EntryView, initial_size: Option<u32>) -> String {
+    // The other two functions aren't in the first download, which only ever shows no-ops.
+    match &entry.what {
+        EntryText::Payload(Payload::Noop) => "no-op".to_string(),
+        EntryText::Payload(Payload::Config(config)) => {
+            membership_label(node, entry.index, config, initial_size)
+        }
+        other => write_label(other),
+    }
+}
+
+pub(super) fn is_no_op(entry: &EntryText) -> bool {
+    matches!(entry, EntryText::Payload(Payload::Noop))
+}
+
+/// Estimates a text's width as a percentage of the font size, erring on the wide side. Measuring it
+/// in the browser would force a layout for every new entry.
+pub(super) fn text_width(text: &str) -> usize {
+    text.chars().map(char_width).sum()
+}
+
+fn char_width(letter: char) -> usize {
+    match letter {
+        'f' | 'i' | 'j' | 'l' | 'r' | 't' | 'I' | ' ' | '-' | '.' | ',' | ':' => 34,
+        'm' | 'w' | 'M' | 'W' | '→' | '…' => 95,
+        'A'..='Z' | '=' | '+' | '−' => 73,
+        '0'..='9' => 63,
+        _ => 58 * columns::width(letter),
+    }
+}
+
+#[inline(never)]
+fn write_label(entry: &EntryText) -> String {
+    let Some(Write { key, value, expected }) = Write::in_entry(entry).map(Write::cut) else {
+        return truncated(entry.to_string());
+    };
+    let Some(value) = value else { return truncated(format!("delete {key}")) };
+
+    let key = operand(&key);
+    truncated(match expected {
+        Some(expected) => format!("cas {key} {}→{value}", operand(&expected)),
+        None => format!("{key}={value}"),
+    })
+}
+
+fn operand(text: &str) -> String {
+    const LEFT_TO_RIGHT_MARK: char = '\u{200e}';
+
+    // Without the mark, two Arabic words would swap places, and the arrow would point backward.
+    let mut operand = fitted(text, MAX_OPERAND_CHARS);
+    if has_right_to_left(&operand) {
+        operand.push(LEFT_TO_RIGHT_MARK);
+    }
+    operand
+}
+
+/// CSS would cut off the label's right end, which is where an Arabic or Hebrew value begins.
+fn truncated(label: String) -> String {
+    if text_width(&label) <= MAX_LABEL_WIDTH {
+        return label;
+    }
+
+    let mut width = char_width('…');
+    let fits = |letter: &char| {
+        width += char_width(*letter);
+        width <= MAX_LABEL_WIDTH
+    };
+    with_ellipsis(label.chars().take_while(fits).collect())
+}
+
+/// Says what a membership entry changes or, if that's unknown or too long, what it results in.
+#[inline(never)]
+fn membership_label(
+    node: &NodeView,
+    index: u64,
+    config: &Config,
+    initial_size: Option<u32>,
+) -> String {
+    if config.is_joint() {
+        return "old+new".to_string();
+    }
+
+    if let Some(previous) = config_before(node, index, initial_size) {
+        if previous.is_joint() {
+            return "new only".to_string();
+        }
+        let changes = describe_changes(&previous, config);
+        if matches!(changes.len(), 1 | 2) {
+            return changes.join(" ");
+        }
+    }
+
+    match config.learners() {
+        [] => counted(config.voters().len() as u64, "voter", "voters"),
+        learners => counted(learners.len() as u64, "learner", "learners"),
+    }
+}
+
+fn config_before(node: &NodeView, index: u64, initial_size: Option<u32>) -> Option<Config> {
+    for entry in node.log.iter().rev().filter(|entry| entry.index < index) {
+        if let EntryText::Payload(Payload::Config(config)) = &entry.what {
+            return Some(config.clone());
+        }
+    }
+
+    // The entries that are missing from the view may have changed the membership.
+    if node.log.first()?.index > 1 {
+        return None;
+    }
+    Some(Config::new((1..=initial_size?).map(NodeId)))
+}
+
+fn describe_changes(old: &Config, new: &Config) -> Vec<String> {
+    let mut changes = Vec::new();
+    for id in new.members() {
+        if !old.contains(id) {
+            changes.push(format!("+{id}"));
+        } else if old.is_learner(id) && new.is_voter(id) {
+            changes.push(format!("{id} votes"));
+        } else if old.is_voter(id) && new.is_learner(id) {
+            changes.push(format!("{id} learns"));
+        }
+    }
+
+    for id in old.members().filter(|id| !new.contains(*id)) {
+        changes.push(format!("−{id}"));
+    }
+    changes
+}
