@@ -6,7 +6,7 @@ use crate::app::App;
 use crate::class::panel::{ClassButton, ClassPanel, Invitation};
 use crate::course::comparison::ProtocolComparison;
 use crate::course::contents::CourseContents;
-use crate::course::homework::{self, HomeworkMenu};
+use crate::course::homework::{self};
 use crate::course::plan_homework::PlanHomeworkDialog;
 use crate::course::talk::editor::TalkEditor;
 use crate::explore::ExploreDialog;
@@ -87,7 +87,7 @@ impl App {
                     {has_engine}
                     progress={progress.get()}
                 >
-                    <HomeworkMenu session={session.clone()}><ClassButton {session} /></HomeworkMenu>
+                    <ClassButton {session} />
                 </CourseContents>
             },
             Dialog::Explore => {

@@ -9,7 +9,9 @@ use crate::state::session::Session;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    /// Further tools for teachers.
+    #[prop_or_default]
+    pub(crate) is_for_teachers: bool,
+    /// Further tools, shown below the list.
     #[prop_or_default]
     pub(crate) children: Html,
 }
@@ -32,17 +34,17 @@ pub(crate) fn HomeworkMenu(props: &Props) -> Html {
                 Homework::Give | Homework::Build | Homework::Grade | Homework::Sheets
             )
         });
+    let (title, items) = if props.is_for_teachers {
+        ("Assignments and classes", teaching)
+    } else {
+        ("Homework", own)
+    };
+
     html! {
-        <>
-            <section class="homework-menu" aria-labelledby="homework-title">
-                <h3 id="homework-title">{ "Homework" }</h3>
-                <div class="homework-items">{ for own.into_iter().map(item) }</div>
-            </section>
-            <section class="homework-menu" aria-labelledby="teachers-title">
-                <h3 id="teachers-title">{ "For teachers" }</h3>
-                <div class="homework-items">{ for teaching.into_iter().map(item) }</div>
-                { props.children.clone() }
-            </section>
-        </>
+        <section class="homework-menu" aria-label={title}>
+            <h3>{ title }</h3>
+            <div class="homework-items">{ for items.into_iter().map(item) }</div>
+            { props.children.clone() }
+        </section>
     }
 }

@@ -1,11 +1,15 @@
 //! The course's table of contents: chapters, lessons and challenges, with the visitor's progress.
 
+mod next_lesson;
+
 use kvorum_course::{
     BestResult, CHALLENGES, EXERCISES, Entry, Exercise, LESSONS, LessonProgress, Progress,
     Protocol, Scene, Slug, is_story,
 };
 use yew::{Callback, Html, Properties, component, html};
 
+use crate::browser::focus;
+use crate::course::homework::HomeworkMenu;
 use crate::course::plans::plans;
 use crate::course::practice_links;
 use crate::course::talk::list::{TalkChapter, TalkTools};
@@ -22,7 +26,7 @@ pub(crate) struct Props {
     pub(crate) progress: Progress,
     /// Whether the JavaScript engine is loaded, which the pictures of other protocols need.
     pub(crate) has_engine: bool,
-    /// The tools beside the list.
+    /// Further tools for teachers.
     #[prop_or_default]
     pub(crate) children: Html,
 }
@@ -31,10 +35,8 @@ pub(crate) struct Props {
 pub(crate) fn CourseContents(props: &Props) -> Html {
     let session = &props.session;
     let on_ask = close_then::<GuideRequest>(session);
-    let on_tour = on_ask.reform(|_| GuideRequest::Tour);
-    let on_explore = close_then(session).reform(|_| Shortcut::Explore);
     let list = List { progress: &props.progress, has_engine: props.has_engine, on_ask: &on_ask };
-    let about_explore = "Counterexamples, incidents, other protocols, and your own programs";
+
     html! {
         <Dialog
             class="dialog contents"
@@ -42,27 +44,11 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
             title="Lessons and challenges"
             on_close={closer(session)}
         >
+            { next_lesson::banner(&props.progress, &on_ask) }
             <div class="contents-foot">
                 <p class="quiet">{ done_words(&props.progress) }</p>
-                { practice_links::menu_button(session) }
-                <button
-                    type="button"
-                    class="button"
-                    aria-description="A four-step introduction to Kvorum"
-                    onclick={on_tour}
-                >
-                    { "Take the tour" }
-                </button>
-                <button
-                    type="button"
-                    class="button"
-                    aria-description={about_explore}
-                    onclick={on_explore}
-                >
-                    { "Explore more…" }
-                </button>
+                { other_activities(session) }
             </div>
-            { figures(&close_then(session)) }
             <div class="contents-columns">
                 <div>
                     <TalkChapter session={session.clone()} on_ask={&on_ask} />
@@ -70,12 +56,55 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
                     { exercises(list) }
                 </div>
                 <div class="contents-tools">
-                    { plans(&on_ask) }
-                    <div><TalkTools session={session.clone()} on_ask={&on_ask} /></div>
-                    { props.children.clone() }
+                    <HomeworkMenu session={session.clone()} />
+                    { figures(&close_then(session)) }
                 </div>
             </div>
+            { teacher_tools(props, &on_ask) }
         </Dialog>
+    }
+}
+
+fn other_activities(session: &Session) -> Html {
+    let about_explore = "Counterexamples, incidents, other protocols, and your own programs";
+    html! {
+        <>
+            { practice_links::menu_button(session) }
+            <button
+                type="button"
+                class="button"
+                aria-description="A four-step introduction to Kvorum"
+                onclick={close_then(session).reform(|_| GuideRequest::Tour)}
+            >
+                { "Take the tour" }
+            </button>
+            <button
+                type="button"
+                class="button"
+                aria-description={about_explore}
+                onclick={close_then(session).reform(|_| Shortcut::Explore)}
+            >
+                { "Explore more…" }
+            </button>
+            <button type="button" class="button" onclick={|_| focus::set("#teacher-tools")}>
+                { "For teachers" }
+            </button>
+        </>
+    }
+}
+
+/// These come after the course, where they don't distract students.
+fn teacher_tools(props: &Props, on_ask: &Callback<GuideRequest>) -> Html {
+    let Props { session, children, .. } = props;
+    html! {
+        <section class="contents-tools teacher-tools" aria-labelledby="teacher-tools">
+            <h2 id="teacher-tools" tabindex="-1">{ "For teachers" }</h2>
+            { plans(on_ask) }
+            <HomeworkMenu session={session.clone()} is_for_teachers=true>
+                { children.clone() }
+            </HomeworkMenu>
+            <TalkTools session={session.clone()} {on_ask} />
+        </section>
     }
 }
 
@@ -127,8 +156,7 @@ fn chapter(name: &'static str, list: List<'_>) -> Html {
     let of_it = |entry: &&Entry| entry.chapter() == name;
     let lessons = LESSONS.iter().enumerate().filter(|(_, entry)| of_it(entry));
     let lessons = lessons.map(|(place, entry)| {
-        let known = progress.lessons.iter().find(|(id, _)| id.as_str() == entry.id);
-        lesson(place + 1, entry, known.map(|(_, known)| *known), list)
+        lesson(place + 1, entry, next_lesson::progress_in(entry, progress), list)
     });
     let challenges = CHALLENGES.iter().filter(of_it).map(|entry| {
         let best = progress.challenges.iter().find(|(id, _)| id.as_str() == entry.id);
