@@ -182,7 +182,7 @@ fn buttons(props: &Props) -> Html {
                 { "Data" }
             </button>
             { drawer_buttons(&props.session, props.screen.mode, props.is_own) }
-            { props.menu.html(&props.session) }
+            { props.menu.html(&props.session, props.screen.mode, props.is_own) }
         </div>
     }
 }

@@ -3,11 +3,13 @@
 //! It is a popover, so the browser opens it, and closes it on Escape or on a click elsewhere.
 
 use kvorum_playground::director::raft_words;
-use yew::{Callback, Html, html};
+use yew::{Callback, Html, MouseEvent, html};
 
 use crate::browser::focus;
-use crate::model::Page;
+use crate::model::appearance::AppearanceMessage;
 use crate::model::keys::Shortcut;
+use crate::model::screen::{Drawer, Mode};
+use crate::model::{Event, Page};
 use crate::state::session::Session;
 
 /// The items that the menu offers, and the switches that are on.
@@ -43,16 +45,12 @@ impl Menu {
         }
     }
 
-    pub(super) fn html(self, session: &Session) -> Html {
+    /// `is_own` says whether the cluster is the user's own, outside of a lesson.
+    pub(super) fn html(self, session: &Session, mode: Mode, is_own: bool) -> Html {
         let item = |&(shortcut, label, title): &(Shortcut, &'static str, &'static str)| {
             let (is_offered, is_on) = self.state(shortcut);
             let needs_width = matches!(shortcut, Shortcut::Code | Shortcut::Projector);
-            let session = session.clone();
-            let onclick = Callback::from(move |_| {
-                // A dialog can't return the focus to an item of the closed menu.
-                focus::set("#menu-button");
-                session.send(shortcut);
-            });
+            let onclick = on_choose(session, shortcut);
             html! {
                 <button
                     type="button"
@@ -99,6 +97,7 @@ impl Menu {
                     role="group"
                     aria-label="Menu"
                 >
+                    { phone_items(session, mode, is_own) }
                     { for items.iter().map(item) }
                 </div>
             </>
@@ -117,4 +116,50 @@ impl Menu {
             _ => (true, None),
         }
     }
+}
+
+/// The buttons that don't fit in a phone's header. Each has the same class as its counterpart
+/// there, so that the styles hide both on the same screens.
+fn phone_items(session: &Session, mode: Mode, is_own: bool) -> Html {
+    let item = |label: &'static str,
+                class: &'static str,
+                is_open: Option<bool>,
+                onclick: Callback<MouseEvent>| {
+        html! {
+            <button
+                type="button"
+                popovertarget="page-menu"
+                popovertargetaction="hide"
+                aria-pressed={is_open.map(|is_open| is_open.to_string())}
+                {class}
+                {onclick}
+            >
+                { label }
+            </button>
+        }
+    };
+    let drawer_item = |label, drawer| {
+        let onclick = on_choose(session, AppearanceMessage::Sheet(drawer));
+        item(label, "drawer", Some(mode.has(drawer)), onclick)
+    };
+
+    html! {
+        <div class="phone-items">
+            { item("Search", "search-button", None, on_choose(session, Shortcut::Commands)) }
+            { drawer_item("Faults", Drawer::Faults) }
+            { drawer_item("Details", Drawer::Details) }
+            if is_own {
+                { item("Start over", "start-over", None, on_choose(session, Shortcut::StartOver)) }
+            }
+        </div>
+    }
+}
+
+fn on_choose(session: &Session, event: impl Into<Event> + Clone + 'static) -> Callback<MouseEvent> {
+    let session = session.clone();
+    Callback::from(move |_| {
+        // A dialog can't return the focus to an item of the closed menu.
+        focus::set("#menu-button");
+        session.send(event.clone());
+    })
 }

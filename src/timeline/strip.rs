@@ -1,5 +1,7 @@
-//! The timeline's strip: terms as bars, its marks, and the current instant. It names its moments
-//! and squeezes idle time; with the details or another view, and once it is zoomed, it has a scale.
+//! The timeline's strip, which shows the terms as bars, marks for events, and the current instant.
+//!
+//! By default, it squeezes idle time, and the styles hide its marks and their names until you point
+//! at it. It gets a time scale when it's zoomed, or when *Details* or another view is open.
 //!
 //! It is drawn on a canvas, since a long run has thousands of marks; those that fall on one pixel
 //! are drawn once. Its scale grows in steps, so that the strip rarely moves while the current
@@ -85,6 +87,12 @@ struct StripKey {
 pub(crate) const BAR_TOP: f64 = 30.0;
 pub(crate) const BAR_HEIGHT: f64 = 18.0;
 
+/// How far the line at the current instant sticks out above and below the bar.
+pub(crate) const CURSOR_OVERHANG: f64 = 3.0;
+
+const TRACK_OPACITY: f64 = 0.12;
+const TERM_OPACITY: f64 = 0.2;
+
 /// The width of a letter of the font for ticks, and at most of the one for terms.
 const TICK_LETTER: f64 = 6.6;
 const TERM_LETTER: f64 = 7.5;
@@ -120,6 +128,10 @@ impl Strip {
             branch,
         };
         let Some((ctx, ratio)) = self.picture.begin(document, palette, wanted) else { return };
+        if let Some(canvas) = ctx.canvas() {
+            let _ = canvas.toggle_attribute_with_force("data-quiet", of.tells_story);
+        }
+
         let size = self.picture.size();
         let scale = scale(size);
         let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
@@ -188,13 +200,27 @@ impl StripPainter<'_> {
         row
     }
 
+    /// Fills part of the bar with a pale tint, and leaves `color` selected for its label.
+    fn fill_bar(&self, left: f64, width: f64, color: &str, opacity: f64) {
+        let ctx = &self.ctx;
+        ctx.set_fill_style_str(color);
+        ctx.set_global_alpha(opacity);
+        // A long run has thousands of terms, whose corners would be too small to see.
+        if width < BAR_HEIGHT / 2.0 {
+            ctx.fill_rect(left, BAR_TOP, width, BAR_HEIGHT);
+        } else {
+            ctx.begin_path();
+            let _ = ctx.round_rect_with_f64(left, BAR_TOP, width, BAR_HEIGHT, BAR_HEIGHT / 2.0);
+            ctx.fill();
+        }
+        ctx.set_global_alpha(1.0);
+    }
+
     /// Draws the empty bar, and chooses the font of the labels above it.
     fn draw_axis(&self) {
         let ctx = &self.ctx;
-        ctx.set_global_alpha(0.22);
-        ctx.set_fill_style_str(self.palette.get(Color::Faint));
-        ctx.fill_rect(0.0, BAR_TOP, self.width, BAR_HEIGHT);
-        ctx.set_global_alpha(1.0);
+        self.fill_bar(0.0, self.width, self.palette.get(Color::Faint), TRACK_OPACITY);
+
         ctx.set_font(&self.palette.fonts.ticks);
         ctx.set_text_align("left");
         ctx.set_text_baseline("top");
@@ -220,8 +246,8 @@ impl StripPainter<'_> {
             let (x, width) = (self.x(*at), columns(name) as f64 * TICK_LETTER);
             // A name may lie anywhere above its tick.
             if let Some(left) = row.place(&[x, x - width / 2.0, (x - width).max(0.0)], width) {
-                ctx.fill_rect(x - 0.5, BAR_TOP - 5.0, 1.0, 5.0);
-                let _ = ctx.fill_text(name, left, BAR_TOP - 15.0);
+                ctx.fill_rect(x - 0.5, BAR_TOP - CURSOR_OVERHANG - 3.0, 1.0, 2.0);
+                let _ = ctx.fill_text(name, left, BAR_TOP - 16.0);
             }
         }
     }
@@ -238,15 +264,15 @@ impl StripPainter<'_> {
             }
             let (left, right) = (self.x(term.from), self.x(end));
             let width = (right - left - 1.0).max(1.0);
-            ctx.set_fill_style_str(self.palette.term(term.term));
-            ctx.fill_rect(left, BAR_TOP, width, BAR_HEIGHT);
+            ctx.clear_rect(left, BAR_TOP, right - left, BAR_HEIGHT);
+            self.fill_bar(left, width, self.palette.term(term.term), TERM_OPACITY);
+
             let label =
                 if width > 62.0 { format!("term {}", term.term) } else { term.term.to_string() };
             let room = label.len() as f64 * TERM_LETTER;
             if width >= room + 9.0
-                && let Some(x) = row.place(&[left + 5.0, right - room - 5.0], room)
+                && let Some(x) = row.place(&[left + 8.0, right - room - 5.0], room)
             {
-                ctx.set_fill_style_str(self.palette.get(Color::OnTerm));
                 let _ = ctx.fill_text(&label, x, BAR_TOP + BAR_HEIGHT / 2.0 + 0.5);
             }
         }
@@ -256,7 +282,7 @@ impl StripPainter<'_> {
     /// there.
     fn draw_marks(&self, timeline: &Timeline) {
         const ABOVE: f64 = BAR_TOP - 7.5;
-        const BELOW: f64 = BAR_TOP + BAR_HEIGHT + 7.0;
+        const BELOW: f64 = BAR_TOP + BAR_HEIGHT + 8.0;
 
         let first = timeline.marks().partition_point(|mark| mark.at < self.span.from);
         let beyond = timeline.marks().partition_point(|mark| mark.at <= self.span.to());
@@ -284,7 +310,7 @@ impl StripPainter<'_> {
         if right - left < 1.0 {
             return;
         }
-        let (top, height) = (BAR_TOP - 13.0, BAR_HEIGHT + 24.0);
+        let (top, height) = (BAR_TOP - 13.0, BAR_HEIGHT + 28.0);
         self.ctx.set_global_alpha(0.62);
         self.ctx.set_fill_style_str(self.palette.get(Color::Surface));
         self.ctx.fill_rect(left, top, right - left + 3.0, height);
@@ -312,12 +338,8 @@ impl StripPainter<'_> {
     fn draw_now(&self) {
         let x = self.x(self.now).clamp(1.0, (self.width - 1.0).max(1.0));
         self.ctx.set_fill_style_str(self.palette.get(Color::Ink));
-        // The line must not cross a label.
-        let above = 3.0;
-        self.ctx.fill_rect(x - 1.0, BAR_TOP - above, 2.0, BAR_HEIGHT + 12.0 + above);
-        self.ctx.begin_path();
-        let _ = self.ctx.arc(x, BAR_TOP + BAR_HEIGHT + 13.0, 4.0, 0.0, std::f64::consts::TAU);
-        self.ctx.fill();
+        let height = BAR_HEIGHT + 2.0 * CURSOR_OVERHANG;
+        self.ctx.fill_rect(x - 1.0, BAR_TOP - CURSOR_OVERHANG, 2.0, height);
     }
 }
 

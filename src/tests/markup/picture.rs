@@ -13,7 +13,7 @@ use yew::LocalServerRenderer;
 
 use crate::app::{App, Props};
 use crate::browser::deferred;
-use crate::timeline::strip::{BAR_HEIGHT, BAR_TOP};
+use crate::timeline::strip::{BAR_HEIGHT, BAR_TOP, CURSOR_OVERHANG};
 
 /// For each card density, a stage size at which five cards have it.
 const STAGES: [(Density, (i32, i32)); 4] = [
@@ -52,13 +52,11 @@ const STRIP: &str = "<canvas id=\"timeline-canvas\" aria-hidden=\"true\"></canva
 /// The timeline's empty strip as SVG, as its canvas first draws it.
 fn axis() -> String {
     format!(
-        "<svg class=\"axis\" aria-hidden=\"true\"><path d=\"M0 {}h9999\" \
-         stroke-width=\"{BAR_HEIGHT}\"/><g><rect y=\"{}\" width=\"2\" height=\"{}\"/><circle \
-         cx=\"1\" cy=\"{}\" r=\"4\"/></g></svg>",
-        BAR_TOP + BAR_HEIGHT / 2.0,
-        BAR_TOP - 3.0,
-        BAR_HEIGHT + 15.0,
-        BAR_TOP + BAR_HEIGHT + 13.0
+        "<svg class=\"axis\" aria-hidden=\"true\"><rect y=\"{BAR_TOP}\" width=\"100%\" \
+         height=\"{BAR_HEIGHT}\" rx=\"{}\"/><rect y=\"{}\" width=\"2\" height=\"{}\"/></svg>",
+        BAR_HEIGHT / 2.0,
+        BAR_TOP - CURSOR_OVERHANG,
+        BAR_HEIGHT + 2.0 * CURSOR_OVERHANG,
     )
 }
 

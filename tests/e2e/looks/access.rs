@@ -115,7 +115,9 @@ async fn every_target_is_large_enough() -> Outcome {
                     if width > 899 && !panel.is_empty() {
                         continue;
                     }
-                    if !panel.is_empty() {
+                    if panel == "Faults" {
+                        page.menu(panel).await?;
+                    } else if !panel.is_empty() {
                         page.click("button", panel).await?;
                     }
                     let small = too_small(page, least).await?;

@@ -26,6 +26,11 @@ async fn frame(page: &Page) -> WebDriverResult<Value> {
     .await
 }
 
+/// A phone has most of the header's buttons in its menu.
+async fn click_in_header(page: &Page, width: u32, name: &str) -> WebDriverResult<()> {
+    if width < 540 { page.menu(name).await } else { page.click("button", name).await }
+}
+
 #[tokio::test]
 async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
     let story = async |page: &Page| {
@@ -41,7 +46,7 @@ async fn drawers_move_nothing_of_the_frame_on_any_screen() -> Outcome {
                 let clicks =
                     if size.0 < 900 { &["Faults", "Details", "Details"][..] } else { &wide };
                 for (number, drawer) in (1..).zip(clicks) {
-                    page.click("button", drawer).await?;
+                    click_in_header(page, size.0, drawer).await?;
                     let has_panel =
                         "has => [...document.querySelectorAll('#sheet-controls, #sheet-log')]
                         .some(it => it.checkVisibility()) === has";
@@ -64,7 +69,7 @@ async fn start_over_undo_and_the_speed_are_on_every_first_screen() -> Outcome {
             page.resize(width, height).await?;
             page.go(&format!("?seed=42&mode=watch&paused&width={width}{projector}")).await?;
             page.press_on(2, "Kill").await?;
-            page.click("button", "Start over").await?;
+            click_in_header(page, width, "Start over").await?;
             page.find("button", "Kill n2").await?;
             page.shows("region", "What has just happened", "Click Undo to get the old one back")
                 .await?;
