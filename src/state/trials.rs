@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::{
-    ClassGrader, ExerciseProgram, KILL_TIMEOUT, Submission, TIME_LIMIT, TRIALS_PER_EXERCISE,
+    ExerciseProgram, KILL_TIMEOUT, Submission, SubmissionGrader, TIME_LIMIT, TRIALS_PER_EXERCISE,
     Verdict,
 };
 use yew::Callback;
@@ -76,7 +76,7 @@ pub(crate) enum GradingError {
 /// Gives a judge the verdicts on all programs among the answers. `goes_on` gets the numbers of
 /// finished and of all programs, and cancels by returning `false`.
 pub(crate) async fn learn(
-    judge: &mut ClassGrader,
+    judge: &mut SubmissionGrader,
     (answers, known): (&[Submission], &VerdictCache),
     session: &Session,
     goes_on: impl Fn(usize, usize) -> bool,

@@ -31,7 +31,8 @@
 //!
 //! Homework is exchanged as links. The teacher hands out an [`Assignment`], and each student
 //! submits an [`Answer`]. [`Submissions`] extracts these links from the files that a class has
-//! handed in, and [`ClassGrader`] grades them.
+//! handed in, and [`SubmissionGrader`] grades them. The [`Gradebook`] adds up each
+//! student's points.
 //!
 //! # Other material
 //!
@@ -116,14 +117,22 @@ pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Se
 pub use crate::quiz::{Quiz, QuizScore};
 pub use crate::rehearsal::{PlayedStep, Rehearsal};
 pub use crate::scene::{Scene, ScenePlayer};
-pub use crate::spreadsheet::cell;
+pub use crate::spreadsheet::{CsvStyle, cell};
 pub use crate::subject::step_subjects;
-pub use crate::submissions::export::{ListedAnswer, grades_as_csv, grades_as_json, listed_answers};
+pub use crate::submissions::compat::{AnswerGrading, ClassGrader, GradeRow, grades_as_csv};
+pub use crate::submissions::export::{
+    ListedAnswer, listed_answers, submissions_as_csv, submissions_as_json,
+};
+pub use crate::submissions::graded::{
+    ChallengeResult, ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
+};
+pub use crate::submissions::grader::SubmissionGrader;
 pub use crate::submissions::handouts::Handouts;
 pub use crate::submissions::identity::Identity;
-pub use crate::submissions::report::{AnswerGrading, ClassGrader};
-pub use crate::submissions::row::GradeRow;
-pub use crate::submissions::score::{PASSING_PERCENT, Points, Score};
+pub use crate::submissions::names::same_name;
+pub use crate::submissions::pending::PendingGrade;
+pub use crate::submissions::practice::{CheckedAnswer, PracticeResult};
+pub use crate::submissions::score::{InvalidPoints, PASSING_PERCENT, PointValues, Points, Score};
 pub use crate::submissions::{
     MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions,
 };
@@ -132,9 +141,11 @@ pub use crate::talk::recorder::{Recorder, RecordingStatus};
 pub use crate::talk::shelf::Talks;
 pub use crate::talk::{Talk, TalkChoice, TalkQuestion, TalkStep};
 pub use crate::teacher::effort::Effort;
-pub use crate::teacher::gradebook::Gradebook;
-pub use crate::teacher::gradescope::gradescope_results;
-pub use crate::teacher::overview::{HardTask, Mark, Overview, Student, Task};
+pub use crate::teacher::gradebook::{Gradebook, StudentRecord};
+pub use crate::teacher::gradescope::{gradescope_results, gradescope_uploaders};
+pub use crate::teacher::misconceptions::CommonMisconception;
+pub use crate::teacher::overview::{HardTask, Mark, Overview, Student, Task, assigned_tasks};
+pub use crate::teacher::sheet::{FilledSheet, GradeSheet, Platform, SheetError};
 pub use crate::teacher::stopwatch::Stopwatch;
 pub use crate::teacher::worksheet::{Worksheet, WorksheetQuestion};
 pub use crate::tour::{ACTS, Act, Tour};

@@ -6,8 +6,9 @@ use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::{
-    Assignment, ClassGrader, GradeRow, MAX_SUBMISSION_BYTES, PracticeSubmission, Score,
-    Submissions, TRIALS_PER_EXERCISE, grades_as_csv, homework_in, listed_answers,
+    Assignment, CsvStyle, GradedSubmission, MAX_SUBMISSION_BYTES, PointValues, PracticeSubmission,
+    SubmissionGrader, Submissions, TRIALS_PER_EXERCISE, TaskResult, homework_in, listed_answers,
+    submissions_as_csv,
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
@@ -41,12 +42,16 @@ pub(super) struct Props {
 impl Props {
     /// Opens the run of an answer, if it has one; for a program that failed, the trial that shows
     /// why.
-    pub(super) fn watch(&self, place: usize, row: &GradeRow) -> Option<Callback<yew::MouseEvent>> {
+    pub(super) fn watch(
+        &self,
+        place: usize,
+        row: &GradedSubmission,
+    ) -> Option<Callback<yew::MouseEvent>> {
         let answer = self.collected.answers.get(place)?.answer.as_ref().ok()?;
         if PracticeSubmission::of(answer).is_some() {
             return None;
         }
-        Some(watch(&self.session, row.storm.clone().unwrap_or_else(|| answer.to_watch())))
+        Some(watch(&self.session, row.failed_trial().cloned().unwrap_or_else(|| answer.to_watch())))
     }
 }
 
@@ -54,7 +59,7 @@ enum GradingProgress {
     /// The number of programs that were tested so far, and the total.
     Trials(usize, usize),
     NoEngine,
-    Rows(Vec<GradeRow>),
+    Rows(Vec<GradedSubmission>),
 }
 
 /// Grades the answers whenever they or the assignment change, or the callback is called.
@@ -69,7 +74,7 @@ fn use_grades(
     let class = props.collected.clone();
     use_effect_with((class.clone(), assignment, *tries), move |(class, given, _)| {
         let judge =
-            given.as_ref().and_then(|given| ClassGrader::of(given).ok()).unwrap_or_default();
+            given.as_ref().and_then(|given| SubmissionGrader::of(given).ok()).unwrap_or_default();
         let is_wanted = Rc::new(Cell::new(true));
         let (class, is_still_wanted) = (class.clone(), Rc::clone(&is_wanted));
         let collected = class.clone();
@@ -107,7 +112,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
         if let Some(GradingProgress::Rows(rows)) = graded.as_deref() { &rows[..] } else { &[] };
     let Submissions { answers, columns, .. } = &*props.collected;
     let listed = listed_answers(rows, columns);
-    let passed = rows.iter().filter(|row| row.passed).count();
+    let passed = rows.iter().filter(|row| row.passed()).count();
     let status = match graded.as_deref() {
         Some(GradingProgress::Trials(done, all)) => {
             format!("Testing programs: {done} of {all} done…")
@@ -124,10 +129,13 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     let save =
         callback((graded.clone(), props.collected.clone()), move |(graded, collected), _| {
             if let Some(GradingProgress::Rows(rows)) = graded.as_deref() {
-                download("kvorum-grades.csv", grades_as_csv(rows, collected));
+                let style = CsvStyle { delimiter: collected.delimiter, decimal_comma: false };
+                let csv =
+                    submissions_as_csv(rows, &collected.columns, &PointValues::default(), style);
+                download("kvorum-grades.csv", csv);
             }
         });
-    let lines = listed.iter().map(|answer| line(props, answer.place, answer.row));
+    let lines = listed.iter().map(|answer| line(props, answer.index, answer.graded));
     let file_button =
         open_file("Open your assignment file…", MAX_SUBMISSION_BYTES as usize, on_file);
     html! {
@@ -206,24 +214,26 @@ fn file_notes(Submissions { skipped, doubts, .. }: &Submissions) -> impl Iterato
     notes.map(|note| html! { <p key={note.clone()} class="quiet">{ note.clone() }</p> })
 }
 
-fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
-    let name = if row.name.is_empty() { &row.from } else { &row.name };
-    let result = match (row.passed, row.watched) {
+fn line(props: &Props, place: usize, row: &GradedSubmission) -> Html {
+    let name = if row.name.is_empty() { &row.source } else { &row.name };
+    let result = match (row.passed(), row.watched) {
         (true, false) => "Passed".to_string(),
         (true, true) => "Passed after viewing the solution".to_string(),
-        (false, _) if !row.is_graded() => format!("Not graded: {}", row.why),
-        (false, _) => format!("Not passed: {}", row.why),
+        (false, _) if !row.is_graded() => format!("Not graded: {}", row.reason()),
+        (false, _) => format!("Not passed: {}", row.reason()),
     };
     let same = row.likeness().map(|likeness| likeness.replacen('t', "T", 1));
-    let of_exercise = row.storms.zip(row.lines).map(|(trials, lines)| {
-        format!(
-            "{trials} of {TRIALS_PER_EXERCISE} tests, {} changed",
-            counted(lines as u64, "line", "lines")
-        )
-    });
+    let of_exercise = match &row.result {
+        TaskResult::Exercise(exercise) => Some(format!(
+            "{} of {TRIALS_PER_EXERCISE} tests, {} changed",
+            exercise.trials_passed,
+            counted(exercise.lines_changed as u64, "line", "lines")
+        )),
+        _ => None,
+    };
     let number =
         |number: Option<usize>| number.map(|number| number.to_string()).unwrap_or_default();
-    let score = Score::of(row).map(|score| score.to_string());
+    let score = row.score().map(|score| score.to_string());
     let details = of_exercise
         .into_iter()
         .chain(score)
@@ -231,11 +241,11 @@ fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
         .map(|more| html! { <small>{ more }</small> });
     let watch = props.watch(place, row).map(|onclick| watch_button(name, onclick));
     html! {
-        <tr key={place} data-passed={row.passed.then_some("true")}>
-            <th scope="row">{ name }<small>{ &row.from }</small></th>
-            <td>{ &row.challenge }</td>
+        <tr key={place} data-passed={row.passed().then_some("true")}>
+            <th scope="row">{ name }<small>{ &row.source }</small></th>
+            <td>{ &row.task }</td>
             <td>{ text_with_marks(&result) }{ for details }</td>
-            <td>{ number(row.actions) }</td>
+            <td>{ number(row.actions()) }</td>
             <td>{ number(row.hints) }</td>
             <td>{ for watch }</td>
         </tr>
@@ -253,7 +263,7 @@ fn watch_button(name: &str, onclick: Callback<yew::MouseEvent>) -> Html {
 /// Grades in slices. `report` receives the progress, and returns `false` to cancel.
 async fn grade(
     collected: &Submissions,
-    mut judge: ClassGrader,
+    mut judge: SubmissionGrader,
     session: &Session,
     known: &VerdictCache,
     report: &dyn Fn(Option<GradingProgress>) -> bool,
@@ -276,7 +286,7 @@ async fn grade(
     for handed in &collected.answers {
         let mut judging = judge.begin(handed);
         let row = loop {
-            if let Some(row) = judging.go_on(EVENTS_PER_SLICE) {
+            if let Some(row) = judging.advance(EVENTS_PER_SLICE) {
                 break row;
             }
             TimeoutFuture::new(0).await;

@@ -1,7 +1,8 @@
 //! The teacher's overview: the tasks that a class got wrong most often, and a row for each student.
 
 use kvorum_course::{
-    Assignment, GradeRow, Gradebook, HardTask, Identity, Mark, Overview, Score, Student, Task,
+    Assignment, CsvStyle, Gradebook, GradedSubmission, HardTask, Mark, Overview, PointValues,
+    Student, StudentRecord, Task,
 };
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, html};
@@ -14,12 +15,22 @@ use crate::widgets::text::marked_text::text_with_marks;
 const MAX_HURDLES: usize = 3;
 
 /// `rows` are the grades of all answers.
-pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignment>) -> Html {
-    let gradebook = Gradebook::of(rows, &props.collected.columns, assignment);
+pub(super) fn desk(
+    props: &Props,
+    rows: &[GradedSubmission],
+    assignment: Option<&Assignment>,
+) -> Html {
+    let gradebook =
+        Gradebook::new(rows, &props.collected.columns, assignment, &PointValues::default());
     let Overview { tasks, students, hurdles } = &gradebook.overview;
     let save = {
         let (gradebook, delimiter) = (gradebook.clone(), props.collected.delimiter);
-        Callback::from(move |_| download("kvorum-students.csv", gradebook.to_csv(delimiter)))
+        Callback::from(move |_| {
+            download(
+                "kvorum-students.csv",
+                gradebook.to_csv(CsvStyle { delimiter, decimal_comma: false }),
+            )
+        })
     };
     let heads = ["Student", "Passed", "Minutes", "Hints"].into_iter();
     let heads = heads.chain(tasks.iter().map(|task| &*task.title));
@@ -28,10 +39,7 @@ pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignm
         .take(MAX_HURDLES)
         .map(|entry| hurdle(props, rows, &gradebook.overview, entry));
     let heads = heads.map(|head| html! { <th scope="col">{ head }</th> });
-    let student_rows = gradebook
-        .students()
-        .enumerate()
-        .map(|(place, entry)| student(props, rows, &gradebook, place, entry));
+    let student_rows = gradebook.students().map(|entry| student(props, rows, &gradebook, entry));
     html! {
         <>
             if !hurdles.is_empty() {
@@ -59,7 +67,12 @@ pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignm
     }
 }
 
-fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTask) -> Html {
+fn hurdle(
+    props: &Props,
+    rows: &[GradedSubmission],
+    overview: &Overview,
+    hurdle: &HardTask,
+) -> Html {
     let title = &overview.tasks[hurdle.task].title;
     let words = if hurdle.mistake.is_some() { "Show this mistake" } else { "Show a solution" };
     let onclick = hurdle.example.and_then(|place| props.watch(place, &rows[place]));
@@ -71,7 +84,7 @@ fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTa
             if let Some(((_, count), place)) = hurdle.mistake.as_ref().zip(hurdle.example) {
                 <p>
                     { format!("Most common mistake ({}): ", students(*count as u64)) }
-                    { text_with_marks(&rows[place].why) }
+                    { text_with_marks(&rows[place].reason()) }
                     { "." }
                 </p>
             }
@@ -91,16 +104,15 @@ fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTa
 
 fn student(
     props: &Props,
-    rows: &[GradeRow],
+    rows: &[GradedSubmission],
     gradebook: &Gradebook,
-    place: usize,
-    (student, identity): (&Student, &Identity),
+    (student, record): (&Student, &StudentRecord),
 ) -> Html {
-    let (tasks, unreadable) = (&gradebook.overview.tasks, &gradebook.unreadable[place]);
-    let flagged = &gradebook.flagged[place];
-    let points = gradebook.points.as_ref().map(|points| format!("Points: {}", points[place]));
+    let (tasks, unreadable) = (&gradebook.overview.tasks, &record.unreadable);
+    let flagged = &record.flagged;
+    let points = gradebook.shows_points.then(|| format!("Points: {}", record.points));
     let Student { name, best, passed, minutes, hints, others } = student;
-    let contact = identity.contact();
+    let contact = record.identity.contact();
     let others = others.saturating_sub(unreadable.len());
     let result = |(task, best)| task_cell(props, rows, name, task, best);
     let answers = |count: usize| counted(count as u64, "submission", "submissions");
@@ -138,7 +150,7 @@ fn student(
 
 fn task_cell(
     props: &Props,
-    rows: &[GradeRow],
+    rows: &[GradedSubmission],
     name: &str,
     task: &Task,
     best: Option<(usize, Mark)>,
@@ -151,13 +163,13 @@ fn task_cell(
             </td>
         };
     };
-    let GradeRow { minutes, hints, why, .. } = &rows[place];
+    let GradedSubmission { minutes, hints, .. } = &rows[place];
     let (sign, words) = match mark {
         Mark::Passed | Mark::WithHints => ("✓", "passed"),
         Mark::AfterSolution => ("✓", "viewed solution"),
         Mark::NotPassed | Mark::NotGraded => ("✕", mark.words()),
     };
-    let words = Score::of(&rows[place]).map_or(words.to_string(), |score| score.to_string());
+    let words = rows[place].score().map_or(words.to_string(), |score| score.to_string());
     let hints =
         hints.filter(|count| *count > 0).map(|count| counted(count as u64, "hint", "hints"));
     let cost: Vec<_> =
@@ -171,7 +183,7 @@ fn task_cell(
                 type={onclick.is_some().then_some("button")}
                 class="desk-mark"
                 data-passed={mark.has_passed().then_some("true")}
-                title={why.clone()}
+                title={rows[place].reason()}
                 {onclick}
             >
                 <span class="hidden">{ format!("{name}, {}: ", task.title) }</span>

@@ -3,6 +3,8 @@
 //!
 //! The files in `downloads` are model-written imitations, with invented names.
 
+mod week_3;
+
 use std::path::Path;
 use std::process::Command;
 
@@ -12,8 +14,13 @@ use serde_json::{Value, json};
 
 /// The exit status, stdout and stderr.
 fn grade(arguments: &[&str]) -> (Option<i32>, String, String) {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/downloads");
+    grade_in(Path::new(folder), arguments)
+}
+
+fn grade_in(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/downloads"));
+    command.current_dir(folder);
     let output = command.arg("grade").args(arguments).output().expect("kvorum can be started");
     let text = |bytes| String::from_utf8(bytes).expect("text");
     (output.status.code(), text(output.stdout), text(output.stderr))
@@ -60,11 +67,12 @@ fn canvas_files_are_listed_under_the_platforms_names() {
         ])
     );
     let table = grade(&["canvas-flat.zip", "--csv"]).1;
-    let ends = [",minutes,email,id", ",,11", ",,12", ",,13"];
+    let ends = [",minutes,email,id,late", ",,11,false", ",,12,true", ",,13,false"];
     assert!(table.lines().zip(ends).all(|(line, end)| line.ends_with(end)), "{table}");
     assert_eq!(
         grade(&["canvas-flat.zip", "--students"]).1,
-        "student    id  passed  hints  not counted\nlindbo     12  1 of 1  0\n    quiet-election: \
+        "student    id  passed  hints  not counted  late\n\
+         lindbo     12  1 of 1  0                   yes\n    quiet-election: \
          the same run as canvas-flat.zip/okaforada_11_901_answer.txt\nokaforada  11  1 of 1  0\n\
          ruizcam    13  0 of 1  0      1\n    can't be read: \
          canvas-flat.zip/ruizcam_13_903_screen.png: this file is not text: ask for the\n    link\n"

@@ -1,5 +1,8 @@
 //! `kvorum grade`: grades the answers of a class.
 
+mod adjustments;
+mod gradescope;
+mod sheet;
 mod sources;
 mod table;
 mod trials;
@@ -10,13 +13,16 @@ use std::rc::Rc;
 
 use clap::Args;
 use kvorum_course::{
-    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, ClassGrader, GradeRow, Gradebook, Part,
-    grades_as_csv, grades_as_json, gradescope_results, listed_answers,
+    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, CsvStyle, Gradebook, GradedSubmission,
+    Part, PointValues, SubmissionGrader, Submissions, assigned_tasks, gradescope_results,
+    listed_answers, submissions_as_csv, submissions_as_json,
 };
 use kvorum_process::worker;
 
+use self::adjustments::Adjustments;
+use self::sheet::TargetSheet;
 use super::judgments::exit_status;
-use super::output::{Progress, print};
+use super::output::{Progress, print, try_print_error};
 use super::{CommandResult, files, search};
 
 #[derive(Args, Debug)]
@@ -48,93 +54,195 @@ pub(super) struct GradeArgs {
     #[arg(long)]
     students: bool,
     /// Print the grades as CSV, for use in a spreadsheet
-    #[arg(long, conflicts_with = "json")]
+    #[arg(long, group = "spreadsheet", conflicts_with = "json")]
     csv: bool,
     /// Print the grades as a JSON array
     #[arg(long)]
     json: bool,
     /// Print a results.json file for a Gradescope autograder
     ///
-    /// All submissions are treated as the work of a single student. Each task is worth one point,
-    /// and practice sets can earn partial credit.
+    /// All submissions are treated as the work of a single student. The name in a practice set is
+    /// checked against Gradescope's submission_metadata.json.
     #[arg(long, requires = "assignment", conflicts_with_all = ["students", "csv", "json"])]
     gradescope: bool,
+    /// Print a copy of your Canvas gradebook or Moodle worksheet with the grades filled in
+    ///
+    /// Pass the CSV file that you exported, and use `--output` to save the copy under a new name.
+    #[arg(long, value_name = "FILE", group = "spreadsheet")]
+    #[arg(conflicts_with_all = ["students", "json", "gradescope"])]
+    sheet: Option<PathBuf>,
+    /// Put the grades in this column of the sheet
+    ///
+    /// By default, Kvorum uses Moodle's grade column, or the Canvas assignment that has the same
+    /// title as yours.
+    #[arg(long, value_name = "HEADER", requires = "sheet")]
+    column: Option<String>,
+    /// Write 1,75 instead of 1.75 in CSV output
+    #[arg(long, requires = "spreadsheet")]
+    decimal_comma: bool,
+    #[command(flatten)]
+    adjustments: Adjustments,
 }
 
-/// Grades all answers. Exits with 0 if all pass, 1 if any fails, and 2 if there are none. For
-/// Gradescope, a submission without points is a result like any other, and exits with 0.
-pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
+/// The submissions, and everything that's needed to grade them.
+struct GradingJob {
+    class: Submissions,
+    assignment: Option<Assignment>,
+    grader: SubmissionGrader,
+    values: PointValues,
+}
+
+pub(super) fn grade(args: &GradeArgs) -> CommandResult {
     if worker::is_worker() {
         return Ok(trials::serve());
     }
-    let (collected, found) = sources::collect(&arguments.answers, arguments.assignment.is_none())?;
-    let (mut judge, assignment) = judge(arguments, found)?;
-    for (file, why) in &collected.skipped {
-        eprintln!("{file} was skipped: {why}");
+
+    let job = GradingJob::load(args)?;
+    for (file, reason) in &job.class.skipped {
+        warn(&format!("{file} was skipped: {reason}"));
     }
-    for (file, why) in &collected.doubts {
-        eprintln!("{file}: {why}");
+    for (file, doubt) in &job.class.doubts {
+        warn(&format!("{file}: {doubt}"));
     }
-    if collected.answers.is_empty() && !arguments.gradescope {
-        return Err("No submissions were found in these files.".to_string());
-    }
-    judge.identify(&collected);
-    let (progress, all) = (Progress::begin(), collected.answers.len());
-    let programs = judge.trials(&collected.answers);
-    // Gradescope's container has the memory for one worker, however many cores it sees.
-    let workers = if arguments.gradescope { 1 } else { search::threads() };
-    for (program, verdict) in trials::play_all(&programs, workers, &progress)? {
-        judge.learn(program, verdict);
-    }
-    let rows = collected.answers.iter().zip(1..).map(|(answer, number)| {
-        progress.say(format_args!("grading submission {number} of {all}"));
-        judge.begin(answer).finish()
-    });
-    let mut rows: Vec<GradeRow> = rows.collect();
-    drop(progress);
-    let gradebook = Gradebook::of(&rows, &collected.columns, assignment.as_ref());
-    for warning in gradebook.warnings() {
-        eprintln!("{warning}");
-    }
-    if let Some(assignment) = assignment.filter(|_| arguments.gradescope) {
-        if gradebook.identities.iter().filter(|student| student.is_unique()).count() > 1 {
-            eprintln!(
-                "These files come from several students, but --gradescope counts them as one."
-            );
-        }
-        print(format_args!("{:#}\n", gradescope_results(&rows, &collected.skipped, &assignment)));
-        return Ok(ExitCode::SUCCESS);
-    }
-    rows.extend(judge.missing(&rows));
-    let listed = listed_answers(&rows, &collected.columns);
-    let text = match arguments {
-        GradeArgs { students: true, json: true, .. } => format!("{:#}\n", gradebook.to_json()),
-        GradeArgs { students: true, csv: true, .. } => gradebook.to_csv(collected.delimiter),
-        GradeArgs { students: true, .. } => table::students(&gradebook),
-        GradeArgs { json: true, .. } => format!("{:#}\n", grades_as_json(&rows, &collected)),
-        GradeArgs { csv: true, .. } => grades_as_csv(&rows, &collected),
-        GradeArgs { .. } => table::report(&listed, &gradebook),
-    };
-    print(format_args!("{text}"));
-    Ok(exit_status(listed.iter().any(|listing| !listing.row.passed), false))
+
+    if args.gradescope { grade_upload(args, job) } else { grade_class(args, job) }
 }
 
-/// Builds the grader from an assignment, or else from the answers' own challenges; both with the
-/// teacher's own challenges. Also returns the assignment. `found` came with the answers.
-fn judge(
-    arguments: &GradeArgs,
-    found: Option<Assignment>,
-) -> Result<(ClassGrader, Option<Assignment>), String> {
-    let challenge = |file: &PathBuf| files::parse(file, Challenge::parse).map(Rc::new);
-    let own = arguments.challenges.iter().map(challenge).collect::<Result<Vec<_>, _>>()?;
-    let given = arguments.assignment.as_deref();
-    let failed = |why: String| format!("{}: {why}", given.unwrap_or("the assignment"));
-    let Some(mut assignment) = given.map(read_assignment).transpose().map_err(failed)?.or(found)
-    else {
-        return Ok((ClassGrader::new(own), None));
+/// Exits with status 1 if any submission failed or is missing.
+fn grade_class(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
+    if job.class.answers.is_empty() {
+        return Err("No submissions were found in these files.".to_string());
+    }
+
+    // Grading programs can take minutes, so problems with the sheet are reported first.
+    let title = job.assignment.as_ref().map_or("", |assignment| &assignment.title);
+    let sheet = match &args.sheet {
+        Some(file) => Some(TargetSheet::open(file, args.column.as_deref(), title)?),
+        None => None,
     };
-    assignment.parts.extend(own.iter().map(|challenge| Part::Own(challenge.text.clone())));
-    Ok((ClassGrader::of(&assignment).map_err(|why| failed(why.to_string()))?, Some(assignment)))
+
+    let mut graded = job.run(search::threads())?;
+    let columns = &job.class.columns;
+    args.adjustments.accept_in_class(&mut graded, columns)?;
+    let gradebook = job.summarize(&graded);
+    if graded.iter().any(GradedSubmission::can_be_accepted) {
+        warn("To give credit for a flagged submission, add --accept STUDENT or --accept-all.");
+    }
+
+    graded.extend(job.grader.missing(&graded));
+    let text = match sheet {
+        Some(sheet) => sheet.fill(&gradebook, args.decimal_comma)?,
+        None => format_grades(args, &job, &graded, &gradebook),
+    };
+    print(format_args!("{text}"));
+
+    let has_failures = listed_answers(&graded, columns).iter().any(|row| !row.graded.passed());
+    Ok(exit_status(has_failures, false))
+}
+
+/// Grades one student's upload for Gradescope. Even a score of zero counts as success.
+fn grade_upload(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
+    let uploaders = gradescope::uploaders(&args.answers)?;
+    job.grader.set_uploaders(uploaders.clone());
+
+    // Gradescope's container only has enough memory for one worker, however many cores it sees.
+    let mut graded = job.run(1)?;
+    args.adjustments.accept_in_upload(&mut graded, &uploaders);
+
+    let gradebook = job.summarize(&graded);
+    if gradebook.records.iter().filter(|record| record.identity.is_unique()).count() > 1 {
+        warn("These files come from several students, but --gradescope counts them as one.");
+    }
+
+    let assignment = job.assignment.ok_or("--gradescope requires --assignment.")?;
+    let results = gradescope_results(&graded, &job.class.skipped, &assignment, &job.values);
+    print(format_args!("{results:#}\n"));
+    Ok(ExitCode::SUCCESS)
+}
+
+fn format_grades(
+    args: &GradeArgs,
+    job: &GradingJob,
+    graded: &[GradedSubmission],
+    gradebook: &Gradebook,
+) -> String {
+    let columns = &job.class.columns;
+    let style = CsvStyle { delimiter: job.class.delimiter, decimal_comma: args.decimal_comma };
+
+    match args {
+        GradeArgs { students: true, json: true, .. } => format!("{:#}\n", gradebook.to_json()),
+        GradeArgs { students: true, csv: true, .. } => gradebook.to_csv(style),
+        GradeArgs { students: true, .. } => table::students(gradebook),
+        GradeArgs { json: true, .. } => {
+            format!("{:#}\n", submissions_as_json(graded, columns, &job.values))
+        }
+        GradeArgs { csv: true, .. } => submissions_as_csv(graded, columns, &job.values, style),
+        GradeArgs { .. } => table::report(&listed_answers(graded, columns), gradebook),
+    }
+}
+
+impl GradingJob {
+    fn load(args: &GradeArgs) -> Result<Self, String> {
+        let (class, mut assignment) = sources::collect(&args.answers, args.assignment.is_none())?;
+        if let Some(source) = &args.assignment {
+            assignment =
+                Some(read_assignment(source).map_err(|error| format!("{source}: {error}"))?);
+        }
+
+        let mut challenges = Vec::new();
+        for file in &args.challenges {
+            challenges.push(Rc::new(files::parse(file, Challenge::parse)?));
+        }
+
+        let grader = match &mut assignment {
+            Some(assignment) => {
+                let parts = challenges.iter().map(|challenge| Part::Own(challenge.text.clone()));
+                assignment.parts.extend(parts);
+
+                let source = args.assignment.as_deref().unwrap_or("the assignment");
+                SubmissionGrader::of(assignment).map_err(|error| format!("{source}: {error}"))?
+            }
+            None => SubmissionGrader::new(challenges),
+        };
+
+        let tasks = assignment.as_ref().map(assigned_tasks).unwrap_or_default();
+        let values = args.adjustments.point_values(&tasks)?;
+        Ok(Self { class, assignment, grader, values })
+    }
+
+    /// Grades every submission, testing up to `workers` programs at a time.
+    fn run(&mut self, workers: usize) -> Result<Vec<GradedSubmission>, String> {
+        let progress = Progress::begin();
+        let submissions = &self.class.answers;
+        self.grader.identify(&self.class);
+
+        let programs = self.grader.trials(submissions);
+        for (program, verdict) in trials::play_all(&programs, workers, &progress)? {
+            self.grader.learn(program, verdict);
+        }
+
+        let mut graded = Vec::new();
+        for (number, submission) in (1..).zip(submissions) {
+            progress.say(format_args!("grading submission {number} of {}", submissions.len()));
+            graded.push(self.grader.begin(submission).finish());
+        }
+        Ok(graded)
+    }
+
+    /// Builds the gradebook and prints its warnings.
+    fn summarize(&self, graded: &[GradedSubmission]) -> Gradebook {
+        let assignment = self.assignment.as_ref();
+        let gradebook = Gradebook::new(graded, &self.class.columns, assignment, &self.values);
+        for warning in gradebook.warnings() {
+            warn(&warning);
+        }
+        gradebook
+    }
+}
+
+/// Prints a line to standard error. It may quote a student, so control characters are removed.
+fn warn(message: &str) {
+    try_print_error(format_args!("{}", table::printable(message)));
 }
 
 fn read_assignment(link_or_file: &str) -> Result<Assignment, String> {

@@ -30,20 +30,27 @@ pub(super) fn collect(
         for path in files_in(source)? {
             let name = path.display().to_string().replace('\\', "/");
             let read = files::read_bytes(&path, MAX_SUBMISSION_BYTES);
-            let Some(bytes) = read.map_err(|error| format!("{name}: {error}"))? else {
+            let Some(bytes) = read.map_err(|error| format!("{name}: can't be read: {error}"))?
+            else {
                 collected.skipped.push((name, "it is too large to grade".to_string()));
                 continue;
             };
             // A deeper folder is a student's.
             let is_on_top = path == source || path.parent() == Some(source);
-            let text = (seeks_assignment && is_on_top).then(|| decode(&bytes).0);
-            match text.filter(|text| is_handout(text)) {
-                Some(html) => handouts.add(&name, &html, &mut collected),
+            let text = (is_on_top && !Submissions::is_archive(&bytes)).then(|| decode(&bytes).0);
+            match text.filter(|text| is_handout(text) || Handouts::is_assignment_link(text)) {
+                Some(text) => handouts.add(&name, &text, &mut collected),
                 None => collected.add(&name, &bytes),
             }
         }
     }
-    let assignment = handouts.choose(&mut collected);
+
+    let assignment = if seeks_assignment {
+        handouts.choose(&mut collected)
+    } else {
+        handouts.skip_all(&mut collected);
+        None
+    };
     collected.complete();
     Ok((collected, assignment))
 }
@@ -53,7 +60,7 @@ fn files_in(path: &Path) -> Result<Vec<PathBuf>, String> {
     if !path.is_dir() {
         return Ok(vec![path.to_path_buf()]);
     }
-    let failed = |error: io::Error| format!("{}: {error}", path.display());
+    let failed = |error: io::Error| format!("{}: can't be read: {error}", path.display());
     let inside = path.read_dir().map_err(failed)?;
     let inside: io::Result<Vec<PathBuf>> = inside.map(|entry| Ok(entry?.path())).collect();
     let mut inside = inside.map_err(failed)?;

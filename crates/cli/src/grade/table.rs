@@ -3,12 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_course::{
-    GradeRow, Gradebook, Identity, ListedAnswer, Score, Student, TRIALS_PER_EXERCISE, cell,
+    Gradebook, GradedSubmission, ListedAnswer, Score, Student, StudentRecord, TRIALS_PER_EXERCISE,
+    TaskResult, cell,
 };
 use kvorum_render::format::columns::{columns, fitted};
 use kvorum_sim::counts::counted;
 
 const MAX_COLUMNS: usize = 100;
+
+const MAX_MISCONCEPTIONS: usize = 3;
 
 /// The space between two cells, and before a note.
 const GAP: &str = "  ";
@@ -20,39 +23,57 @@ const PATH_HEAD: &str = "submission";
 
 /// A table of the answers, a table of the students, and the number of answers that passed.
 pub(super) fn report(listed: &[ListedAnswer<'_>], gradebook: &Gradebook) -> String {
-    let passed = listed.iter().filter(|listing| listing.row.passed).count();
+    let passed = listed.iter().filter(|listing| listing.graded.passed()).count();
     let all = counted(listed.len() as u64, "submission", "submissions");
     let students = student_lines(gradebook).concat();
-    format!("{}\n{students}\n{passed} of {all} passed\n", answers(listed))
+    let misconceptions = misconceptions(gradebook);
+    format!("{}\n{students}{misconceptions}\n{passed} of {all} passed\n", answers(listed))
 }
 
-/// The table of the students alone. The marks of copies and the unreadable answers follow their
-/// student.
+fn misconceptions(gradebook: &Gradebook) -> String {
+    if gradebook.misconceptions.is_empty() {
+        return String::new();
+    }
+
+    let mut text = "\nCommon misconceptions:\n".to_string();
+    for common in gradebook.misconceptions.iter().take(MAX_MISCONCEPTIONS) {
+        let students = counted(common.students as u64, "student", "students");
+        text += &wrapped(&format!("{students} may think that {}.", common.misconception.belief()));
+    }
+    text
+}
+
+/// Formats the table of students, with each student's notes below their row.
 pub(super) fn students(gradebook: &Gradebook) -> String {
     let mut lines = student_lines(gradebook);
-    let notes = gradebook.copies.iter().zip(&gradebook.unreadable);
-    for (line, (marks, unreadable)) in lines.iter_mut().skip(1).zip(notes) {
-        line.extend(marks.iter().map(|mark| wrapped(mark)));
-        line.extend(unreadable.iter().map(|why| wrapped(&format!("can't be read: {why}"))));
-    }
-    for (line, flagged) in lines.iter_mut().skip(1).zip(&gradebook.flagged) {
-        line.extend(flagged.iter().map(|why| wrapped(&format!("flagged: {why}"))));
+    for (line, record) in lines.iter_mut().skip(1).zip(&gradebook.records) {
+        line.extend(record.copies.iter().map(|note| wrapped(note)));
+        line.extend(
+            record.unreadable.iter().map(|note| wrapped(&format!("can't be read: {note}"))),
+        );
+        line.extend(record.flagged.iter().map(|note| wrapped(&format!("flagged: {note}"))));
+        line.extend(record.remarks.iter().map(|note| wrapped(note)));
     }
     lines.concat()
 }
 
 fn student_lines(gradebook: &Gradebook) -> Vec<String> {
-    let tasks = gradebook.overview.tasks.len();
-    let cells = |(place, (student, identity)): (usize, (&Student, &Identity))| {
-        let Identity { name, email, id } = identity.clone();
-        let passed = format!("{} of {tasks}", student.passed);
-        let others = cell((student.others > 0).then_some(student.others));
-        let scores: Vec<_> =
-            gradebook.scores[place].iter().flatten().map(Score::to_string).collect();
-        let points = cell(gradebook.points.as_ref().map(|points| points[place]));
-        let (hints, minutes) = (student.hints.to_string(), cell(student.minutes));
-        [name, email, id, scores.join(", "), passed, points, hints, minutes, others]
+    let cells = |(student, record): (&Student, &StudentRecord)| {
+        let scores: Vec<_> = record.scores.iter().flatten().map(Score::to_string).collect();
+        [
+            record.identity.name.clone(),
+            record.identity.email.clone(),
+            record.identity.id.clone(),
+            scores.join(", "),
+            format!("{} of {}", student.passed, gradebook.overview.tasks.len()),
+            cell(gradebook.shows_points.then_some(record.points)),
+            student.hints.to_string(),
+            cell(student.minutes),
+            cell((student.others > 0).then_some(student.others)),
+            cell(record.is_late.then_some("yes")),
+        ]
     };
+
     let head = [
         "student",
         "email",
@@ -63,49 +84,64 @@ fn student_lines(gradebook: &Gradebook) -> Vec<String> {
         "hints",
         "minutes",
         "not counted",
+        "late",
     ];
-    lines(head, 4, gradebook.students().enumerate().map(cells))
+    lines(head, 4, gradebook.students().map(cells))
 }
 
 /// Reasons are long, so they follow their answer in lines of their own.
 fn answers(listed: &[ListedAnswer<'_>]) -> String {
     let mut contacts: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-    for ListedAnswer { row, student, .. } in listed {
-        contacts.entry(&row.name).or_default().insert(student.contact());
+    for ListedAnswer { graded, student, .. } in listed {
+        contacts.entry(&graded.name).or_default().insert(student.contact());
     }
-    let cells = |ListedAnswer { row, student, .. }: &ListedAnswer<'_>| {
-        let result = if row.passed { "passed" } else { "not passed" }.to_string();
+
+    let cells = |ListedAnswer { graded, student, .. }: &ListedAnswer<'_>| {
+        let result = if graded.passed() { "passed" } else { "not passed" }.to_string();
         // Only namesakes need an id, and the paths need the room.
         let id = if student.id.is_empty() { &student.email } else { &student.id };
-        let id = cell((contacts[&*row.name].len() > 1).then_some(id));
-        [row.from.clone(), row.name.clone(), id, row.challenge.clone(), result, work(row)]
+        let id = cell((contacts[&*graded.name].len() > 1).then_some(id));
+        [graded.source.clone(), graded.name.clone(), id, graded.task.clone(), result, work(graded)]
     };
+
     let head = [PATH_HEAD, "name", "id", "challenge", "result", "work"];
     let mut lines = lines(head, 4, listed.iter().map(cells));
-    for (line, ListedAnswer { row, .. }) in lines.iter_mut().skip(1).zip(listed) {
-        let hints = row.hints.filter(|hints| *hints > 0);
-        let hints = hints.map(|hints| format!("with {}", counted(hints as u64, "hint", "hints")));
-        let watched = row.watched.then(|| "after viewing the solution".to_string());
-        let why = (!row.passed).then(|| row.why.clone());
-        line.extend(
-            [why, hints, watched, row.likeness()].iter().flatten().map(|note| wrapped(note)),
-        );
+    for (line, answer) in lines.iter_mut().skip(1).zip(listed) {
+        line.extend(notes(answer.graded).iter().map(|note| wrapped(note)));
     }
     lines.concat()
 }
 
-/// `2 actions (par 1), 0.046 s`, `200 of 200 runs, 7 lines`, or `6 of 8 correct`.
-fn work(row: &GradeRow) -> String {
-    if let Some(score) = Score::of(row) {
-        return score.to_string();
+fn notes(graded: &GradedSubmission) -> Vec<String> {
+    let mut notes = Vec::new();
+    if !graded.passed() {
+        notes.push(graded.reason());
     }
-    if let Some((storms, lines)) = row.storms.zip(row.lines) {
-        let lines = counted(lines as u64, "line", "lines");
-        return format!("{storms} of {TRIALS_PER_EXERCISE} runs, {lines}");
+    if let Some(hints @ 1..) = graded.hints {
+        notes.push(format!("with {}", counted(hints as u64, "hint", "hints")));
     }
-    let Some((actions, par)) = row.actions.zip(row.par) else { return String::new() };
-    let time = row.seconds.map(|seconds| format!(", {seconds:.3} s")).unwrap_or_default();
-    format!("{} (par {par}){time}", counted(actions as u64, "action", "actions"))
+    if graded.watched {
+        notes.push("after viewing the solution".to_string());
+    }
+    notes.extend(graded.likeness());
+    notes
+}
+
+/// Summarizes a result, as in "2 actions (par 1), 0.046 s" or "6 of 8 correct".
+fn work(graded: &GradedSubmission) -> String {
+    match &graded.result {
+        TaskResult::Challenge(challenge) => {
+            let actions = counted(challenge.actions as u64, "action", "actions");
+            let time = challenge.seconds.map(|seconds| format!(", {seconds:.3} s"));
+            format!("{actions} (par {}){}", cell(graded.par), cell(time))
+        }
+        TaskResult::Exercise(exercise) => {
+            let lines = counted(exercise.lines_changed as u64, "line", "lines");
+            format!("{} of {TRIALS_PER_EXERCISE} runs, {lines}", exercise.trials_passed)
+        }
+        TaskResult::Practice(_) => cell(graded.score()),
+        TaskResult::Ungraded(_) => String::new(),
+    }
 }
 
 /// The lines of a table, the header first. Empty columns are left out. The first `flexible` columns
@@ -179,7 +215,7 @@ fn reversed(text: &str) -> String {
 }
 
 /// Names and a program's errors can have control characters, which a terminal would interpret.
-fn printable(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
@@ -198,21 +234,26 @@ fn wrapped(note: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_course::listed_answers;
+    use kvorum_course::{
+        ChallengeResult, PointValues, SubmissionGrader, Submissions, listed_answers,
+    };
 
     use super::*;
 
-    fn row(id: u32, file: &str) -> GradeRow {
-        GradeRow {
-            from: format!("Systems-Week 3-4711.zip/Alex Kim_{id}_assignsubmission_file/{file}"),
-            name: "Alex Kim".to_string(),
-            challenge: "one-term-two-leaders".to_string(),
-            passed: true,
-            actions: Some(4),
-            par: Some(4),
+    fn row(id: u32, file: &str) -> GradedSubmission {
+        let mut class = Submissions::default();
+        let path = format!("Systems-Week 3-4711.zip/Alex Kim_{id}_assignsubmission_file/{file}");
+        class.add(&path, b"");
+
+        let mut graded = SubmissionGrader::default().begin(&class.answers[0]).finish();
+        graded.task = "one-term-two-leaders".to_string();
+        graded.par = Some(4);
+        graded.result = TaskResult::Challenge(ChallengeResult {
+            actions: 4,
             seconds: Some(0.5),
-            ..GradeRow::default()
-        }
+            failure: None,
+        });
+        graded
     }
 
     #[test]
@@ -227,8 +268,9 @@ mod tests {
 
     #[test]
     fn the_table_of_students_marks_copies() {
-        let rows = [row(101, "a"), GradeRow { same_as: "a.txt".to_string(), ..row(102, "a") }];
-        let table = students(&Gradebook::of(&rows, &[], None));
+        let mut rows = [row(101, "a"), row(102, "a")];
+        rows[1].same_as = Some("a.txt".to_string());
+        let table = students(&Gradebook::new(&rows, &[], None, &PointValues::default()));
         assert!(table.ends_with("\n    one-term-two-leaders: the same run as a.txt\n"), "{table}");
     }
 }

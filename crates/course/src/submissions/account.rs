@@ -3,29 +3,40 @@
 //! The formats are those of Moodle's `mod/assign/classes/downloader.php`, and of Canvas's
 //! `lib/content_zipper.rb` and `app/models/quizzes/quiz_submission_zipper.rb`.
 
-/// Moodle's name for every student under anonymous marking, in a few languages.
-const PARTICIPANT: [&str; 5] =
-    ["participant", "teilnehmer", "partecipante", "deelnemer", "uczestnik"];
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::submissions::Submission;
+use crate::submissions::names::NameMatch;
+
+/// Moodle's name for every student under anonymous marking, in a few languages. These are only
+/// needed for a download with a single student, which [`anonymous_downloads`] can't recognize.
+const PARTICIPANT: [&str; 7] =
+    ["participant", "teilnehmer", "partecipante", "deelnemer", "uczestnik", "deltagare", "参加者"];
+
+/// Canvas puts this before the student's ID in the name of a late submission.
+const LATE_MARK: &str = "LATE";
 
 /// The length of the id that Canvas gives a submission under anonymous grading.
 const ANONYMOUS_ID_LENGTH: usize = 5;
 
 /// A student on a learning platform.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Account<'p> {
+pub(crate) struct Account {
     /// The name, which includes the id if the platform hides the real one. It is empty if Canvas
     /// has deleted all its letters.
-    pub(super) name: String,
-    pub(super) id: &'p str,
-    /// The folder or archive outside of which the id means nothing: Moodle gives the participants
-    /// new numbers in each assignment.
-    pub(super) scope: Option<&'p str>,
+    pub(crate) name: String,
+    pub(crate) id: String,
+    /// The folder or archive that a Moodle submission is in, or `None` for Canvas. Moodle renumbers
+    /// the participants for each assignment, so the ID is only meaningful within this download.
+    pub(crate) moodle_download: Option<String>,
+    pub(crate) is_anonymous: bool,
+    pub(crate) is_late: bool,
 }
 
-impl<'p> Account<'p> {
+impl Account {
     /// The account in the path of a submission. A table with a name like Canvas's is more likely
     /// the teacher's list of the class.
-    pub(super) fn of(path: &'p str, is_table: bool) -> Option<Self> {
+    pub(super) fn of(path: &str, is_table: bool) -> Option<Self> {
         moodle(path).or_else(|| {
             // Canvas has no folders, but a student can upload an archive.
             let inner = path.split_once(".zip/").and_then(|(_, inner)| inner.split_once(".zip/"));
@@ -36,29 +47,72 @@ impl<'p> Account<'p> {
 
     /// Whether it is the account that Canvas makes for a teacher's *Student View*.
     pub(super) fn is_test_student(&self) -> bool {
-        self.scope.is_none() && ["studenttest", "student test"].contains(&&*self.name)
+        !self.is_on_moodle() && ["studenttest", "student test"].contains(&&*self.name)
     }
 
-    /// Whether Moodle hides the name, so that nothing identifies the student outside the scope.
-    pub(super) fn is_anonymous_participant(&self) -> bool {
-        self.scope.is_some() && self.name.ends_with(self.id)
+    pub(crate) fn is_on_moodle(&self) -> bool {
+        self.moodle_download.is_some()
     }
 
-    /// Whether Moodle or Canvas hides the student's name.
-    pub(super) fn is_anonymous(&self) -> bool {
-        self.is_anonymous_participant() || (self.scope.is_none() && self.name.starts_with("anon "))
+    /// Marks the name as a placeholder, and appends the ID so that students can be told apart.
+    pub(super) fn into_anonymous(self) -> Self {
+        if self.is_anonymous {
+            return self;
+        }
+        Self { name: format!("{} {}", self.name, self.id), is_anonymous: true, ..self }
     }
 }
 
+/// Finds the Moodle downloads that use anonymous marking. In those, every ID has the same name,
+/// which is the word for "participant" in the teacher's language.
+pub(super) fn anonymous_downloads(submissions: &[Submission]) -> BTreeSet<String> {
+    #[derive(Default)]
+    struct Download {
+        names: BTreeSet<String>,
+        ids: BTreeSet<String>,
+        has_real_name: bool,
+    }
+
+    let mut downloads: BTreeMap<String, Download> = BTreeMap::new();
+    for submission in submissions {
+        let Some(account) = submission.account() else { continue };
+        let Some(path) = account.moodle_download else { continue };
+        let download = downloads.entry(path).or_default();
+
+        // A tiny download could also consist of namesakes, but they would have typed that name.
+        // We require a full name so that typing "Participant" can't affect the rest of the class.
+        if let Ok(answer) = &submission.answer
+            && account.name.contains(' ')
+            && NameMatch::of(&account.name, &answer.name) == NameMatch::Whole
+        {
+            download.has_real_name = true;
+        }
+        download.names.insert(account.name);
+        download.ids.insert(account.id);
+    }
+
+    downloads.retain(|_, download| {
+        download.names.len() == 1 && download.ids.len() > 1 && !download.has_real_name
+    });
+    downloads.into_keys().collect()
+}
+
 /// `Ada Okafor_101_assignsubmission_file`, which is a folder or the beginning of a file's name.
-fn moodle(path: &str) -> Option<Account<'_>> {
+fn moodle(path: &str) -> Option<Account> {
     let (before, _) = path.split_once("_assignsubmission")?;
-    let (scope, prefix) = before.rsplit_once('/').unwrap_or(("", before));
+    let (download, prefix) = before.rsplit_once('/').unwrap_or(("", before));
     let (name, id) = prefix.rsplit_once('_').filter(|(_, id)| is_number(id))?;
+    let account = Account {
+        name: name.to_string(),
+        id: id.to_string(),
+        moodle_download: Some(download.to_string()),
+        is_anonymous: false,
+        is_late: false,
+    };
+
     let is_hidden =
         !name.contains(' ') && PARTICIPANT.iter().any(|word| name.to_lowercase().starts_with(word));
-    let name = if is_hidden { format!("{name} {id}") } else { name.to_string() };
-    Some(Account { name, id, scope: Some(scope) })
+    Some(if is_hidden { account.into_anonymous() } else { account })
 }
 
 /// `okaforada_11_901_answer.txt`, with the ids of the user and the upload;
@@ -67,9 +121,9 @@ fn moodle(path: &str) -> Option<Account<'_>> {
 ///
 /// Canvas deletes the signs of a name, and for a quiz all letters beyond ASCII. So a file can be
 /// `_11_901_answer.txt`.
-fn canvas(path: &str) -> Option<Account<'_>> {
+fn canvas(path: &str) -> Option<Account> {
     let file = path.rsplit('/').next()?;
-    let parts: Vec<&str> = file.split('_').filter(|part| *part != "LATE").collect();
+    let parts: Vec<&str> = file.split('_').filter(|part| *part != LATE_MARK).collect();
     let is_typed = |part: &str| part.starts_with("text.html") || part.starts_with("link.html");
     // A short word before two numbers is more likely the name of a task, as in `hw_12_345_a.txt`.
     let account = |at: usize, id| {
@@ -91,8 +145,15 @@ fn canvas(path: &str) -> Option<Account<'_>> {
         _ => None,
     })??;
     let name = name.trim_matches([' ', '-']).to_string();
-    let is_name = name.starts_with("anon ") || name == name.to_lowercase();
-    is_name.then_some(Account { name, id, scope: None })
+    let is_anonymous = name.starts_with("anon ");
+    if !is_anonymous && name != name.to_lowercase() {
+        return None;
+    }
+
+    // The student chose the end of the file's name, so a mark after the ID means nothing.
+    let mut before_id = file.split('_').take_while(|part| !part.ends_with(id));
+    let is_late = before_id.any(|part| part == LATE_MARK);
+    Some(Account { name, id: id.to_string(), moodle_download: None, is_anonymous, is_late })
 }
 
 fn is_number(text: &str) -> bool {

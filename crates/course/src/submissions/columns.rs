@@ -4,7 +4,8 @@
 //! header counts as that of an address or id only if all its words are known.
 
 use crate::submissions::account::Account;
-use crate::submissions::identity::{Identity, NameMatch, words};
+use crate::submissions::identity::{Identity, words};
+use crate::submissions::names::{NameMatch, joined_key};
 
 /// Parts of words that mark a column of names, in a few languages.
 const NAME_MARKS: &str = "name student nom teilnehm person apellido 氏名 姓名";
@@ -46,6 +47,8 @@ pub(super) struct Columns {
     others: Vec<usize>,
     /// All columns except a quiz's scores.
     all: Vec<usize>,
+    /// The submission status in Moodle's grading worksheet.
+    status: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +61,8 @@ enum IdKind {
 
 impl Columns {
     pub(super) fn new(heads: &[String]) -> Self {
-        let mut columns = Self::default();
+        let status = heads.iter().position(|head| head == "Status");
+        let mut columns = Self { status, ..Self::default() };
         let is_form = heads.iter().any(|head| words(head) == ["completion", "time"]);
         for (place, head) in heads.iter().enumerate().filter(|(_, head)| !is_score(head, heads)) {
             columns.all.push(place);
@@ -102,11 +106,17 @@ impl Columns {
         columns
     }
 
-    /// The student who handed in an answer, according to the name of its file or else the cells of
-    /// its row.
-    pub(super) fn identity(&self, from: &str, cells: &[String]) -> Identity {
-        if let Some(Account { name, id, .. }) = Account::of(from, !cells.is_empty()) {
-            return Identity { name, email: String::new(), id: id.to_string() };
+    /// Whether the row's status is like "Submitted for grading - 2 hours late - Graded".
+    pub(super) fn has_late_status(&self, cells: &[String]) -> bool {
+        let Some(status) = self.status.and_then(|column| cells.get(column)) else { return false };
+        status.starts_with("Submitted")
+            && status.split('-').any(|part| part.trim().ends_with(" late"))
+    }
+
+    /// Identifies a student by their account or, if they have none, by the cells in their row.
+    pub(super) fn identity(&self, account: Option<&Account>, cells: &[String]) -> Identity {
+        if let Some(Account { name, id, .. }) = account {
+            return Identity { name: name.clone(), email: String::new(), id: id.clone() };
         }
         let name = self.name(cells);
         Identity { email: self.email(cells, &name), id: self.id(cells), name }
@@ -115,7 +125,7 @@ impl Columns {
     /// The label for a row's student. Without a column of names or student ids, that is the first
     /// cell with a word.
     pub(super) fn label(&self, cells: &[String]) -> String {
-        let Identity { name, email, id } = self.identity("", cells);
+        let Identity { name, email, id } = self.identity(None, cells);
         let may_guess = self.names.is_empty()
             && self.ids.iter().all(|(_, kind)| *kind != IdKind::Number)
             && !cells.iter().any(|cell| is_anonymous(cell));
@@ -147,7 +157,8 @@ impl Columns {
     fn email(&self, cells: &[String], name: &str) -> String {
         let is_own = |cell: &&str| {
             let mailbox = cell.split('@').next().unwrap_or_default();
-            NameMatch::of(name, mailbox) != NameMatch::None
+            let mut parts = mailbox.split(|letter: char| !letter.is_alphabetic());
+            parts.any(|part| NameMatch::of(name, &joined_key(part)) != NameMatch::None)
         };
         let others = filled(&self.others, cells).filter(is_own);
         let email = filled(&self.emails, cells).chain(others).find(|cell| is_email(cell));

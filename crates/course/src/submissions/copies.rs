@@ -5,11 +5,12 @@
 //! and a link if it is another student's. The responses to a practice set are never compared; a
 //! submission is marked only if it uses another student's variant.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::exercises::CodeFingerprint;
 use crate::homework::Answer;
-use crate::submissions::identity::{Identity, NameMatch, person_key};
+use crate::submissions::identity::Identity;
+use crate::submissions::names::{NameMatch, joined_key, normalize};
 
 /// The part of an answer that is compared to find copies.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +30,8 @@ pub(super) struct Originals {
     /// The answers that carry the name of the student who handed them in, by that name, each with
     /// its location.
     signed: BTreeMap<String, Vec<(Answer, String)>>,
+    /// Maps each typed name to the listed names of the students who used it.
+    name_users: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Originals {
@@ -37,16 +40,18 @@ impl Originals {
         let (first, author) =
             self.first.entry(work).or_insert_with(|| (from.to_string(), student.clone()));
         let is_same =
-            |one: &str, other: &str| !one.is_empty() && person_key(one) == person_key(other);
+            |one: &str, other: &str| !one.is_empty() && normalize(one) == normalize(other);
         let is_own = first == from
-            || is_same(&author.name, &student.name)
+            || is_same(&joined_key(&author.name), &joined_key(&student.name))
             || is_same(&author.email, &student.email)
             || is_same(&author.id, &student.id);
         (!is_own).then(|| first.clone())
     }
 
-    /// Records an answer if the name in it is that under which a platform lists it.
+    /// Remembers who used the name in an answer, and keeps the answer if the name is their own.
     pub(super) fn record_signature(&mut self, answer: &Answer, from: &str, listed: &str) {
+        self.name_users.entry(joined_key(&answer.name)).or_default().insert(joined_key(listed));
+
         if NameMatch::of(&answer.name, listed) == NameMatch::Whole {
             let own = self.signed.entry(answer.name.clone()).or_default();
             own.push((answer.clone(), from.to_string()));
@@ -62,9 +67,15 @@ impl Originals {
         signed.iter().find(|(own, _)| own == answer).map(|(_, from)| from.clone())
     }
 
-    /// Where the student who is named in an answer handed in their own work for the same task.
-    pub(super) fn owner_of_name(&self, answer: &Answer) -> Option<String> {
-        let mut signed = self.signed.get(&answer.name)?.iter();
-        signed.find(|(own, _)| own.challenge == answer.challenge).map(|(_, from)| from.clone())
+    /// Whether more than one student handed in work under this name.
+    pub(super) fn is_name_shared(&self, typed_name: &str) -> bool {
+        self.name_users.get(&joined_key(typed_name)).is_some_and(|users| users.len() > 1)
+    }
+
+    /// Finds the submission that the student who really has this name handed in for the task.
+    pub(super) fn owner_of_name(&self, typed_name: &str, task_id: &str) -> Option<String> {
+        let signed = self.signed.get(typed_name)?;
+        let (_, source) = signed.iter().find(|(answer, _)| answer.challenge.as_str() == task_id)?;
+        Some(source.clone())
     }
 }

@@ -6,9 +6,9 @@
 use kvorum_script::has_program;
 
 use crate::file::CourseFile;
-use crate::homework::{Assignment, Part};
-use crate::submissions::Submissions;
+use crate::homework::{ANSWER_MARK, Assignment, Part};
 use crate::submissions::account::Account;
+use crate::submissions::{NoAnswer, Submissions};
 
 const SEVERAL: &str = "these files contain different assignments, so select yours separately";
 const PROGRAM: &str = "its assignment runs a program, so select it separately if it's yours";
@@ -18,14 +18,28 @@ const PROGRAM: &str = "its assignment runs a program, so select it separately if
 pub struct Handouts(Vec<(String, Assignment)>);
 
 impl Handouts {
-    /// Adds the page as one file. One that can't be the teacher's goes to `class`.
-    pub fn add(&mut self, name: &str, html: &str, class: &mut Submissions) {
+    /// Whether a file contains an assignment's link and nothing else.
+    pub fn is_assignment_link(text: &str) -> bool {
+        text.split_whitespace().count() == 1
+            && !text.contains(ANSWER_MARK)
+            && Assignment::parse(text).is_ok()
+    }
+
+    /// Adds a saved web page or a file with a link. If it's a student's, it goes to `class`.
+    pub fn add(&mut self, name: &str, text: &str, class: &mut Submissions) {
         if Account::of(name, false).is_some() {
-            return class.add(name, html.as_bytes());
+            return class.add(name, text.as_bytes());
         }
-        match Assignment::parse(html) {
+        match Assignment::parse(text) {
             Ok(assignment) => self.0.push((name.to_string(), assignment)),
             Err(_) => class.skip(name, "it's a copy of the Kvorum app, not a submission"),
+        }
+    }
+
+    /// Reports the files as skipped, for when the teacher has already chosen an assignment.
+    pub fn skip_all(self, class: &mut Submissions) {
+        for (name, _) in &self.0 {
+            class.skip(name, &NoAnswer::Assignment.to_string());
         }
     }
 

@@ -2,26 +2,29 @@
 //! archives.
 //!
 //! [`Submissions::add`] takes each file as it was sent. It finds the answers, records the location
-//! of each and the text beside it, and lists the files that it skips. [`ClassGrader`] grades the
+//! of each and the text beside it, and lists the files that it skips. `grader.rs` grades the
 //! answers. `account.rs` and `columns.rs` find out who handed each in, and `roster.rs` groups them
 //! by student.
 
-mod account;
+pub(super) mod account;
 mod archive;
 mod columns;
+pub(super) mod compat;
 mod copies;
 mod email;
 pub(super) mod export;
+pub(super) mod graded;
+pub(super) mod grader;
 pub(super) mod handouts;
 pub(super) mod identity;
-mod practice;
-pub(super) mod report;
+pub(super) mod names;
+pub(super) mod pending;
+pub(super) mod practice;
 pub(super) mod roster;
-pub(super) mod row;
 pub(super) mod score;
 pub(super) mod skipped;
 mod spreadsheet;
-mod table;
+pub(super) mod table;
 
 use std::collections::BTreeMap;
 
@@ -33,9 +36,7 @@ use crate::homework::{ANSWER_MARK, ASSIGNMENT_MARK, Answer, BadHomework};
 use crate::submissions::account::Account;
 use crate::submissions::archive::ArchiveContents;
 use crate::submissions::columns::{Columns, is_file_address};
-use crate::submissions::skipped::{
-    NO_TEXT, SYSTEM_FILE, TEST_STUDENT, TOTALS, is_binary, is_system_file,
-};
+use crate::submissions::skipped::{SkipReason, is_binary, is_system_file};
 use crate::submissions::table::Rows;
 
 /// The maximum size of a file, and of an archive's unpacked contents, in bytes.
@@ -80,15 +81,15 @@ pub struct Submission {
 impl Submission {
     /// The student's name according to a table or a learning platform. Other text beside a link is
     /// unreliable.
-    fn listed(&self) -> String {
-        match self.account() {
-            Some(account) => account.name,
+    fn listed_name(&self, account: Option<&Account>) -> String {
+        match account {
+            Some(account) => account.name.clone(),
             None if self.cells.is_empty() => String::new(),
             None => self.beside.clone(),
         }
     }
 
-    fn account(&self) -> Option<Account<'_>> {
+    fn account(&self) -> Option<Account> {
         Account::of(&self.from, !self.cells.is_empty())
     }
 
@@ -207,10 +208,10 @@ impl Submissions {
 
     fn add_at(&mut self, name: &str, bytes: &[u8], depth: usize) {
         if is_system_file(name, bytes) {
-            return self.skip(name, SYSTEM_FILE);
+            return self.skip(name, SkipReason::SystemFile.message());
         }
         if Account::of(name, false).is_some_and(|account| account.is_test_student()) {
-            return self.skip(name, TEST_STUDENT);
+            return self.skip(name, SkipReason::TestStudent.message());
         }
         if bytes.len() as u64 > MAX_SUBMISSION_BYTES {
             return self.skip(name, "it is too large to grade");
@@ -239,7 +240,7 @@ impl Submissions {
     fn add_plain(&mut self, name: &str, bytes: &[u8]) {
         let (text, encoding) = decode(bytes);
         if is_binary(&text) {
-            return self.skip(name, NO_TEXT);
+            return self.skip(name, SkipReason::NotText.message());
         }
         if encoding == Encoding::Windows {
             let doubt =
@@ -348,11 +349,11 @@ impl Submissions {
             let from = format!("{name}:{line}");
             let found: Vec<LinkMatch<'_>> = cells.iter().flat_map(|cell| links(cell)).collect();
             if found.is_empty() && table::is_totals_row(cells) {
-                self.skip(&from, TOTALS);
+                self.skip(&from, SkipReason::SummaryRow.message());
                 continue;
             }
             if found.is_empty() && beside == "Student, Test" {
-                self.skip(&from, TEST_STUDENT);
+                self.skip(&from, SkipReason::TestStudent.message());
                 continue;
             }
             let answers = distinct(found.iter().map(|link| link.text));

@@ -2,131 +2,183 @@
 
 use std::cmp::Reverse;
 
-use kvorum_practice::{Error, Kind, MAX_HOMEWORK_COUNT, Outcome, Problem, ProblemId, Response};
+use kvorum_practice::{
+    Error, Kind, MAX_HOMEWORK_COUNT, Misconception, Outcome, Problem, ProblemId, Response,
+};
 
 use crate::homework::BadHomework;
 use crate::homework::practice::PracticeSubmission;
-use crate::submissions::identity::names_fit;
-use crate::submissions::row::GradeRow;
+use crate::submissions::graded::{Failure, TaskResult, Ungraded};
 use crate::submissions::score::Score;
 
 /// Generating a problem takes about as long as replaying this many events of a challenge.
 const EVENTS_PER_PROBLEM: u32 = 100;
 
-/// Why a practice submission earns no points.
-#[derive(Debug)]
-pub(super) enum Rejection {
-    Invalid(Error),
-    NotAssigned,
-    Unnamed,
-    /// The seed doesn't belong to the name in the submission.
-    OtherVariant,
+#[derive(Clone, Debug, PartialEq)]
+pub struct PracticeResult {
+    pub score: Score,
+    /// One answer for each problem, in the order in which they were asked.
+    pub answers: Vec<CheckedAnswer>,
+    pub failure: Option<Failure>,
+    /// The seed of the student's variant, which is different for each attempt.
+    pub(crate) seed: u64,
+    pub(crate) typed_name: String,
+    pub(crate) authorship: Authorship,
 }
 
-impl Rejection {
-    pub(super) fn write_to(&self, row: &mut GradeRow) {
-        row.flag(match self {
-            Self::Invalid(Error::UnknownVersion(version)) => format!(
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckedAnswer {
+    pub problem: ProblemId,
+    /// The student's first response, or `None` if they didn't complete one.
+    pub response: Option<Response>,
+    pub is_correct: bool,
+    pub misconception: Option<Misconception>,
+}
+
+/// Whether a set was answered by the student who handed it in, judging by the name in it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Authorship {
+    Plausible,
+    /// The names can't be compared. The set counts, but the teacher is told about it.
+    DifferentScript,
+    /// The set earns no points unless the teacher accepts it.
+    Flagged(Flag),
+    Accepted,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Flag {
+    Unnamed,
+    /// The problems weren't generated for the name in the submission.
+    OtherVariant,
+    /// The course lists the student under an unrelated name.
+    OtherName,
+}
+
+impl Flag {
+    /// Includes the score so that the teacher knows what accepting the submission would mean.
+    pub(super) fn describe(self, typed_name: &str, score: Option<Score>) -> String {
+        let score = score.map(|score| format!(" ({score})")).unwrap_or_default();
+        match self {
+            Self::Unnamed => format!("this practice submission{score} doesn't include a name"),
+            Self::OtherVariant => format!(
+                "these answers{score} are for a different variant than the one for this \
+                 student's name"
+            ),
+            Self::OtherName => {
+                format!("these answers{score} are for the variant of someone named “{typed_name}”")
+            }
+        }
+    }
+}
+
+impl From<Error> for Ungraded {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::UnknownVersion(version) => Self::Flagged(format!(
                 "this practice set needs version {version} of the problem generator; try grading \
                  it with a newer release of Kvorum"
+            )),
+            Error::InvalidCount | Error::TooManyForHomework => Self::Flagged(format!(
+                "a practice set must have between 1 and {MAX_HOMEWORK_COUNT} problems"
+            )),
+            Error::GenerationFailed => Self::Flagged(
+                "one of these problems couldn't be generated because of a bug in Kvorum".into(),
             ),
-            Self::Invalid(Error::InvalidCount | Error::TooManyForHomework) => {
-                format!("a practice set must have between 1 and {MAX_HOMEWORK_COUNT} problems")
-            }
-            Self::Invalid(Error::GenerationFailed) => {
-                "one of these problems couldn't be generated because of a bug in Kvorum".to_string()
-            }
-            Self::Invalid(_) => {
-                row.why = BadHomework::Damaged.to_string();
-                return;
-            }
-            Self::NotAssigned => "this isn't the practice set that was assigned".to_string(),
-            Self::Unnamed => "this practice submission doesn't include a name".to_string(),
-            Self::OtherVariant => {
-                "these answers are for a different variant than the one for this student's name"
-                    .to_string()
-            }
-        });
+            _ => BadHomework::Damaged.into(),
+        }
     }
 }
 
 /// A practice submission that is being graded a few problems at a time.
 #[derive(Debug)]
 pub(super) struct PracticeGrading {
-    unchecked: Vec<(ProblemId, Response)>,
-    score: Score,
-    /// The kind of each problem that was answered incorrectly.
-    missed: Vec<Kind>,
-    has_one_kind: bool,
-    /// The name in the submission, if the course's records list it under an unrelated name.
-    other_name: Option<String>,
+    submission: PracticeSubmission,
+    authorship: Authorship,
+    problems: Vec<ProblemId>,
+    checked: Vec<CheckedAnswer>,
 }
 
 impl PracticeGrading {
-    /// `listed` is the student's name according to a platform or a table, and may be empty.
-    pub(super) fn new(submission: PracticeSubmission, listed: &str) -> Result<Self, Rejection> {
-        if submission.name.trim().is_empty() {
-            return Err(Rejection::Unnamed);
-        }
-        if !submission.is_variant_for(&submission.name) {
-            return Err(Rejection::OtherVariant);
-        }
-        let variant = submission.variant();
-        let PracticeSubmission { name, responses, .. } = submission;
-        let problems = variant.problem_ids().into_iter().zip(responses);
-        Ok(Self {
-            unchecked: problems.filter_map(|(id, response)| Some((id, response?))).collect(),
-            score: Score { correct: 0, problems: variant.count() },
-            missed: Vec::new(),
-            has_one_kind: variant.kinds().only().is_some(),
-            other_name: (!names_fit(&name, listed)).then_some(name),
-        })
+    pub(super) fn new(submission: PracticeSubmission, authorship: Authorship) -> Self {
+        let problems = submission.variant().problem_ids();
+        Self { submission, authorship, problems, checked: Vec::new() }
     }
 
-    /// Does about as much work as replaying this many events. Returns true once the row is final.
-    pub(super) fn go_on(&mut self, events: u32, row: &mut GradeRow) -> bool {
-        for _ in 0..events.div_ceil(EVENTS_PER_PROBLEM) {
-            let Some((id, response)) = self.unchecked.pop() else { break };
-            match Problem::generate(id).and_then(|problem| problem.check(&response)) {
-                Ok(Outcome::Checked(feedback)) if feedback.is_correct => self.score.correct += 1,
-                Ok(Outcome::Checked(_)) => self.missed.push(id.kind),
-                Ok(Outcome::Incomplete(_)) => {}
-                Err(error) => {
-                    Rejection::Invalid(error).write_to(row);
-                    return true;
-                }
+    /// Does about as much work as replaying this many events, and returns the result if it's done.
+    pub(super) fn advance(&mut self, events: u32) -> Option<TaskResult> {
+        let budget = events.div_ceil(EVENTS_PER_PROBLEM) as usize;
+        for index in (self.checked.len()..self.problems.len()).take(budget) {
+            let response = self.submission.responses.get(index).and_then(Option::as_ref);
+            match check(self.problems[index], response) {
+                Ok(answer) => self.checked.push(answer),
+                Err(error) => return Some(TaskResult::Ungraded(self.explain(error))),
             }
         }
-        if self.unchecked.is_empty() {
-            self.write_to(row);
+
+        if self.checked.len() < self.problems.len() {
+            return None;
         }
-        self.unchecked.is_empty()
+        Some(TaskResult::Practice(self.result()))
     }
 
-    fn write_to(&self, row: &mut GradeRow) {
-        if let Some(name) = &self.other_name {
-            // The name may be a nickname, so the teacher gets the score in order to decide.
-            return row.flag(format!(
-                "these answers ({}) are for the variant of someone named “{name}”",
-                self.score
-            ));
-        }
-        self.score.write_to(row);
-        if !row.passed {
-            row.why = self.reason_for_failing();
+    fn explain(&self, error: Error) -> Ungraded {
+        match self.authorship {
+            // If someone edited the seed, that's why the responses don't fit the problems.
+            Authorship::Flagged(flag @ Flag::OtherVariant) => {
+                Ungraded::Flagged(flag.describe(&self.submission.name, None))
+            }
+            _ => error.into(),
         }
     }
 
-    /// The gradebook groups students by this text, so it doesn't contain the score.
-    fn reason_for_failing(&self) -> String {
-        let misses = |kind: &Kind| self.missed.iter().filter(|missed| *missed == kind).count();
-        let hardest = Kind::ALL.into_iter().min_by_key(|kind| Reverse(misses(kind)));
-        let is_unfinished =
-            self.score.correct as usize + self.missed.len() < self.score.problems as usize;
-        match hardest.filter(|kind| !self.has_one_kind && misses(kind) > 1) {
-            _ if is_unfinished => "the set wasn't finished".to_string(),
-            Some(kind) => format!("too many wrong answers, especially in “{}”", kind.title()),
-            None => "too many wrong answers".to_string(),
+    fn result(&self) -> PracticeResult {
+        let correct = self.checked.iter().filter(|answer| answer.is_correct).count();
+        let score = Score { correct: correct as u32, problems: self.problems.len() as u32 };
+
+        PracticeResult {
+            score,
+            answers: self.checked.clone(),
+            failure: if score.has_passed() { None } else { Some(self.failure()) },
+            seed: self.submission.seed,
+            typed_name: self.submission.name.clone(),
+            authorship: self.authorship,
         }
     }
+
+    /// The gradebook groups students by the reason, so it doesn't contain the score.
+    fn failure(&self) -> Failure {
+        if self.checked.iter().any(|answer| answer.response.is_none()) {
+            return Failure::new("the set wasn't finished");
+        }
+
+        let wrong_count = |kind: Kind| {
+            let wrong = self.checked.iter().filter(|answer| !answer.is_correct);
+            wrong.filter(|answer| answer.problem.kind == kind).count()
+        };
+        let hardest = Kind::ALL.into_iter().min_by_key(|kind| Reverse(wrong_count(*kind)));
+        let is_mixed = self.submission.variant().kinds().only().is_none();
+
+        match hardest {
+            Some(kind) if is_mixed && wrong_count(kind) > 1 => {
+                Failure::new(format!("too many wrong answers, especially in “{}”", kind.title()))
+            }
+            _ => Failure::new("too many wrong answers"),
+        }
+    }
+}
+
+fn check(problem: ProblemId, response: Option<&Response>) -> Result<CheckedAnswer, Error> {
+    if let Some(response) = response
+        && let Outcome::Checked(feedback) = Problem::generate(problem)?.check(response)?
+    {
+        return Ok(CheckedAnswer {
+            problem,
+            response: Some(response.clone()),
+            is_correct: feedback.is_correct,
+            misconception: feedback.misconception,
+        });
+    }
+
+    Ok(CheckedAnswer { problem, response: None, is_correct: false, misconception: None })
 }

@@ -7,164 +7,244 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::submissions::account::Account;
 use crate::submissions::columns::Columns;
-use crate::submissions::identity::{Identity, names_fit, person_key};
-use crate::submissions::row::GradeRow;
+use crate::submissions::graded::GradedSubmission;
+use crate::submissions::identity::Identity;
+use crate::submissions::names::{NameKeys, names_fit, normalize};
 
-/// A student, and the indexes of the student's answers in their order.
-pub(crate) type RosterEntry = (Identity, Vec<usize>);
-
-/// The students of these rows, in the order of their names. `heads` are the headers of the rows'
-/// cells.
-pub(crate) fn roster(rows: &[GradeRow], heads: &[String]) -> Vec<RosterEntry> {
-    roster_by(rows, &Columns::new(heads))
+#[derive(Debug, Default)]
+pub(crate) struct RosterEntry {
+    pub(crate) identity: Identity,
+    /// The indexes of the student's submissions, in ascending order.
+    pub(crate) submissions: Vec<usize>,
 }
 
-pub(super) fn roster_by(rows: &[GradeRow], columns: &Columns) -> Vec<RosterEntry> {
-    let mut roster = Roster::default();
-    let (mut accounts, mut unknown) = (Vec::new(), Vec::new());
-    // Tables come first: they spell names best, and tie an id to an address.
-    for (place, row) in rows.iter().enumerate() {
-        let identity = columns.identity(&row.from, &row.cells);
-        match Account::of(&row.from, !row.cells.is_empty()) {
-            Some(account) => accounts.push((place, account, identity)),
-            None if identity.is_unique() => {
-                let student = roster.find(&identity);
-                roster.add(student, Identity { name: row.name.clone(), ..identity }, place);
-            }
-            None => unknown.push(place),
-        }
+impl RosterEntry {
+    /// Picks this student's submissions out of the whole class's.
+    pub(crate) fn work<'a>(
+        &self,
+        graded: &'a [GradedSubmission],
+    ) -> impl Iterator<Item = &'a GradedSubmission> {
+        self.submissions.iter().map(|index| &graded[*index])
     }
-    let namesakes = namesakes(accounts.iter().map(|(_, account, _)| account));
-    let mut anonymous = BTreeMap::new();
-    for (place, account, identity) in accounts {
-        if account.is_anonymous_participant() {
-            let key = (account.scope, account.id);
-            let is_free = |student: &usize| !anonymous.values().any(|taken| taken == student);
-            let student = anonymous.get(&key).copied().or(roster.find(&identity).filter(is_free));
-            anonymous.insert(key, roster.add(student, identity, place));
+}
+
+/// Lists the students in alphabetical order. `headers` describe the submissions' cells.
+pub(crate) fn roster(graded: &[GradedSubmission], headers: &[String]) -> Vec<RosterEntry> {
+    roster_by(graded, &Columns::new(headers))
+}
+
+pub(super) fn roster_by(graded: &[GradedSubmission], columns: &Columns) -> Vec<RosterEntry> {
+    let names = graded.iter().flat_map(|submission| [&*submission.name, &*submission.listed_name]);
+    let mut roster = Roster { name_keys: NameKeys::new(names), ..Roster::default() };
+
+    // Tables come first because they spell names best and link IDs to email addresses.
+    let mut unidentified = Vec::new();
+    for (index, submission) in graded.iter().enumerate() {
+        if submission.account.is_some() {
             continue;
         }
-        let is_renumbered =
-            account.scope.is_some() && !namesakes.contains(&person_key(&account.name));
-        let by_name = || roster.only(&account.name).filter(|_| is_renumbered);
-        let student = roster.find(&identity).or_else(by_name);
-        let names = [&*account.name, &*rows[place].name, account.id];
-        let name = names.into_iter().find(|name| !name.is_empty()).unwrap_or_default().to_string();
-        roster.add(student, Identity { name, ..identity }, place);
+
+        let identity = columns.identity(None, &submission.cells);
+        if identity.is_unique() {
+            let student = roster.find(&identity);
+            roster.add(student, Identity { name: submission.name.clone(), ..identity }, index);
+        } else {
+            unidentified.push(index);
+        }
     }
-    let (names, mut by_name) = (names(rows), BTreeMap::new());
-    for place in unknown {
-        let name = names[place].split_whitespace().collect::<Vec<_>>().join(" ");
-        let key = person_key(&name);
-        let student = roster.only(&name).or_else(|| by_name.get(&key).copied());
-        let student = roster.add(student, Identity { name, ..Identity::default() }, place);
-        by_name.insert(key, student);
-    }
+
+    roster.add_accounts(graded, columns);
+    roster.add_by_name(graded, &unidentified);
     roster.sorted()
 }
 
+/// The students found so far. The maps contain indexes into `students`.
 #[derive(Default)]
 struct Roster {
     students: Vec<RosterEntry>,
+    name_keys: NameKeys,
     by_email: BTreeMap<String, usize>,
     by_id: BTreeMap<String, BTreeSet<usize>>,
-    /// Only the students who have an address or id.
+    /// Contains only students who have an email address or an ID.
     by_name: BTreeMap<String, BTreeSet<usize>>,
+    /// The Moodle download that each anonymous participant belongs to.
+    anonymous: BTreeMap<usize, String>,
 }
 
 impl Roster {
-    /// The student with this address or id. Ids are mistyped, and those of two systems can
-    /// coincide, so the name must fit too.
-    fn find(&self, new: &Identity) -> Option<usize> {
-        let fits = |student: &&usize| {
-            let (known, _) = &self.students[**student];
-            let is_unnamed = known.name == known.email || known.name == known.id;
-            (known.email.is_empty() || new.email.is_empty())
-                && (is_unnamed || names_fit(&known.name, &new.name))
-        };
-        let by_id = || self.by_id.get(&new.id)?.iter().find(fits);
-        self.by_email.get(&new.email).or_else(by_id).copied()
+    /// Adds the submissions that were downloaded from Moodle or Canvas.
+    fn add_accounts(&mut self, graded: &[GradedSubmission], columns: &Columns) {
+        let namesakes = self.namesakes(graded);
+
+        for (index, submission) in graded.iter().enumerate() {
+            let Some(account) = &submission.account else { continue };
+            let identity = columns.identity(Some(account), &submission.cells);
+            if account.is_anonymous
+                && let Some(download) = &account.moodle_download
+            {
+                self.add_anonymous(identity, download, index);
+                continue;
+            }
+
+            // Moodle renumbers students for each assignment, so only names connect two downloads.
+            let mut student = self.find(&identity);
+            let has_namesake = namesakes.contains(&self.name_keys.key(&account.name));
+            if student.is_none() && account.is_on_moodle() && !has_namesake {
+                student = self.only_student_named(&account.name);
+            }
+
+            let names = [&account.name, &submission.name, &account.id];
+            let name = names.into_iter().find(|name| !name.is_empty()).cloned().unwrap_or_default();
+            self.add(student, Identity { name, ..identity }, index);
+        }
     }
 
-    /// The student of this name, if there is exactly one.
-    fn only(&self, name: &str) -> Option<usize> {
-        self.by_name.get(&person_key(name)).filter(|all| all.len() == 1)?.first().copied()
+    fn add_anonymous(&mut self, identity: Identity, download: &str, index: usize) {
+        // The same number in another download may belong to someone else.
+        let student = self.students_with_id(&identity).find(|student| {
+            self.anonymous.get(student).is_none_or(|known_download| known_download == download)
+        });
+
+        let student = self.add(student, identity, index);
+        self.anonymous.insert(student, download.to_string());
     }
 
-    /// Gives an answer to a student, or to a new one, and returns the student. The first email
-    /// address and id stay.
-    fn add(&mut self, student: Option<usize>, new: Identity, place: usize) -> usize {
+    /// Adds the submissions that have neither an email address nor an ID.
+    fn add_by_name(&mut self, graded: &[GradedSubmission], indexes: &[usize]) {
+        let labels = self.labels(graded);
+        let mut added = BTreeMap::new();
+
+        for &index in indexes {
+            let name = squeeze_spaces(labels[index]);
+            let key = self.name_keys.key(&name);
+            let student = self.only_student_named(&name).or_else(|| added.get(&key).copied());
+            let student = self.add(student, Identity { name, ..Identity::default() }, index);
+            added.insert(key, student);
+        }
+    }
+
+    fn find(&self, identity: &Identity) -> Option<usize> {
+        let by_email = self.by_email.get(&identity.email).copied();
+        by_email.or_else(|| self.students_with_id(identity).next())
+    }
+
+    /// IDs get mistyped, and two systems can use the same one, so the name has to fit as well.
+    fn students_with_id(&self, identity: &Identity) -> impl Iterator<Item = usize> {
+        self.by_id.get(&identity.id).into_iter().flatten().copied().filter(|student| {
+            let known = &self.students[*student].identity;
+            let has_other_email = !known.email.is_empty() && !identity.email.is_empty();
+            !has_other_email && (lacks_name(known) || names_fit(&known.name, &identity.name))
+        })
+    }
+
+    fn only_student_named(&self, name: &str) -> Option<usize> {
+        let students = self.by_name.get(&self.name_keys.key(name))?;
+        if students.len() == 1 { students.first().copied() } else { None }
+    }
+
+    /// Gives a submission to `student`, or to a new student, and returns the student's index.
+    fn add(&mut self, student: Option<usize>, identity: Identity, submission: usize) -> usize {
         let student = student.unwrap_or_else(|| {
             self.students.push(RosterEntry::default());
             self.students.len() - 1
         });
-        if !new.email.is_empty() {
-            self.by_email.insert(new.email.clone(), student);
+        self.students[student].submissions.push(submission);
+
+        if !identity.email.is_empty() {
+            self.by_email.insert(identity.email.clone(), student);
         }
-        if !new.id.is_empty() {
-            self.by_id.entry(new.id.clone()).or_default().insert(student);
+        if !identity.id.is_empty() {
+            self.by_id.entry(identity.id.clone()).or_default().insert(student);
         }
-        if new.is_unique() {
-            self.by_name.entry(person_key(&new.name)).or_default().insert(student);
+        if identity.is_unique() {
+            self.by_name.entry(self.name_keys.key(&identity.name)).or_default().insert(student);
         }
-        let (known, answers) = &mut self.students[student];
-        answers.push(place);
-        if known.name.is_empty() || known.name == known.email || known.name == known.id {
-            known.name = new.name;
+
+        // Better sources are added first, so later ones only fill in the gaps.
+        let known = &mut self.students[student].identity;
+        if lacks_name(known) {
+            known.name = identity.name;
         }
-        for (field, value) in [(&mut known.email, new.email), (&mut known.id, new.id)] {
-            if field.is_empty() {
-                *field = value;
-            }
+        if known.email.is_empty() {
+            known.email = identity.email;
+        }
+        if known.id.is_empty() {
+            known.id = identity.id;
         }
         student
     }
 
     fn sorted(self) -> Vec<RosterEntry> {
-        let keyed = self.students.into_iter().enumerate().map(|(student, (identity, mut own))| {
-            own.sort_unstable();
-            ((person_key(&identity.name), student), (identity, own))
-        });
-        keyed.collect::<BTreeMap<_, _>>().into_values().collect()
-    }
-}
-
-/// The names that two participants of one download share.
-fn namesakes<'a>(accounts: impl Iterator<Item = &'a Account<'a>>) -> BTreeSet<String> {
-    let (mut ids, mut shared) = (BTreeMap::new(), BTreeSet::new());
-    for Account { name, id, scope } in accounts {
-        if *ids.entry((scope, person_key(name))).or_insert(id) != id {
-            shared.insert(person_key(name));
+        let mut sorted = BTreeMap::new();
+        for (index, mut student) in self.students.into_iter().enumerate() {
+            student.submissions.sort_unstable();
+            let name = squeeze_spaces(&student.identity.name).to_lowercase();
+            sorted.insert((name, index), student);
         }
+        sorted.into_values().collect()
     }
-    shared
+
+    /// Returns the keys of the names that belong to several IDs within one download.
+    fn namesakes(&self, graded: &[GradedSubmission]) -> BTreeSet<String> {
+        let mut first_ids = BTreeMap::new();
+        let mut namesakes = BTreeSet::new();
+
+        for submission in graded {
+            let Some(Account { name, id, moodle_download, .. }) = &submission.account else {
+                continue;
+            };
+            let key = self.name_keys.key(name);
+            if *first_ids.entry((moodle_download, key.clone())).or_insert(id) != id {
+                namesakes.insert(key);
+            }
+        }
+        namesakes
+    }
+
+    /// Returns the best name for each submission's student, or its source if there's no name.
+    fn labels<'a>(&self, graded: &'a [GradedSubmission]) -> Vec<&'a str> {
+        // Students who are listed separately stay separate, even if they typed the same name.
+        let mut listed_names: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for submission in graded.iter().filter(|submission| !submission.listed_name.is_empty()) {
+            let key = self.name_keys.key(&submission.name);
+            listed_names.entry(key).or_default().insert(normalize(&submission.listed_name));
+        }
+        let name_of = |submission: &'a GradedSubmission| -> &'a str {
+            let listed_as = listed_names.get(&self.name_keys.key(&submission.name));
+            let is_shared = listed_as.is_some_and(|names| names.len() > 1);
+            if is_shared && !submission.listed_name.is_empty() {
+                &submission.listed_name
+            } else {
+                &submission.name
+            }
+        };
+
+        // A damaged link has no name, so it borrows one from another link on the same line.
+        let is_signed = |submission: &'a GradedSubmission| {
+            !submission.task.is_empty() && !name_of(submission).is_empty()
+        };
+        let signers: BTreeMap<&str, &str> = graded
+            .iter()
+            .filter(|submission| is_signed(submission))
+            .map(|submission| (&*submission.source, name_of(submission)))
+            .collect();
+
+        let label = |submission: &'a GradedSubmission| {
+            let name = match signers.get(&*submission.source) {
+                Some(signer) if !is_signed(submission) => *signer,
+                _ => name_of(submission),
+            };
+            if name.trim().is_empty() { &*submission.source } else { name }
+        };
+        graded.iter().map(label).collect()
+    }
 }
 
-/// For each row its student's name, or else its file. Students that a table lists separately stay
-/// separate even if their answers carry the same name: two can be called Alex, and one can hand in
-/// another's link.
-fn names(rows: &[GradeRow]) -> Vec<&str> {
-    let mut listed: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for row in rows.iter().filter(|row| !row.listed.is_empty()) {
-        listed.entry(person_key(&row.name)).or_default().insert(person_key(&row.listed));
-    }
-    let is_apart = |row: &GradeRow| {
-        !row.listed.is_empty()
-            && listed.get(&person_key(&row.name)).is_some_and(|all| all.len() > 1)
-    };
-    let named =
-        || rows.iter().map(|row| (if is_apart(row) { &*row.listed } else { &*row.name }, row));
-    // A damaged link carries no name, so it takes the name of another answer in the same line.
-    let is_signed = |name: &str, row: &GradeRow| !row.challenge.is_empty() && !name.is_empty();
-    let signed = named().filter(|(name, row)| is_signed(name, row));
-    let signed: BTreeMap<&str, &str> = signed.map(|(name, row)| (&*row.from, name)).collect();
-    named()
-        .map(|(name, row)| {
-            let name = signed
-                .get(&*row.from)
-                .filter(|_| !is_signed(name, row))
-                .map_or(name, |signer| signer);
-            if name.trim().is_empty() { &*row.from } else { name }
-        })
-        .collect()
+/// A table without names labels each student with an email address or an ID instead.
+fn lacks_name(student: &Identity) -> bool {
+    student.name.is_empty() || student.name == student.email || student.name == student.id
+}
+
+fn squeeze_spaces(name: &str) -> String {
+    name.split_whitespace().collect::<Vec<_>>().join(" ")
 }

@@ -1,12 +1,11 @@
-//! The score of a practice set, and the points that a submission earns.
+//! Practice scores and the points that tasks are worth.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::iter::Sum;
+use std::str::FromStr;
 
 use serde_json::{Value, json};
-
-use crate::homework::practice::AssignedSet;
-use crate::submissions::row::GradeRow;
 
 /// The percentage of a set's problems that must be correct for the set to count as passed. Only the
 /// first response to each problem counts, so requiring all of them would be too harsh.
@@ -20,33 +19,14 @@ pub struct Score {
 }
 
 impl Score {
-    /// The score, if the row is a practice set that was graded.
-    pub fn of(row: &GradeRow) -> Option<Self> {
-        let correct = u32::try_from(row.storms.filter(|_| row.stage.is_none())?).ok()?;
-        let problems = AssignedSet::parse(&row.challenge)?.ok()?.problems().count();
-        Some(Self { correct, problems })
-    }
-
-    /// Stores the score in a row. [`GradeRow`] is a released type and can't gain a field, so the
-    /// number of correct answers goes where an exercise counts its passed tests.
-    pub(super) fn write_to(self, row: &mut GradeRow) {
-        (row.storms, row.passed) = (Some(self.correct.into()), self.has_passed());
-    }
-
     pub fn has_passed(self) -> bool {
         u64::from(self.correct) * 100 >= u64::from(self.problems * PASSING_PERCENT)
     }
 
-    pub fn points(self) -> Points {
-        Points(
-            (u64::from(self.correct) * 100 + u64::from(self.problems / 2))
-                / u64::from(self.problems),
-        )
-    }
-
-    pub(crate) fn to_json(self) -> Value {
-        let points = self.points().to_json();
-        json!({ "correct": self.correct, "problems": self.problems, "points": points })
+    /// Returns the partial credit for this score, rounded to the nearest hundredth.
+    pub(crate) fn share_of(self, full_credit: Points) -> Points {
+        let problems = u64::from(self.problems);
+        Points((full_credit.0 * u64::from(self.correct) + problems / 2) / problems)
     }
 }
 
@@ -61,10 +41,9 @@ impl fmt::Display for Score {
 pub struct Points(u64);
 
 impl Points {
-    /// Each task is worth one point, and only a practice set can earn part of it.
-    pub fn of(row: &GradeRow) -> Self {
-        Score::of(row).map_or(Self(100 * u64::from(row.passed)), Score::points)
-    }
+    pub const ZERO: Self = Self(0);
+    pub const ONE: Self = Self(100);
+    const MAX: Self = Self(100_000 * Self::ONE.0);
 
     /// Whole points are written as integers.
     pub(crate) fn to_json(self) -> Value {
@@ -85,5 +64,53 @@ impl fmt::Display for Points {
             (whole, part) if part % 10 == 0 => write!(f, "{whole}.{}", part / 10),
             (whole, part) => write!(f, "{whole}.{part:02}"),
         }
+    }
+}
+
+impl FromStr for Points {
+    type Err = InvalidPoints;
+
+    /// Accepts a decimal point or a decimal comma.
+    fn from_str(text: &str) -> Result<Self, InvalidPoints> {
+        let text = text.trim();
+        let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
+        let has_digits = text.contains(|letter: char| letter.is_ascii_digit());
+        if !has_digits || fraction.len() > 2 {
+            return Err(InvalidPoints);
+        }
+
+        match format!("0{whole}{fraction:0<2}").parse().map(Self) {
+            Ok(points) if points <= Self::MAX => Ok(points),
+            _ => Err(InvalidPoints),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct InvalidPoints;
+
+impl fmt::Display for InvalidPoints {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Enter a number from 0 to {} with at most two decimal places.", Points::MAX)
+    }
+}
+
+impl std::error::Error for InvalidPoints {}
+
+/// The points that each task is worth. A task is worth one point unless the teacher changes that.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PointValues(BTreeMap<String, Points>);
+
+impl PointValues {
+    pub fn set(&mut self, task_id: &str, points: Points) {
+        self.0.insert(task_id.to_string(), points);
+    }
+
+    pub fn of(&self, task_id: &str) -> Points {
+        self.0.get(task_id).copied().unwrap_or(Points::ONE)
+    }
+
+    pub(crate) fn is_customized(&self) -> bool {
+        !self.0.is_empty()
     }
 }

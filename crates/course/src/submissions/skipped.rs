@@ -8,12 +8,32 @@ use crate::homework::{ANSWER_MARK, BadHomework};
 use crate::submissions::account::Account;
 use crate::submissions::{NoAnswer, Submission, Submissions};
 
-/// Reasons for skipping.
-pub(super) const NO_TEXT: &str =
-    "it isn't a text file; ask for the link or a file that contains it";
-pub(crate) const SYSTEM_FILE: &str = "it's a system file";
-pub(super) const TOTALS: &str = "it's a summary row";
-pub(super) const TEST_STUDENT: &str = "it belongs to Canvas's test student";
+/// The reasons for skipping a file that affect how it's reported later.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SkipReason {
+    NotText,
+    SystemFile,
+    SummaryRow,
+    TestStudent,
+}
+
+impl SkipReason {
+    pub(super) fn message(self) -> &'static str {
+        match self {
+            Self::NotText => "it isn't a text file; ask for the link or a file that contains it",
+            Self::SystemFile => "it's a system file",
+            Self::SummaryRow => "it's a summary row",
+            Self::TestStudent => "it belongs to Canvas's test student",
+        }
+    }
+
+    /// Reverses [`Self::message`]. The released [`Submissions::skipped`] can only store text.
+    pub(crate) fn from_message(message: &str) -> Option<Self> {
+        [Self::NotText, Self::SystemFile, Self::SummaryRow, Self::TestStudent]
+            .into_iter()
+            .find(|reason| reason.message() == message)
+    }
+}
 
 /// The folder in which macOS packs the attributes of files.
 const MAC_FOLDER: &str = "__MACOSX/";
@@ -26,35 +46,50 @@ impl Submissions {
     /// Call this after the last file: it adds a row for each student who sent only files that were
     /// skipped.
     pub fn complete(&mut self) {
-        let folder = |name: &str| name.rsplit_once('/').map(|(folder, _)| format!("{folder}/"));
-        let key =
-            |account: Account<'_>| (account.scope.map(str::to_string), account.id.to_string());
-        let mut accounts: BTreeSet<_> =
+        let key = |account: Account| (account.moodle_download, account.id);
+        let mut accounts_with_row: BTreeSet<_> =
             self.answers.iter().filter_map(Submission::account).map(key).collect();
-        for (name, why) in std::mem::take(&mut self.skipped) {
-            let is_alone = why == NO_TEXT
-                && match Account::of(&name, false) {
-                    Some(account) => accounts.insert(key(account)),
-                    None => folder(&name).is_none_or(|folder| {
-                        !self.answers.iter().any(|answer| answer.from.starts_with(&folder))
-                    }),
-                };
-            if is_alone {
-                self.push(name, String::new(), Err(NoAnswer::NoText))
+
+        // A picture or PDF becomes the student's row if they sent nothing else.
+        for (name, message) in std::mem::take(&mut self.skipped) {
+            let needs_row = match (SkipReason::from_message(&message), Account::of(&name, false)) {
+                (Some(SkipReason::NotText), Some(account)) => {
+                    accounts_with_row.insert(key(account))
+                }
+                (Some(SkipReason::NotText), None) => !self.has_submission_beside(&name),
+                _ => false,
+            };
+            if needs_row {
+                self.push(name, String::new(), Err(NoAnswer::NoText));
             } else {
-                self.skipped.push((name, why))
+                self.skipped.push((name, message));
             }
         }
+
         // The other files stay among the skipped ones, where the teacher finds the exact reason.
-        for (name, why) in self.skipped.clone() {
-            let is_upload = ![TOTALS, TEST_STUDENT].contains(&&*why) && !name.contains(MAC_FOLDER);
-            let account =
-                Account::of(&name, false).filter(|account| is_upload && !account.is_test_student());
-            if account.is_some_and(|account| accounts.insert(key(account))) {
+        for (name, message) in self.skipped.clone() {
+            if let Some(account) = uploader(&name, SkipReason::from_message(&message))
+                && accounts_with_row.insert(key(account))
+            {
                 self.push(name, String::new(), Err(NoAnswer::Bad(BadHomework::NoLink)));
             }
         }
     }
+
+    fn has_submission_beside(&self, path: &str) -> bool {
+        let Some((folder, _)) = path.rsplit_once('/') else { return false };
+        let prefix = format!("{folder}/");
+        self.answers.iter().any(|submission| submission.from.starts_with(&prefix))
+    }
+}
+
+/// Returns the real student who uploaded a skipped file, if there is one.
+fn uploader(path: &str, reason: Option<SkipReason>) -> Option<Account> {
+    let is_generated = matches!(reason, Some(SkipReason::SummaryRow | SkipReason::TestStudent));
+    if is_generated || path.contains(MAC_FOLDER) {
+        return None;
+    }
+    Account::of(path, false).filter(|account| !account.is_test_student())
 }
 
 pub(super) fn is_binary(text: &str) -> bool {

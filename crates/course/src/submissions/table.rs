@@ -27,7 +27,7 @@ pub(super) fn read(name: &str, text: &str) -> Option<(Rows, char)> {
 }
 
 /// Detects the delimiter. Also returns the number of lines to skip, for a leading `sep=` line.
-fn delimiter(text: &str) -> (char, u64) {
+pub(crate) fn delimiter(text: &str) -> (char, u64) {
     // Excel's way to declare the delimiter.
     if let Some(declared) = text.strip_prefix("sep=").and_then(|rest| rest.chars().next()) {
         return (declared, 1);

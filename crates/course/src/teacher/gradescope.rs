@@ -1,75 +1,125 @@
-//! The `results.json` of an autograder for Gradescope, by `docs/specs.md` of
+//! Reads and writes the files that Gradescope exchanges with an autograder.
+//!
+//! The formats are described in `docs/specs.md` and `docs/submission_metadata.md` at
 //! github.com/gradescope/autograder_samples.
 
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::homework::Assignment;
-use crate::submissions::NoAnswer;
+use crate::submissions::graded::{GradedSubmission, Ungraded};
 use crate::submissions::identity::Identity;
-use crate::submissions::row::GradeRow;
-use crate::submissions::score::{Points, Score};
-use crate::submissions::skipped::SYSTEM_FILE;
-use crate::teacher::gradebook::total_points;
+use crate::submissions::roster::RosterEntry;
+use crate::submissions::score::{PointValues, Points};
+use crate::submissions::skipped::SkipReason;
 use crate::teacher::overview::{Mark, Overview, Task};
+use crate::teacher::remarks::remarks;
 
-/// How many unreadable files a test names. The output above the tests names all.
+/// The number of unreadable files that each test mentions. The summary lists all of them.
 const MAX_REASONS: usize = 5;
 
-/// A test with one point for each task. Gradescope grades one submission at a time, so all rows
-/// count for one student. `skipped` are the files that were not read, each with the reason.
-/// A practice set earns partial credit.
+/// Reads the students from `submission_metadata.json`. A group submission has several.
+pub fn gradescope_uploaders(metadata: &str) -> Result<Vec<Identity>, serde_json::Error> {
+    #[derive(Deserialize)]
+    struct Metadata {
+        users: Vec<User>,
+    }
+
+    #[derive(Deserialize)]
+    struct User {
+        name: Option<String>,
+        email: Option<String>,
+    }
+
+    let metadata: Metadata = serde_json::from_str(metadata)?;
+    let identity = |user: User| Identity {
+        name: user.name.unwrap_or_default(),
+        email: user.email.unwrap_or_default(),
+        id: String::new(),
+    };
+    Ok(metadata.users.into_iter().map(identity).collect())
+}
+
+/// Builds `results.json`, with a test for each task. Gradescope grades one upload at a time, so all
+/// the submissions count for the same student. `skipped` pairs each unread file with the reason.
 pub fn gradescope_results(
-    rows: &[GradeRow],
+    graded: &[GradedSubmission],
     skipped: &[(String, String)],
     assignment: &Assignment,
+    values: &PointValues,
 ) -> Value {
-    let student = (Identity::default(), (0..rows.len()).collect());
-    let Overview { tasks, students, .. } = Overview::of_roster(&[student], rows, Some(assignment));
-    let test = |(task, best): (&Task, &Option<(usize, Mark)>)| {
+    let student = RosterEntry { submissions: (0..graded.len()).collect(), ..Default::default() };
+    let overview = Overview::of_roster(&[student], graded, Some(assignment));
+    let best_submissions = &overview.students[0].best;
+
+    let mut tests = Vec::new();
+    let mut earned = Vec::new();
+    for (task, best) in overview.tasks.iter().zip(best_submissions) {
+        let (points, output) = match *best {
+            Some((index, mark)) => (graded[index].points(values), describe(&graded[index], mark)),
+            None => (Points::ZERO, explain_missing(graded, skipped)),
+        };
         let has_passed = best.is_some_and(|(_, mark)| mark.has_passed());
-        let output = best.map(|(place, mark)| output(&rows[place], mark));
-        let points = best.map(|(place, _)| Points::of(&rows[place])).unwrap_or_default();
-        json!({
+
+        earned.push(points);
+        tests.push(json!({
             "name": task.exported_title(),
             "score": points.to_json(),
-            "max_score": 1,
+            "max_score": values.of(&task.id).to_json(),
             "status": if has_passed { "passed" } else { "failed" },
-            "output": output.unwrap_or_else(|| why_missing(rows, skipped)),
-        })
-    };
-    let best = students.iter().flat_map(|student| &student.best);
-    let unused = rows.iter().filter(|row| tasks.iter().all(|task| task.id != row.challenge));
-    let notes = unused.map(|row| format!("{} does not count: {}\n", row.from, row.why));
-    let notes =
-        notes.chain(skipped.iter().map(|(file, why)| format!("{file} was skipped: {why}\n")));
-    let total: Points = students.iter().map(|student| total_points(student, rows)).sum();
+            "output": output,
+        }));
+    }
+
     json!({
-        "score": total.to_json(),
-        "output": notes.collect::<String>(),
+        "score": earned.into_iter().sum::<Points>().to_json(),
+        "output": summary(graded, skipped, &overview.tasks),
         // The default is HTML, and students choose the names of their files.
         "output_format": "text",
-        "tests": tasks.iter().zip(best).map(test).collect::<Value>(),
+        "tests": tests,
     })
 }
 
-fn output(row: &GradeRow, mark: Mark) -> String {
-    let why = Some(row.why.clone()).filter(|why| !why.is_empty());
-    let lines = [format!("{}: {}", row.from, mark.words())].into_iter();
-    let score = Score::of(row).map(|score| score.to_string());
-    lines.chain(score).chain(why).chain(row.likeness()).collect::<Vec<_>>().join("\n")
+fn summary(graded: &[GradedSubmission], skipped: &[(String, String)], tasks: &[Task]) -> String {
+    let mut text = String::new();
+    for submission in graded {
+        if tasks.iter().all(|task| task.id != submission.task) {
+            text += &format!("{} does not count: {}\n", submission.source, submission.reason());
+        }
+    }
+    for (file, reason) in skipped {
+        text += &format!("{file} was skipped: {reason}\n");
+    }
+    for remark in remarks(&graded.iter().collect::<Vec<_>>()) {
+        text += &format!("{remark}\n");
+    }
+    text
 }
 
-/// Why a task has no answer. A damaged link does not show its task, so each unreadable file may be
-/// the missing answer.
-fn why_missing(rows: &[GradeRow], skipped: &[(String, String)]) -> String {
-    let unread = rows.iter().filter(|row| row.challenge.is_empty() && !row.is_blank());
-    let skipped = skipped.iter().filter(|(_, why)| why != SYSTEM_FILE);
-    let reasons = unread.map(|row| (&row.from, &row.why));
-    let reasons = reasons.chain(skipped.map(|(file, why)| (file, why))).take(MAX_REASONS);
-    let lines: Vec<String> = reasons.map(|(file, why)| format!("{file}: {why}")).collect();
-    if lines.is_empty() {
-        NoAnswer::Missing.to_string()
-    } else {
-        format!("no answer to this task could be read\n{}", lines.join("\n"))
+fn describe(submission: &GradedSubmission, mark: Mark) -> String {
+    let mut lines = vec![format!("{}: {}", submission.source, mark.words())];
+    lines.extend(submission.score().map(|score| score.to_string()));
+    if !submission.passed() {
+        lines.push(submission.reason());
     }
+    lines.extend(submission.likeness());
+    lines.join("\n")
+}
+
+/// A damaged link doesn't reveal its task, so any unreadable file could be the missing submission.
+fn explain_missing(graded: &[GradedSubmission], skipped: &[(String, String)]) -> String {
+    let unreadable = graded
+        .iter()
+        .filter(|submission| submission.task.is_empty() && !submission.is_blank())
+        .map(|submission| format!("{}: {}", submission.source, submission.reason()));
+    let skipped = skipped
+        .iter()
+        .filter(|(_, message)| SkipReason::from_message(message) != Some(SkipReason::SystemFile))
+        .map(|(file, message)| format!("{file}: {message}"));
+
+    let reasons: Vec<String> = unreadable.chain(skipped).take(MAX_REASONS).collect();
+    if reasons.is_empty() {
+        return Ungraded::Blank.to_string();
+    }
+    format!("no answer to this task could be read\n{}", reasons.join("\n"))
 }

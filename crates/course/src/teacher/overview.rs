@@ -14,11 +14,10 @@ use crate::file::CourseFile;
 use crate::homework::practice::AssignedSet;
 use crate::homework::{Assignment, Part};
 use crate::lesson::Slug;
-use crate::spreadsheet::{as_csv, cell};
-use crate::submissions::identity::Identity;
+use crate::submissions::compat::{GradeRow, from_rows};
+use crate::submissions::graded::GradedSubmission;
 use crate::submissions::roster::{RosterEntry, roster};
-use crate::submissions::row::GradeRow;
-use crate::submissions::score::{Points, Score};
+use crate::teacher::export::overview_as_csv;
 
 /// Limits the table's width: an answer can name any task, and each task becomes a column.
 const MAX_TASKS: usize = 60;
@@ -83,19 +82,17 @@ pub struct HardTask {
 }
 
 impl Mark {
-    fn of(row: &GradeRow) -> Self {
-        if row.passed {
-            if row.watched {
-                Self::AfterSolution
-            } else if row.hints.is_some_and(|hints| hints > 0) {
-                Self::WithHints
-            } else {
-                Self::Passed
-            }
-        } else if row.is_graded() {
-            Self::NotPassed
-        } else {
+    fn of(submission: &GradedSubmission) -> Self {
+        if !submission.is_graded() {
             Self::NotGraded
+        } else if !submission.passed() {
+            Self::NotPassed
+        } else if submission.watched {
+            Self::AfterSolution
+        } else if submission.hints.is_some_and(|hints| hints > 0) {
+            Self::WithHints
+        } else {
+            Self::Passed
         }
     }
 
@@ -141,15 +138,16 @@ impl Overview {
     /// were handed in. The rows' cells are not read: that needs their headers, which a
     /// [`Gradebook`](crate::Gradebook) gets.
     pub fn of(rows: &[GradeRow], assignment: Option<&Assignment>) -> Self {
-        Self::of_roster(&roster(rows, &[]), rows, assignment)
+        let graded = from_rows(rows);
+        Self::of_roster(&roster(&graded, &[]), &graded, assignment)
     }
 
     pub(super) fn of_roster(
         roster: &[RosterEntry],
-        rows: &[GradeRow],
+        rows: &[GradedSubmission],
         assignment: Option<&Assignment>,
     ) -> Self {
-        let tasks = assignment.map_or_else(|| handed_in(rows), assigned);
+        let tasks = assignment.map_or_else(|| handed_in(rows), assigned_tasks);
         let students: Vec<Student> = roster.iter().map(|own| student(own, rows, &tasks)).collect();
         let hard_task = |task| hard_task(task, &students, rows, assignment.is_some());
         let mut hurdles: Vec<HardTask> = (0..tasks.len()).filter_map(hard_task).collect();
@@ -159,48 +157,12 @@ impl Overview {
 
     /// A line for each student, for a spreadsheet that separates cells with this delimiter.
     pub fn to_csv(&self, delimiter: Option<char>) -> String {
-        students_as_csv(self, &[], &[], &[], delimiter)
+        overview_as_csv(self, delimiter)
     }
 }
 
-/// The columns `email` and `id` come last, and only if a student has either. Before them are the
-/// `notes`: each is a header with a list for each student, and becomes a column if a list is not
-/// empty. A task's cell shows the student's entry in `scores` if there is one.
-pub(super) fn students_as_csv(
-    overview: &Overview,
-    identities: &[Identity],
-    scores: &[Vec<Option<Score>>],
-    notes: &[(&str, &[Vec<String>])],
-    delimiter: Option<char>,
-) -> String {
-    let has_ids = identities.iter().any(Identity::is_unique);
-    let notes = || notes.iter().filter(|(_, lists)| lists.iter().any(|list| !list.is_empty()));
-    let own = ["name", "passed", "minutes", "hints"].into_iter();
-    let titles: Vec<String> = overview.tasks.iter().map(Task::exported_title).collect();
-    let head = own.chain(titles.iter().map(String::as_str));
-    let head = head.chain(notes().map(|(head, _)| *head));
-    let head = head.chain(["email", "id"].into_iter().filter(|_| has_ids)).map(str::to_string);
-    let line = |(place, student): (usize, &Student)| {
-        let Student { name, best, passed, minutes, hints, .. } = student;
-        let marks = best.iter().enumerate().map(|(task, best)| {
-            match scores.get(place).and_then(|scores| scores[task]) {
-                Some(score) => score.to_string(),
-                None => cell(best.map(|(_, mark)| mark.words())),
-            }
-        });
-        let own = [name.clone(), passed.to_string(), cell(*minutes), hints.to_string()];
-        let ids = identities
-            .get(place)
-            .filter(|_| has_ids)
-            .map(|identity| [identity.email.clone(), identity.id.clone()]);
-        let notes = notes().map(|(_, lists)| lists[place].join("; "));
-        own.into_iter().chain(marks).chain(notes).chain(ids.into_iter().flatten()).collect()
-    };
-    let lines = overview.students.iter().enumerate().map(line);
-    as_csv([head.collect()].into_iter().chain(lines), delimiter)
-}
-
-fn assigned(assignment: &Assignment) -> Vec<Task> {
+/// Lists the parts of an assignment that students hand in, which excludes its lessons.
+pub fn assigned_tasks(assignment: &Assignment) -> Vec<Task> {
     let task = |part: &Part| match (part.stage(), part.file()) {
         (Some(exercise), _) => {
             Some(Task { id: exercise.id.to_string(), title: exercise.heading() })
@@ -214,7 +176,7 @@ fn assigned(assignment: &Assignment) -> Vec<Task> {
     assignment.parts.iter().filter_map(task).filter(|task| seen.insert(task.id.clone())).collect()
 }
 
-fn handed_in(rows: &[GradeRow]) -> Vec<Task> {
+fn handed_in(rows: &[GradedSubmission]) -> Vec<Task> {
     let course = || {
         CHALLENGES
             .iter()
@@ -222,7 +184,7 @@ fn handed_in(rows: &[GradeRow]) -> Vec<Task> {
             .chain(EXERCISES.iter().map(|exercise| exercise.id))
     };
     let place = |id: &str| course().position(|known| known == id).unwrap_or(usize::MAX);
-    let ids = rows.iter().map(|row| &*row.challenge).filter(|id| !id.is_empty());
+    let ids = rows.iter().map(|row| &*row.task).filter(|id| !id.is_empty());
     let ids: BTreeSet<(usize, &str)> = ids.map(|id| (place(id), id)).collect();
     let task = |(_, id): (usize, &str)| {
         let known = Entry::named(id).map(|entry| entry.title().to_string());
@@ -236,61 +198,87 @@ fn handed_in(rows: &[GradeRow]) -> Vec<Task> {
     ids.into_iter().take(MAX_TASKS).map(task).collect()
 }
 
-fn student((identity, own): &RosterEntry, rows: &[GradeRow], tasks: &[Task]) -> Student {
-    let best = |task: &Task| {
-        let of_task = own.iter().filter(|place| rows[**place].challenge == task.id);
-        let marked = of_task.map(|place| (*place, Mark::of(&rows[*place])));
-        marked.min_by_key(|(place, mark)| (*mark, Reverse((Points::of(&rows[*place]), *place))))
+fn student(entry: &RosterEntry, graded: &[GradedSubmission], tasks: &[Task]) -> Student {
+    let best: Vec<_> = tasks.iter().map(|task| best_submission(entry, graded, task)).collect();
+    let counted = || best.iter().flatten().map(|(index, _)| &graded[*index]);
+    let minutes = counted().filter_map(|submission| submission.minutes).map(u64::from);
+    let is_other = |submission: &&GradedSubmission| {
+        !submission.is_blank() && tasks.iter().all(|task| task.id != submission.task)
     };
-    let best: Vec<Option<(usize, Mark)>> = tasks.iter().map(best).collect();
-    let counted = || best.iter().flatten().map(|(place, _)| &rows[*place]);
-    let is_other =
-        |row: &&GradeRow| !row.is_blank() && tasks.iter().all(|task| task.id != row.challenge);
+
     Student {
-        name: identity.name.clone(),
-        passed: counted().filter(|row| row.passed).count(),
-        minutes: counted().filter_map(|row| row.minutes).map(u64::from).reduce(|a, b| a + b),
-        hints: counted().filter_map(|row| row.hints).fold(0, usize::saturating_add),
-        others: own.iter().map(|place| &rows[*place]).filter(is_other).count(),
+        name: entry.identity.name.clone(),
+        passed: counted().filter(|submission| submission.passed()).count(),
+        minutes: minutes.reduce(u64::saturating_add),
+        hints: counted().filter_map(|submission| submission.hints).fold(0, usize::saturating_add),
+        others: entry.work(graded).filter(is_other).count(),
         best,
     }
 }
 
+/// Prefers the better mark, then the higher score, and then the later submission.
+fn best_submission(
+    entry: &RosterEntry,
+    graded: &[GradedSubmission],
+    task: &Task,
+) -> Option<(usize, Mark)> {
+    let candidates = entry.submissions.iter().filter(|index| graded[**index].task == task.id);
+    candidates.map(|&index| (index, Mark::of(&graded[index]))).min_by_key(|&(index, mark)| {
+        let correct = graded[index].score().map(|score| score.correct);
+        (mark, Reverse(correct), Reverse(index))
+    })
+}
+
+/// Returns `None` if every student passed the task without help.
 fn hard_task(
     task: usize,
     students: &[Student],
-    rows: &[GradeRow],
+    graded: &[GradedSubmission],
     is_assigned: bool,
 ) -> Option<HardTask> {
     let best: Vec<(usize, Mark)> =
         students.iter().filter_map(|student| student.best[task]).collect();
-    let with = |marks: &[Mark]| -> Vec<usize> {
-        best.iter().filter(|(_, mark)| marks.contains(mark)).map(|(place, _)| *place).collect()
+    let marked = |marks: &[Mark]| -> Vec<usize> {
+        best.iter().filter(|(_, mark)| marks.contains(mark)).map(|(index, _)| *index).collect()
     };
-    let failed = with(&[Mark::NotPassed]);
-    let helped = with(&[Mark::WithHints, Mark::AfterSolution]).len();
+    let failed = marked(&[Mark::NotPassed]);
+    let helped = marked(&[Mark::WithHints, Mark::AfterSolution]).len();
+
     // A task that few have handed in was probably not assigned.
     let was_due = is_assigned || best.len() * 2 >= students.len();
     let missing = if was_due { students.len() - best.len() } else { 0 };
-    let mut mistakes: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for place in &failed {
-        // For a program, `why` contains nodes and line numbers, which differ between students.
-        let GradeRow { mistake, why, .. } = &rows[*place];
-        mistakes.entry(if mistake.is_empty() { why } else { mistake }).or_default().push(*place);
+    if failed.len() + missing + helped == 0 {
+        return None;
     }
-    // On a tie, prefer a failed trial: it teaches more than a program that can't run.
-    let has_storm = |places: &[usize]| places.iter().any(|place| rows[*place].storm.is_some());
-    let commonest =
-        mistakes.into_iter().max_by_key(|(_, places)| (places.len(), has_storm(places)));
-    let mistake = commonest.as_ref().map(|(why, places)| (why.to_string(), places.len()));
-    let passed = || with(&[Mark::Passed, Mark::WithHints, Mark::AfterSolution]);
-    let examples = commonest.map_or_else(passed, |(_, places)| places);
-    let length = |row: &GradeRow| {
-        row.actions.or(row.storm.as_ref().map(|storm| storm.recording.actions.len()))
+
+    let (mistake, examples) = match most_common_mistake(&failed, graded) {
+        Some((mistake, examples)) => (Some((mistake.to_string(), examples.len())), examples),
+        None => (None, marked(&[Mark::Passed, Mark::WithHints, Mark::AfterSolution])),
     };
     let example =
-        examples.into_iter().min_by_key(|place| length(&rows[*place]).unwrap_or(usize::MAX));
-    let failed = failed.len();
-    let is_hard = failed + missing + helped > 0;
-    is_hard.then_some(HardTask { task, failed, missing, helped, mistake, example })
+        examples.into_iter().min_by_key(|index| run_length(&graded[*index]).unwrap_or(usize::MAX));
+    Some(HardTask { task, failed: failed.len(), missing, helped, mistake, example })
+}
+
+/// Returns the mistake along with the indexes of the submissions that made it.
+fn most_common_mistake<'a>(
+    failed: &[usize],
+    graded: &'a [GradedSubmission],
+) -> Option<(&'a str, Vec<usize>)> {
+    let mut by_mistake: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    for &index in failed {
+        let Some(failure) = graded[index].failure() else { continue };
+        let mistake = failure.mistake.as_ref().unwrap_or(&failure.reason);
+        by_mistake.entry(mistake).or_default().push(index);
+    }
+
+    // In a tie, prefer a failed trial, because it teaches more than a program that can't run.
+    by_mistake.into_iter().max_by_key(|(_, indexes)| {
+        let has_trial = indexes.iter().any(|index| graded[*index].failed_trial().is_some());
+        (indexes.len(), has_trial)
+    })
+}
+
+fn run_length(submission: &GradedSubmission) -> Option<usize> {
+    submission.actions().or_else(|| Some(submission.failed_trial()?.recording.actions.len()))
 }

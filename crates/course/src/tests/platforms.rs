@@ -1,9 +1,9 @@
 //! The student behind each answer, according to the downloads of learning platforms and forms.
 
-use super::submissions::{archive, collected, graded, link, of_text};
+use super::submissions::{archive, collected, grade, link, of_text};
 use crate::{
-    Assignment, CHALLENGES, ClassGrader, Gradebook, MAX_FORM_FIELD_CHARS, Part, Slug, Submissions,
-    grades_as_json, gradescope_results,
+    Assignment, CHALLENGES, CsvStyle, Gradebook, MAX_FORM_FIELD_CHARS, Part, PointValues, Slug,
+    SubmissionGrader, Submissions, gradescope_results, submissions_as_json,
 };
 
 const PICTURE: &str = "\u{0}PNG";
@@ -28,9 +28,9 @@ fn class(files: &[(&str, &str)]) -> Submissions {
 
 /// Each student as `name|email|id|tasks passed`.
 fn students(class: &Submissions) -> Vec<String> {
-    let rows = graded(class, &mut ClassGrader::default());
-    let gradebook = Gradebook::of(&rows, &class.columns, None);
-    let students = gradebook.students();
+    let rows = grade(class, &mut SubmissionGrader::default());
+    let gradebook = Gradebook::new(&rows, &class.columns, None, &PointValues::default());
+    let students = gradebook.students().map(|(student, record)| (student, &record.identity));
     students
         .map(|(student, it)| format!("{}|{}|{}|{}", it.name, it.email, it.id, student.passed))
         .collect()
@@ -59,9 +59,10 @@ fn moodles_numbers_tell_namesakes_apart_with_and_without_folders() {
 
     let parts = [0, 1].map(|place| Part::Known(Slug::new(CHALLENGES[place].id).unwrap()));
     let mut judge =
-        ClassGrader::of(&Assignment { parts: parts.into(), ..Assignment::default() }).unwrap();
-    let missing = graded(&class, &mut judge);
-    let missing = grades_as_json(&judge.missing(&missing), &class);
+        SubmissionGrader::of(&Assignment { parts: parts.into(), ..Assignment::default() }).unwrap();
+    let missing = grade(&class, &mut judge);
+    let missing =
+        submissions_as_json(&judge.missing(&missing), &class.columns, &PointValues::default());
     let ids: Vec<_> = missing.as_array().unwrap().iter().map(|row| &row["id"]).collect();
     assert_eq!(ids, ["102", "103"]);
 }
@@ -245,9 +246,9 @@ fn a_link_that_a_row_has_twice_is_one_answer() {
 fn uploaded_files_are_asked_for_and_join_their_rows() {
     let table = "Name,Email,File\nAda,a@x.org,https://x.sharepoint.com/a.txt\nBo,b@x.org,\n";
     let alone = class(&[("t.csv", table)]);
-    let rows = graded(&alone, &mut ClassGrader::default());
-    assert!(alone.has_uploads() && rows[0].why.contains("download"), "{rows:?}");
-    assert_eq!(rows[1].why, "nothing was handed in");
+    let rows = grade(&alone, &mut SubmissionGrader::default());
+    assert!(alone.has_uploads() && rows[0].reason().contains("download"), "{rows:?}");
+    assert_eq!(rows[1].reason(), "nothing was handed in");
     let both = class(&[("t.csv", table), ("files/a.txt", "ADA")]);
     assert_eq!(students(&both), ["Ada|a@x.org||1", "Bo|b@x.org||0"]);
 
@@ -291,7 +292,11 @@ fn a_list_of_the_class_says_nothing_was_handed_in_only_if_no_file_came() {
         Participant 101,Alex Kim,kim1@x.org\nParticipant 102,Alex Kim,kim2@x.org\n";
     let class =
         class(&[("Grades.csv", worksheet), ("Alex Kim_101_assignsubmission_file/a.txt", "ONE")]);
-    let rows = grades_as_json(&graded(&class, &mut ClassGrader::default()), &class);
+    let rows = submissions_as_json(
+        &grade(&class, &mut SubmissionGrader::default()),
+        &class.columns,
+        &PointValues::default(),
+    );
     let fields = |row| ["/email", "/why", "/columns/Identifier"].map(|it| field(row, it));
     assert_eq!(
         rows.as_array().unwrap().iter().map(fields).collect::<Vec<_>>(),
@@ -316,7 +321,12 @@ fn a_forms_name_counts_for_more_than_the_name_in_a_link() {
 fn the_students_have_the_marks_of_their_copies() {
     let gradebook = |table| {
         let class = class(&[("t.csv", table)]);
-        Gradebook::of(&graded(&class, &mut ClassGrader::default()), &class.columns, None)
+        Gradebook::new(
+            &grade(&class, &mut SubmissionGrader::default()),
+            &class.columns,
+            None,
+            &PointValues::default(),
+        )
     };
     let copied = gradebook("Name,Link\nAda,ADA\nBo,ADA\n");
     let mark = format!("{}: the same run as t.csv:2", CHALLENGES[0].id);
@@ -324,9 +334,11 @@ fn the_students_have_the_marks_of_their_copies() {
         ["/0/same_as/0", "/1/same_as/0"].map(|it| field(&copied.to_json(), it).to_string()),
         ["", &mark]
     );
-    let table = copied.to_csv(None);
+    let table = copied.to_csv(CsvStyle::default());
     assert!(table.contains(",same_as\n") && table.ends_with(&format!(",{mark}\n")), "{table}");
-    assert!(!gradebook("Name,Link\nAda,ADA\nBo,ONE\n").to_csv(None).contains("same_as"));
+    assert!(
+        !gradebook("Name,Link\nAda,ADA\nBo,ONE\n").to_csv(CsvStyle::default()).contains("same_as")
+    );
 }
 
 #[test]
@@ -363,9 +375,12 @@ fn gradescope_says_why_an_answer_could_not_be_read() {
     let assignment = Assignment { parts, ..Assignment::default() };
     let output = |file: (&str, &str)| {
         let class = class(&[file]);
-        let rows = graded(&class, &mut ClassGrader::of(&assignment).unwrap());
-        field(&gradescope_results(&rows, &class.skipped, &assignment), "/tests/0/output")
-            .to_string()
+        let rows = grade(&class, &mut SubmissionGrader::of(&assignment).unwrap());
+        field(
+            &gradescope_results(&rows, &class.skipped, &assignment, &PointValues::default()),
+            "/tests/0/output",
+        )
+        .to_string()
     };
     for (file, why) in [
         (("a.txt", &with_links("ONE")[..80]), "a.txt: this link is damaged"),

@@ -8,8 +8,8 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use crate::{
-    Answer, Assignment, CHALLENGES, Challenge, ClassGrader, GradeRow, Part, Submissions,
-    grades_as_csv, try_solution,
+    Answer, Assignment, CHALLENGES, Challenge, ClassGrader, GradeRow, GradedSubmission, Part,
+    SubmissionGrader, Submissions, grades_as_csv, try_solution,
 };
 
 /// The links of a few persons: the solution of a challenge each.
@@ -36,6 +36,12 @@ pub(super) fn of_text(name: &str, text: &str) -> Submissions {
     collected(&[(name, text.as_bytes().to_vec())])
 }
 
+pub(super) fn grade(class: &Submissions, grader: &mut SubmissionGrader) -> Vec<GradedSubmission> {
+    grader.identify(class);
+    class.answers.iter().map(|submission| grader.begin(submission).finish()).collect()
+}
+
+/// Like [`grade`], but goes through the released API.
 pub(super) fn graded(collected: &Submissions, judge: &mut ClassGrader) -> Vec<GradeRow> {
     judge.identify(collected);
     collected.answers.iter().map(|handed| judge.begin(handed).finish()).collect()

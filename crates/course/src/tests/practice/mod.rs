@@ -1,16 +1,19 @@
 //! Practice sets as homework: their links, grades, and exports.
 
+mod attempts;
+mod names;
 mod rejections;
+mod sheets;
 
 use kvorum_playground::formats::packed::unpack;
 use kvorum_practice::{Kind, Kinds, Problem, Response};
 use serde_json::json;
 
-use super::submissions::{graded, link, of_text};
+use super::submissions::{grade, link, of_text};
 use crate::{
-    ANSWER_MARK, Answer, AssignedSet, Assignment, CHALLENGES, ClassGrader, GradeRow, Gradebook,
-    Part, PracticeSubmission, Score, Slug, Solutions, Submissions, grades_as_csv, grades_as_json,
-    gradescope_results,
+    ANSWER_MARK, Answer, AssignedSet, Assignment, CHALLENGES, CsvStyle, GradeRow, Gradebook,
+    GradedSubmission, Part, PointValues, PracticeSubmission, Score, Slug, Solutions,
+    SubmissionGrader, Submissions, grades_as_csv, gradescope_results, submissions_as_json,
 };
 
 /// Eight problems about terms and messages, whose responses are easy to make wrong.
@@ -46,18 +49,27 @@ fn link_to(work: &PracticeSubmission) -> String {
     format!("#{}", work.to_answer().to_fragment())
 }
 
-fn grade_all(class: &Submissions) -> Vec<GradeRow> {
-    graded(class, &mut ClassGrader::of(&assignment()).unwrap())
+fn grade_all(class: &Submissions) -> Vec<GradedSubmission> {
+    grade(class, &mut SubmissionGrader::of(&assignment()).unwrap())
 }
 
-fn grade_links(links: &[String]) -> (Submissions, Vec<GradeRow>) {
+fn grade_links(links: &[String]) -> (Submissions, Vec<GradedSubmission>) {
     let class = of_text("class.txt", &links.join("\n"));
     let rows = grade_all(&class);
     (class, rows)
 }
 
-fn correct(row: &GradeRow) -> Option<u32> {
-    Score::of(row).map(|score| score.correct)
+/// Grades files that are given as a name and a text.
+fn gradebook_of(files: &[(&str, &str)]) -> Gradebook {
+    let mut class = Submissions::default();
+    for (name, text) in files {
+        class.add(name, text.as_bytes());
+    }
+    Gradebook::new(&grade_all(&class), &class.columns, Some(&assignment()), &PointValues::default())
+}
+
+fn correct(row: &GradedSubmission) -> Option<u32> {
+    row.score().map(|score| score.correct)
 }
 
 #[test]
@@ -85,9 +97,9 @@ fn other_submissions_have_no_practice_key() {
 fn a_teachers_challenge_may_have_an_id_with_the_reserved_prefix() {
     let own = "# Down\n# Kill a node.\n#id practice-quiz\n#chapter own\n#challenge\n\
         cluster 3 seed 4\n#: Kill n3.\n#goal n3 is down :: now n3 is down\n#solution\nkill n3\n";
-    let rows = graded(&of_text("a.txt", &link(own, "Ada")), &mut ClassGrader::default());
-    assert!(rows[0].passed && rows[0].actions == Some(1), "{rows:?}");
-    assert_eq!(Gradebook::of(&rows, &[], None).points, None);
+    let rows = grade(&of_text("a.txt", &link(own, "Ada")), &mut SubmissionGrader::default());
+    assert!(rows[0].passed() && rows[0].actions() == Some(1), "{rows:?}");
+    assert!(!Gradebook::new(&rows, &[], None, &PointValues::default()).shows_points);
 }
 
 #[test]
@@ -106,9 +118,9 @@ fn three_quarters_of_the_problems_are_needed_to_pass() {
     for (right, wrong, passed) in cases {
         let (_, rows) = grade_links(&[link_to(&work(&set(), "Ada", right, wrong))]);
         let row = &rows[0];
-        assert_eq!((correct(row), row.passed), (Some(right as u32), passed), "{row:?}");
-        assert_eq!(row.why.is_empty(), passed, "{row:?}");
-        assert_eq!(row.why == "the set wasn't finished", !passed && wrong == 0, "{row:?}");
+        assert_eq!((correct(row), row.passed()), (Some(right as u32), passed), "{row:?}");
+        assert_eq!(row.reason().is_empty(), passed, "{row:?}");
+        assert_eq!(row.reason() == "the set wasn't finished", !passed && wrong == 0, "{row:?}");
     }
 }
 
@@ -116,8 +128,8 @@ fn three_quarters_of_the_problems_are_needed_to_pass() {
 fn a_long_set_is_graded_in_slices() {
     let set = AssignedSet::new(Kinds::MIXED, 20, "").unwrap();
     let class = of_text("a.txt", &link_to(&work(&set, "Ada", 20, 0)));
-    let mut grading = ClassGrader::default().begin(&class.answers[0]);
-    let rows: Vec<_> = (0..4).map(|_| grading.go_on(500).as_ref().and_then(correct)).collect();
+    let mut grading = SubmissionGrader::default().begin(&class.answers[0]);
+    let rows: Vec<_> = (0..4).map(|_| grading.advance(500).as_ref().and_then(correct)).collect();
     assert_eq!(rows, [None, None, None, Some(20)]);
 }
 
@@ -130,8 +142,8 @@ fn the_gradebook_adds_up_each_students_best_points() {
         link_to(&work(&set(), "Bo", 6, 2)),
         link(CHALLENGES[0].text, "Cleo"),
     ]);
-    let gradebook = Gradebook::of(&rows, &[], Some(&assignment()));
-    let csv = gradebook.to_csv(None);
+    let gradebook = Gradebook::new(&rows, &[], Some(&assignment()), &PointValues::default());
+    let csv = gradebook.to_csv(CsvStyle::default());
     let lines: Vec<&str> = csv.lines().collect();
     assert!(lines[0].ends_with(",Practice: 8 mixed problems,points"), "{csv}");
     let expected = [
@@ -149,8 +161,8 @@ fn the_gradebook_adds_up_each_students_best_points() {
     );
     assert_eq!([&students[0]["points"], &students[2]["points"]], [&json!(1.63), &json!(1)]);
 
-    let missing = ClassGrader::of(&assignment()).unwrap().missing(&rows);
-    let missing: Vec<_> = missing.iter().map(|row| (&*row.name, &*row.challenge)).collect();
+    let missing = SubmissionGrader::of(&assignment()).unwrap().missing(&rows);
+    let missing: Vec<_> = missing.iter().map(|row| (&*row.name, &*row.task)).collect();
     assert_eq!(missing, [("Bo", CHALLENGES[0].id), ("Cleo", &*id)]);
 }
 
@@ -158,18 +170,21 @@ fn the_gradebook_adds_up_each_students_best_points() {
 fn the_exports_give_partial_credit_and_leave_other_parts_alone() {
     let challenge = link(CHALLENGES[0].text, "Ada");
     let (class, rows) = grade_links(&[challenge, link_to(&work(&set(), "Ada", 6, 2))]);
-    let (before, after) = (grades_as_csv(&rows[..1], &class), grades_as_csv(&rows, &class));
+    let released: Vec<_> = rows.iter().map(GradeRow::from).collect();
+    let (before, after) = (grades_as_csv(&released[..1], &class), grades_as_csv(&released, &class));
     let (before, after): (Vec<_>, Vec<_>) = (before.lines().collect(), after.lines().collect());
     assert_eq!(after[0], format!("{},correct,problems,points", before[0]));
-    assert_eq!(after[1], format!("{},,,", before[1]));
+    assert_eq!(after[1], format!("{},,,1", before[1]));
     assert!(after[2].ends_with(",6,8,0.75"), "{after:?}");
 
-    let json = grades_as_json(&rows, &class);
-    assert_eq!(json[0], json!(rows[0]));
+    let json = submissions_as_json(&rows, &class.columns, &PointValues::default());
+    let mut challenge = json!(released[0]);
+    challenge["points"] = json!(1);
+    assert_eq!(json[0], challenge);
     let fields = ["correct", "problems", "points", "passed", "storms"].map(|key| &json[1][key]);
     assert_eq!(json!(fields), json!([6, 8, 0.75, true, null]));
 
-    let results = gradescope_results(&rows, &[], &assignment());
+    let results = gradescope_results(&rows, &[], &assignment(), &PointValues::default());
     let scores = [&results["tests"][0]["score"], &results["tests"][1]["score"], &results["score"]];
     assert_eq!(json!(scores), json!([1, 0.75, 1.75]));
     assert_eq!(results["tests"][1]["output"], "class.txt:2: passed\n6 of 8 correct");
@@ -188,8 +203,8 @@ const VERSION_1_SUBMISSION: &str = "\
 
 #[test]
 fn a_submission_from_version_1_keeps_its_grade() {
-    let rows = graded(&of_text("a.txt", VERSION_1_SUBMISSION), &mut ClassGrader::default());
-    assert_eq!((&*rows[0].name, &*rows[0].challenge), ("Zoë Example", "practice-1-63-12-523478"));
-    assert_eq!(Score::of(&rows[0]), Some(Score { correct: 9, problems: 12 }), "{rows:?}");
-    assert!(rows[0].passed);
+    let rows = grade(&of_text("a.txt", VERSION_1_SUBMISSION), &mut SubmissionGrader::default());
+    assert_eq!((&*rows[0].name, &*rows[0].task), ("Zoë Example", "practice-1-63-12-523478"));
+    assert_eq!(rows[0].score(), Some(Score { correct: 9, problems: 12 }), "{rows:?}");
+    assert!(rows[0].passed());
 }

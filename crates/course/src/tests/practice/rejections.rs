@@ -5,10 +5,10 @@ use kvorum_practice::{Kind, Kinds};
 use serde_json::{Value, json};
 
 use super::{assignment, correct, grade_all, grade_links, link_to, set, work};
-use crate::tests::submissions::{collected, graded, of_text};
+use crate::tests::submissions::{collected, grade, of_text};
 use crate::{
-    ANSWER_MARK, AssignedSet, Assignment, ClassGrader, GradeRow, Gradebook, Part, Slug,
-    grades_as_json,
+    ANSWER_MARK, AssignedSet, Assignment, Gradebook, GradedSubmission, Part, PointValues, Slug,
+    SubmissionGrader, submissions_as_json,
 };
 
 /// The link to Ada's submission with six correct answers, after `edit` has changed its header.
@@ -21,17 +21,21 @@ fn edited(edit: impl Fn(&mut Value)) -> String {
 }
 
 /// Grades a link that must earn nothing, and checks that the next student is still graded.
-fn rejected(link: String) -> GradeRow {
+fn rejected(link: String) -> GradedSubmission {
     let (_, mut rows) = grade_links(&[link, link_to(&work(&set(), "Cleo", 1, 0))]);
     assert_eq!(rows.iter().map(correct).collect::<Vec<_>>(), [None, Some(1)], "{rows:?}");
-    assert!(!rows[0].passed);
-    assert_eq!(Gradebook::of(&rows, &[], Some(&assignment())).warnings().len(), 1, "{rows:?}");
+    assert!(!rows[0].passed());
+    assert_eq!(
+        Gradebook::new(&rows, &[], Some(&assignment()), &PointValues::default()).warnings().len(),
+        1,
+        "{rows:?}"
+    );
     rows.remove(0)
 }
 
 fn assert_flagged(link: String, reason: &str) {
     let row = rejected(link);
-    assert!(row.is_flagged() && row.why.contains(reason), "{row:?}");
+    assert!(row.is_flagged() && row.reason().contains(reason), "{row:?}");
 }
 
 /// The ID of [`set`] after a number in it has been replaced.
@@ -61,7 +65,7 @@ fn a_set_that_wasnt_assigned_is_flagged() {
     for (kinds, count, title) in others {
         let link = link_to(&work(&AssignedSet::new(kinds, count, title).unwrap(), "Ada", 1, 0));
         assert_flagged(link.clone(), "isn't the practice set that was assigned");
-        let without_assignment = graded(&of_text("a.txt", &link), &mut ClassGrader::default());
+        let without_assignment = grade(&of_text("a.txt", &link), &mut SubmissionGrader::default());
         assert_eq!(correct(&without_assignment[0]), Some(1));
     }
 }
@@ -103,7 +107,7 @@ fn a_damaged_submission_is_reported_as_unreadable() {
 }
 
 /// Grades a table in which each student hands in a perfect set that was solved under some name.
-fn grade_table(students: &[(&str, &str)]) -> Vec<GradeRow> {
+fn grade_table(students: &[(&str, &str)]) -> Vec<GradedSubmission> {
     let line = |(id, (listed, typed)): (usize, &(&str, &str))| {
         format!("{listed},10{id},{}\n", link_to(&work(&set(), typed, 8, 0)))
     };
@@ -120,18 +124,22 @@ fn students_who_answer_correctly_arent_marked_as_copies() {
         ("Alex Kim", "Alex Kim"),
         ("William Hart", "Bill Hart"),
     ]);
-    assert!(rows.iter().all(|row| row.passed && row.same_as.is_empty()), "{rows:?}");
+    assert!(rows.iter().all(|row| row.passed() && row.same_as.is_none()), "{rows:?}");
 }
 
 #[test]
 fn another_students_variant_is_flagged_or_marked() {
     let ada = "Ada Okafor";
     let rows = grade_table(&[("Bo Lind", ada), ("Ben Okafor", ada), (ada, ada)]);
-    let marks: Vec<_> = rows.iter().map(|row| (correct(row), &*row.same_as)).collect();
+    let marks: Vec<_> =
+        rows.iter().map(|row| (correct(row), row.same_as.as_deref().unwrap_or_default())).collect();
     assert_eq!(marks, [(None, "t.csv:4"), (Some(8), "t.csv:4"), (Some(8), "")]);
-    assert!(rows[0].why.contains("(8 of 8 correct)") && rows[0].why.contains(ada), "{rows:?}");
+    assert!(
+        rows[0].reason().contains("(8 of 8 correct)") && rows[0].reason().contains(ada),
+        "{rows:?}"
+    );
     assert_eq!(rows[1].likeness().unwrap(), "the same variant as t.csv:4");
-    let json = grades_as_json(&rows, &of_text("t.csv", ""));
+    let json = submissions_as_json(&rows, &of_text("t.csv", "").columns, &PointValues::default());
     assert_eq!([&json[0]["flagged"], &json[0]["mistake"]], [&json!(true), &Value::Null]);
 }
 
@@ -144,7 +152,7 @@ fn platforms_may_shorten_or_hide_the_name() {
         "anon_x7Kp2_901_answer.txt",
         "Participant_101_assignsubmission_file/answer.txt",
     ] {
-        let rows = graded(&collected(&[(file, link.clone())]), &mut ClassGrader::default());
-        assert!(rows[0].passed && rows[0].same_as.is_empty(), "{rows:?}");
+        let rows = grade(&collected(&[(file, link.clone())]), &mut SubmissionGrader::default());
+        assert!(rows[0].passed() && rows[0].same_as.is_none(), "{rows:?}");
     }
 }

@@ -1,0 +1,112 @@
+//! What the gradebook reports about attempts, answers, points, and late work.
+
+use kvorum_practice::{Misconception, Problem, Response};
+
+use super::{grade_links, gradebook_of, link_to, set, work};
+use crate::{Gradebook, PointValues, Points, PracticeSubmission};
+
+/// Answers the first `correct` problems of one of Ada's attempts.
+fn attempt(number: u32, correct: usize) -> String {
+    let mut submission = PracticeSubmission::for_attempt(set(), "Ada", number, Vec::new());
+    for id in submission.variant().problem_ids().into_iter().take(correct) {
+        submission.responses.push(Some(Problem::generate(id).unwrap().key().clone()));
+    }
+    link_to(&submission)
+}
+
+#[test]
+fn the_best_attempt_counts_without_a_warning() {
+    let links = [attempt(71, 2), attempt(72, 4), attempt(73, 3)].join("\n");
+    let gradebook = gradebook_of(&[("ada.txt", &links)]);
+
+    assert_eq!(gradebook.records[0].points.to_string(), "0.5");
+    assert!(gradebook.records[0].remarks[0].ends_with("the best of 3 attempts counts"));
+    assert!(gradebook.warnings().is_empty(), "{gradebook:?}");
+}
+
+#[test]
+fn changing_an_answer_causes_a_warning_but_continuing_doesnt() {
+    let unfinished = link_to(&work(&set(), "Ada", 2, 1));
+    let warnings = |later: PracticeSubmission| {
+        gradebook_of(&[("a.txt", &unfinished), ("b.txt", &link_to(&later))]).warnings()
+    };
+
+    assert!(warnings(work(&set(), "Ada", 2, 6)).is_empty());
+    let changed = warnings(work(&set(), "ADA", 3, 0));
+    assert!(changed[0].contains("b.txt: the first answers differ from those in a.txt"));
+}
+
+#[test]
+fn every_answer_is_available_for_review() {
+    let submission = work(&set(), "Ada", 1, 1);
+    let (_, graded) = grade_links(&[link_to(&submission)]);
+    let answers = &graded[0].practice().unwrap().answers;
+
+    let problems: Vec<_> = answers.iter().map(|answer| answer.problem).collect();
+    assert_eq!(problems, submission.variant().problem_ids());
+    assert_eq!([answers[0].is_correct, answers[1].is_correct], [true, false]);
+    assert_eq!([&answers[1].response, &answers[2].response], [&submission.responses[1], &None]);
+}
+
+/// Answers correctly, except that the student never updates their state when they deny a vote.
+fn keeps_term_when_denying(name: &str) -> PracticeSubmission {
+    let mut submission = work(&set(), name, 8, 0);
+    for (id, response) in submission.variant().problem_ids().iter().zip(&mut submission.responses) {
+        if let Some(Response::Vote(vote)) = response
+            && vote.vote_granted == Some(false)
+            && let Response::Vote(initial) = Problem::generate(*id).unwrap().initial_response()
+        {
+            *vote = initial;
+            vote.vote_granted = Some(false);
+        }
+    }
+    submission
+}
+
+#[test]
+fn a_misconception_counts_once_for_each_student() {
+    let names = ["Ada", "Ben", "Cleo", "Dan", "Eve", "Finn"];
+    let is_affected = |name: &&str| keeps_term_when_denying(name) != work(&set(), name, 8, 0);
+    let links = names.map(|name| link_to(&keeps_term_when_denying(name)));
+
+    let (_, graded) = grade_links(&[links.clone(), links].concat());
+    let common = Gradebook::new(&graded, &[], None, &PointValues::default()).misconceptions[0];
+    assert_eq!(common.misconception, Misconception::DenialKeepsTheTerm);
+    assert_eq!(common.students, names.into_iter().filter(is_affected).count());
+
+    let answers = &graded[common.example_submission].practice().unwrap().answers;
+    assert_eq!(answers[common.example_problem].misconception, Some(common.misconception));
+}
+
+#[test]
+fn partial_credit_is_rounded_after_it_is_weighted() {
+    let mut values = PointValues::default();
+    values.set(set().id().as_str(), "60".parse().unwrap());
+    assert_eq!(grade_links(&[attempt(1, 5)]).1[0].points(&values).to_string(), "37.5");
+}
+
+#[test]
+fn points_are_parsed_strictly() {
+    for (text, expected) in [(" 40 ", "40"), ("2,5", "2.5"), (".05", "0.05"), ("0", "0")] {
+        assert_eq!(text.parse::<Points>().unwrap().to_string(), expected);
+    }
+    for text in ["", ".", "-1", "+1", "1e3", "1,000", "1.2.3", "100001", "99999999999999999999"] {
+        assert!(text.parse::<Points>().is_err(), "{text}");
+    }
+}
+
+#[test]
+fn only_the_platform_can_mark_work_as_late() {
+    let link = attempt(1, 0);
+    let is_late = |file: &str| gradebook_of(&[(file, &link)]).records[0].is_late;
+    assert!(is_late("okaforada_LATE_11_901_a.txt") && is_late("LATE_anon_x7Kp2_text.html"));
+    assert!(!is_late("okaforada_11_901_not_LATE_a.txt") && !is_late("my_LATE_work.txt"));
+
+    for (status, expected) in [("2 hours late - Graded", true), ("Graded", false)] {
+        let worksheet = format!(
+            "Identifier,Full name,Status\nParticipant 7,Ada,Submitted for grading - {status}\n"
+        );
+        let files = [("Ada_7_assignsubmission_file/a.txt", &*link), ("grades.csv", &worksheet)];
+        assert_eq!(gradebook_of(&files).records[0].is_late, expected);
+    }
+}

@@ -1,0 +1,168 @@
+//! Students keep their points however their name is spelled, but can't use someone else's.
+
+use kvorum_determinism::rng::Rng;
+use test_support::sweep;
+use unicode_normalization::UnicodeNormalization;
+
+use super::{assignment, grade_all, gradebook_of, link_to, set, work};
+use crate::tests::submissions::of_text;
+use crate::{GradeRow, Gradebook, Overview, PointValues, same_name};
+
+/// Each person's official name, followed by other ways to type it. Nobody shares a word.
+const PEOPLE: &[&[&str]] = &[
+    &["José García", "Jose Garcia"],
+    &["Jörg Müller", "Jorg Muller", "Joerg Mueller"],
+    &["Đức Lê", "Duc Le"],
+    &["Łukasz Wałęsa", "Lukasz Walesa"],
+    &["Søren Kjær", "Soren Kjaer", "Soeren Kjaer"],
+    &["İpek Işık", "Ipek Isik"],
+    &["Günther Weiß", "Gunther Weiss"],
+    &["Seán O'Brien", "Sean O’Brien", "Sean OBrien"],
+    &["Min-jun Park", "Minjun Park"],
+    &["Ben Li", "Ｂｅｎ Ｌｉ"],
+    &["Maya Collins"],
+    &["Νίκος Λάζος", "ΝΙΚΟΣ ΛΑΖΟΣ"],
+    &["Пётр Ёлкин", "Петр Елкин"],
+    &["مُحَمَّد أَحْمَد", "محمد احمد"],
+    &["राम शर्मा"],
+    &["रीमा वर्मा"],
+    &["太郎 山田"],
+    &["민준 김"],
+];
+
+fn unanswered_set(name: &str) -> String {
+    link_to(&work(&set(), name, 0, 0))
+}
+
+fn moodle_file(name: &str, id: u32) -> String {
+    format!("{name}_{id}_assignsubmission_file/work.txt")
+}
+
+fn reencode(name: &str, rng: &mut Rng) -> String {
+    match rng.range(0..=4) {
+        0 => name.to_uppercase(),
+        1 => name.to_lowercase(),
+        2 => name.nfd().collect(),
+        3 => format!("\u{202a}{}\u{202c}", name.replace(' ', "\u{a0} ")),
+        _ => name.to_string(),
+    }
+}
+
+fn typed_name(person: &[&str], rng: &mut Rng) -> String {
+    let (given, family) = rng.pick(person).unwrap().split_once(' ').unwrap();
+    let forms = [
+        format!("{given} {family}"),
+        format!("{family}, {given}"),
+        format!("{given} Q. {family}"),
+        format!("{family}{given}"),
+        given.to_string(),
+    ];
+    reencode(rng.pick(&forms).unwrap(), rng)
+}
+
+fn platform_file(person: &[&str], id: u32, rng: &mut Rng) -> String {
+    if rng.range(0..=1) == 0 {
+        return moodle_file(&reencode(person[0], rng), id);
+    }
+
+    let (given, family) = person[0].split_once(' ').unwrap();
+    let joined = format!("{family}{given}").to_lowercase().replace(['-', '\''], "");
+    format!("{joined}_{id}_901_work.txt")
+}
+
+#[test]
+fn a_respelled_name_never_flags_its_owner_but_flags_everyone_else() {
+    for seed in 0..sweep::size(600, 20_000) {
+        let mut rng = Rng::new(seed, 0);
+        let owner = rng.pick(PEOPLE).unwrap();
+        let others: Vec<_> = PEOPLE.iter().filter(|person| *person != owner).collect();
+        let copier = rng.pick(&others).unwrap();
+
+        let typed = typed_name(owner, &mut rng);
+        let link = unanswered_set(&typed);
+        let files = [platform_file(owner, 11, &mut rng), platform_file(copier, 12, &mut rng)];
+        let mut class = of_text(&files[0], &link);
+        class.add(&files[1], link.as_bytes());
+
+        let flags: Vec<bool> = grade_all(&class).iter().map(|work| work.is_flagged()).collect();
+        assert_eq!(flags, [false, true], "seed {seed}: {typed:?} in {files:?}");
+    }
+}
+
+#[test]
+fn logins_and_names_that_lost_letters_are_recognized() {
+    for (typed, file) in [
+        ("aokafor2", moodle_file("Ada Okafor", 1)),
+        ("Jörg Müller", moodle_file("J?rg M?ller", 1)),
+        ("Đức Lê", "l_c15_question_7_904_work.txt".to_string()),
+    ] {
+        assert!(grade_all(&of_text(&file, &unanswered_set(typed)))[0].is_graded(), "{file}");
+    }
+}
+
+#[test]
+fn a_name_in_another_script_counts_with_a_warning() {
+    let link = link_to(&work(&set(), "Wang Ming", 2, 0));
+    let gradebook = gradebook_of(&[(&moodle_file("王明", 1), &link)]);
+
+    assert_eq!(gradebook.records[0].points.to_string(), "0.25");
+    assert!(gradebook.warnings()[0].contains("“Wang Ming” couldn't be verified"));
+}
+
+#[test]
+fn spellings_are_merged_unless_their_accents_conflict() {
+    for (name, other, is_same) in [
+        ("José García", "jose garcia", true),
+        ("José", "Jose\u{301}", true),
+        ("Lê Hùng", "Lê Hưng", false),
+        ("Ada Okafor", "Ben Okafor", false),
+    ] {
+        let gradebook =
+            gradebook_of(&[("a.txt", &unanswered_set(name)), ("b.txt", &unanswered_set(other))]);
+        assert_eq!(gradebook.records.len() == 1, is_same, "{name}");
+        assert_eq!(same_name(name, other), is_same, "{name}");
+    }
+}
+
+#[test]
+fn anonymous_marking_is_recognized_in_any_language() {
+    for word in ["Osallistuja", "Участник", "Người tham gia"] {
+        let mut class = of_text(&moodle_file(word, 1), &unanswered_set("Ada"));
+        class.add(&moodle_file(word, 2), unanswered_set("Ben").as_bytes());
+        let graded = grade_all(&class);
+        let gradebook = Gradebook::new(&graded, &[], Some(&assignment()), &PointValues::default());
+
+        assert!(gradebook.warnings().is_empty(), "{gradebook:?}");
+        assert_eq!(gradebook.records[1].identity.name, format!("{word} 2"));
+
+        let rows: Vec<_> = graded.iter().map(GradeRow::from).collect();
+        assert_eq!(Overview::of(&rows, Some(&assignment())), gradebook.overview);
+    }
+}
+
+#[test]
+fn two_namesakes_arent_mistaken_for_anonymous_marking() {
+    let gradebook = gradebook_of(&[
+        (&moodle_file("Alex Kim", 1), &unanswered_set("Alex Kim")),
+        (&moodle_file("Alex Kim", 2), &unanswered_set("Ben Li")),
+    ]);
+    assert_eq!([0, 1].map(|index| gradebook.records[index].flagged.len()), [0, 1]);
+}
+
+#[test]
+fn accepting_a_flagged_set_releases_its_score() {
+    let mut renamed = work(&set(), "Bill", 6, 2);
+    renamed.name = "William".to_string();
+
+    for submission in [work(&set(), "Bill", 6, 2), work(&set(), "", 6, 2), renamed] {
+        let class = of_text(&moodle_file("William Hart", 1), &link_to(&submission));
+        let mut graded = grade_all(&class).remove(0);
+        let row = GradeRow::from(&graded);
+        assert_eq!((row.passed, row.storms, &*row.mistake), (false, None, "flagged"));
+        assert_eq!(GradeRow::from(&row.to_graded()), row);
+
+        graded.accept();
+        assert!(graded.passed());
+        assert_eq!(graded.points(&PointValues::default()).to_string(), "0.75");
+    }
+}

@@ -1,0 +1,200 @@
+//! Grades one assignment as teachers receive it from different platforms.
+//!
+//! The files in `week-3` are model-written, with invented names. Most students solved the challenge
+//! and got 6 of 8 problems right, which is worth 1.75 points.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::grade_in;
+
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cli/platforms/week-3");
+
+struct Report {
+    status: Option<i32>,
+    stdout: String,
+    stderr: String,
+}
+
+fn run_in(folder: impl AsRef<Path>, arguments: &str) -> Report {
+    let arguments: Vec<&str> = arguments.split(' ').collect();
+    let (status, stdout, stderr) = grade_in(folder.as_ref(), &arguments);
+    Report { status, stdout, stderr }
+}
+
+fn grade(arguments: &str) -> Report {
+    run_in(FOLDER, &format!("--assignment assignment.txt {arguments}"))
+}
+
+impl Report {
+    fn json(&self) -> Value {
+        serde_json::from_str(&self.stdout).expect(&self.stderr)
+    }
+
+    fn column(&self, key: &str) -> Value {
+        self.json().as_array().expect("an array").iter().map(|row| row[key].clone()).collect()
+    }
+}
+
+fn points(arguments: &str) -> Value {
+    grade(&format!("--students --json {arguments}")).column("points")
+}
+
+#[test]
+fn accents_capitals_and_anonymous_marking_cost_no_points() {
+    for (file, students) in
+        [("canvas-accents.zip", 3), ("moodle-accents.zip", 3), ("moodle-anonymous.zip", 2)]
+    {
+        let report = grade(&format!("--students --json {file}"));
+        assert_eq!(report.column("points"), json!(vec![1.75; students]), "{file}");
+        assert_eq!(report.stderr, "");
+    }
+}
+
+#[test]
+fn the_teacher_can_accept_one_group_or_all_of_them() {
+    assert_eq!(points("moodle-groups.zip"), json!([1, 1]));
+    assert_eq!(points("moodle-groups.zip --accept 18"), json!([1, 1.75]));
+    assert_eq!(points("moodle-groups.zip --accept group-3"), json!([1.75, 1]));
+    assert_eq!(points("moodle-groups.zip --accept-all"), json!([1.75, 1.75]));
+}
+
+#[test]
+fn a_copy_is_flagged_even_if_the_name_is_part_of_the_copiers() {
+    let report = grade("--students --json moodle-copy.zip");
+    assert_eq!(report.column("points"), json!([1.75, 1, 1]));
+    assert!(report.stderr.contains("2 practice submissions were flagged"));
+}
+
+#[test]
+fn a_retake_of_the_same_problems_is_reported() {
+    let report = grade("--students --csv first-try.txt second-try.txt");
+    for text in [report.stdout, report.stderr] {
+        assert!(text.contains("the first answers differ from those in first-try.txt"), "{text}");
+    }
+}
+
+#[test]
+fn late_work_is_marked_and_keeps_its_points() {
+    let csv = grade("--students --csv canvas.zip").stdout;
+    for ending in [",points,email,id,late\n", ",1.5,,12,true\n", ",1.75,,11,false\n"] {
+        assert!(csv.contains(ending), "{csv}");
+    }
+}
+
+#[test]
+fn decimal_commas_are_optional() {
+    assert!(grade("--students --csv semicolons.csv").stdout.contains(";1.75;"));
+
+    let csv = grade("--students --csv --decimal-comma semicolons.csv").stdout;
+    assert!(csv.contains(";1,75;ada@example.org") && csv.contains(";1,5;"), "{csv}");
+}
+
+#[test]
+fn a_challenge_has_its_point_in_the_table_of_submissions() {
+    let csv = grade("--csv first-try.txt").stdout;
+    let last_column: Vec<_> = csv.lines().filter_map(|line| line.rsplit(',').next()).collect();
+    assert_eq!(last_column, ["points", "1", "0.75"]);
+}
+
+#[test]
+fn the_assignments_link_isnt_a_student() {
+    let arguments = "--students --json assignment.txt first-try.txt";
+    for report in [grade(arguments), run_in(FOLDER, arguments)] {
+        assert_eq!(report.column("name"), json!(["Ada Okafor"]));
+        assert!(report.stderr.contains("assignment.txt"));
+    }
+}
+
+#[test]
+fn canvas_gets_its_own_sheet_back() {
+    let expected = "Student,ID,SIS User ID,SIS Login ID,Section,Week 3 (77)\n    \
+        Points Possible,,,,,2\n\
+        \"Okafor, Ada\",11,,ada@example.org,A,1.75\n\
+        \"Li, Ben\",12,,ben@example.org,A,1.5\n";
+    for files in ["canvas.zip", "canvas.zip canvas-gradebook.csv", "semicolons.csv"] {
+        assert_eq!(grade(&format!("--sheet canvas-gradebook.csv {files}")).stdout, expected);
+    }
+}
+
+#[test]
+fn tasks_can_be_weighted_in_order_or_by_id() {
+    assert_eq!(points("first-try.txt --points 40,60"), json!([85]));
+    assert_eq!(points("first-try.txt --points quiet-election=2.5"), json!([3.25]));
+}
+
+#[test]
+fn a_mistyped_option_is_explained_instead_of_ignored() {
+    for (options, advice) in [
+        ("--points 40", "one number for each task"),
+        ("--points 1,quiet-election=2", "one number for each task"),
+        ("--points quiet=2", "The tasks are: quiet-election, practice-"),
+        ("--points 40,lots", "Enter a number"),
+        ("--accept Group", "no submission from “Group”"),
+        ("--sheet canvas-gradebook.csv --column Section", "--column:\n  Week 3 (77)"),
+        ("--sheet semicolons.csv", "isn't a Canvas gradebook"),
+    ] {
+        let report = grade(&format!("moodle-groups.zip {options}"));
+        assert_eq!((report.status, &*report.stdout), (Some(2), ""), "{options}");
+        assert!(report.stderr.contains(advice), "{}", report.stderr);
+    }
+}
+
+#[test]
+fn gradescope_flags_a_set_that_someone_else_uploaded() {
+    let set_result = |options: &str| {
+        let arguments = format!("--gradescope --assignment ../../assignment.txt {options}");
+        run_in(format!("{FOLDER}/gradescope/submission"), &arguments).json()["tests"][1].clone()
+    };
+
+    assert_eq!(set_result(".")["score"], 0);
+    assert_eq!(set_result("work.txt --accept Ada-Okafor")["score"], 0);
+
+    let accepted = set_result(". --accept tom@example.org --points 40,60");
+    assert_eq!([&accepted["score"], &accepted["max_score"]], [45, 60]);
+}
+
+#[test]
+fn gradescope_trusts_only_its_own_metadata() {
+    let root = tempfile::tempdir().unwrap();
+    let root = root.path();
+    let upload = "submission/submission/anon_x7Kp2_901_work.txt";
+    fs::create_dir_all(root.join("submission/submission")).unwrap();
+    fs::copy(format!("{FOLDER}/first-try.txt"), root.join(upload)).unwrap();
+    fs::copy(format!("{FOLDER}/assignment.txt"), root.join("assignment.txt")).unwrap();
+    let forged = r#"{"users": [{"name": "Ada Okafor"}]}"#;
+    fs::write(root.join("submission/submission_metadata.json"), forged).unwrap();
+
+    let grade_with = |metadata: &str| {
+        fs::write(root.join("submission_metadata.json"), metadata).unwrap();
+        run_in(root, &format!("--gradescope --assignment assignment.txt {upload}"))
+    };
+    let group = r#"{"users": [{"name": "Tom Park"}, {"name": "Adá OKAFOR"}]}"#;
+    assert_eq!(grade_with(group).json()["score"], 1.75);
+    assert_eq!(grade_with(r#"{"users": [{"name": "Tom Park"}]}"#).json()["score"], 1);
+    assert_eq!(grade_with("{").status, Some(2));
+}
+
+#[test]
+fn submissions_from_23269a36_keep_their_grades() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/23269a36");
+    let recorded = |name: &str| fs::read_to_string(folder.join(name)).unwrap();
+    let regrade = |options: &str| {
+        let files = "--assignment assignment.link.txt answers-zoe.txt answer-sam.txt";
+        run_in(&folder, &format!("{options} {files}"))
+    };
+
+    assert_eq!(regrade("--students --csv").stdout, recorded("grades-by-student.csv"));
+    assert_eq!(regrade("--students --json").stdout, recorded("grades-by-student.json"));
+
+    // That release left out the points for challenges.
+    let mut expected: Value = serde_json::from_str(&recorded("grades.json")).unwrap();
+    expected[1]["points"] = json!(1);
+    expected[3]["points"] = json!(0);
+    assert_eq!(regrade("--json").json(), expected);
+
+    let expected = recorded("grades.csv").replacen(",\n", ",1\n", 1).replacen(",\n", ",0\n", 1);
+    assert_eq!(regrade("--csv").stdout, expected);
+}
