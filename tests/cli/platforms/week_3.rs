@@ -106,6 +106,8 @@ fn the_assignments_link_isnt_a_student() {
         assert_eq!(report.column("name"), json!(["Ada Okafor"]));
         assert!(report.stderr.contains("assignment.txt"));
     }
+
+    assert!(!grade("--students --csv .").stdout.contains("assignment.txt"));
 }
 
 #[test]
@@ -187,7 +189,8 @@ fn submissions_from_23269a36_keep_their_grades() {
     };
 
     assert_eq!(regrade("--students --csv").stdout, recorded("grades-by-student.csv"));
-    assert_eq!(regrade("--students --json").stdout, recorded("grades-by-student.json"));
+    let students: Value = serde_json::from_str(&recorded("grades-by-student.json")).unwrap();
+    assert_eq!(regrade("--students --json").json(), students);
 
     // That release left out the points for challenges.
     let mut expected: Value = serde_json::from_str(&recorded("grades.json")).unwrap();

@@ -183,7 +183,7 @@ fn format_grades(
 
 impl GradingJob {
     fn load(args: &GradeArgs) -> Result<Self, String> {
-        let (class, mut assignment) = sources::collect(&args.answers, args.assignment.is_none())?;
+        let (class, mut assignment) = sources::collect(&args.answers, args.assignment.as_deref())?;
         if let Some(source) = &args.assignment {
             assignment =
                 Some(read_assignment(source).map_err(|error| format!("{source}: {error}"))?);

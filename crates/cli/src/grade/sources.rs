@@ -15,10 +15,10 @@ pub(super) fn is_link(source: &str) -> bool {
     [ANSWER_MARK, ASSIGNMENT_MARK].iter().any(|mark| source.contains(mark))
 }
 
-/// The answers, and with `seeks_assignment` the assignment of a handout among them.
+/// Reads the submissions. If the teacher didn't choose an assignment, this also looks for one.
 pub(super) fn collect(
     sources: &[String],
-    seeks_assignment: bool,
+    chosen_assignment: Option<&str>,
 ) -> Result<(Submissions, Option<Assignment>), String> {
     let (mut collected, mut handouts) = (Submissions::default(), Handouts::default());
     for (number, source) in (1..).zip(sources) {
@@ -35,17 +35,15 @@ pub(super) fn collect(
                 collected.skipped.push((name, "it is too large to grade".to_string()));
                 continue;
             };
-            // A deeper folder is a student's.
-            let is_on_top = path == source || path.parent() == Some(source);
-            let text = (is_on_top && !Submissions::is_archive(&bytes)).then(|| decode(&bytes).0);
-            match text.filter(|text| is_handout(text) || Handouts::is_assignment_link(text)) {
+
+            match assignment_text(&bytes, &path, source, chosen_assignment) {
                 Some(text) => handouts.add(&name, &text, &mut collected),
                 None => collected.add(&name, &bytes),
             }
         }
     }
 
-    let assignment = if seeks_assignment {
+    let assignment = if chosen_assignment.is_none() {
         handouts.choose(&mut collected)
     } else {
         handouts.skip_all(&mut collected);
@@ -53,6 +51,33 @@ pub(super) fn collect(
     };
     collected.complete();
     Ok((collected, assignment))
+}
+
+/// Returns a file's text if it may be the teacher's assignment. `source` is the argument that led
+/// to the file. Students also hand in the assignment by mistake, and they should still get a row.
+fn assignment_text(
+    bytes: &[u8],
+    path: &Path,
+    source: &Path,
+    chosen_assignment: Option<&str>,
+) -> Option<String> {
+    if Submissions::is_archive(bytes) {
+        return None;
+    }
+    let (text, _) = decode(bytes);
+
+    let is_chosen = chosen_assignment.is_some_and(|chosen| is_same_file(path, Path::new(chosen)));
+    let is_candidate = if path == source || is_chosen {
+        is_handout(&text) || Handouts::is_assignment_link(&text)
+    } else {
+        // A deeper folder belongs to a student.
+        chosen_assignment.is_none() && path.parent() == Some(source) && is_handout(&text)
+    };
+    if is_candidate { Some(text.into_owned()) } else { None }
+}
+
+fn is_same_file(path: &Path, other: &Path) -> bool {
+    matches!((path.canonicalize(), other.canonicalize()), (Ok(path), Ok(other)) if path == other)
 }
 
 /// The file itself, or all files below a folder.

@@ -227,15 +227,15 @@ fn word_groups(words: &[String]) -> impl Iterator<Item = &[String]> {
     (1..=MAX_JOINED_WORDS).flat_map(|length| words.windows(length))
 }
 
-/// Lists the ways to write a group as one word, with its last word at either end.
+/// Lists the ways to write a group as one word. The family name may have moved to the front.
 fn group_spellings(group: &[String]) -> Vec<String> {
     if group.iter().all(|word| is_initial(word)) {
         return Vec::new();
     }
 
-    let mut family_name_first = group.to_vec();
-    family_name_first.rotate_right(1);
-    [spellings(&group.concat()), spellings(&family_name_first.concat())].concat()
+    (0..group.len())
+        .flat_map(|split| spellings(&(group[split..].concat() + &group[..split].concat())))
+        .collect()
 }
 
 /// Finds the words that both names have, even if one writes "Min-jun" and the other "Minjun".

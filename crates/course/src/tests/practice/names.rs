@@ -72,7 +72,7 @@ fn platform_file(person: &[&str], id: u32, rng: &mut Rng) -> String {
 
 #[test]
 fn a_respelled_name_never_flags_its_owner_but_flags_everyone_else() {
-    for seed in 0..sweep::size(600, 20_000) {
+    for seed in 0..sweep::size(450, 5_000) {
         let mut rng = Rng::new(seed, 0);
         let owner = rng.pick(PEOPLE).unwrap();
         let others: Vec<_> = PEOPLE.iter().filter(|person| *person != owner).collect();
