@@ -17,6 +17,7 @@
 //! - [`formats`] turns runs into files, links, and exports.
 
 mod accessors;
+pub mod demonstrations;
 pub mod director;
 mod exportable;
 pub mod formats;

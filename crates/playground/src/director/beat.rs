@@ -74,11 +74,25 @@ pub enum BeatKind {
     /// Some nodes are cut off from the majority.
     Minority,
     NoMajority,
+    /// A leader is cut off and doesn't know that it has been replaced.
+    TwoLeaders,
+    /// There's no majority and no pre-vote, so every failed election uses up a term.
+    TermsRising,
 
     Elected,
     Committed,
     /// A node has removed an uncommitted entry from its log.
     Discarded,
+    /// Like `Discarded`, but the client's retry has put the same request into another entry.
+    Superseded,
+    /// A write has reached every node on the minority's side of a partition.
+    MinorityWrite,
+    /// A leader has crashed with the only copy of a write.
+    UnreplicatedWrite,
+    /// A client has moved on from the minority's side of a partition to the majority's.
+    RetryAcrossSplit,
+    /// Check-quorum has made a leader step down.
+    SteppedDown,
     /// A node has learned of a later term.
     Follows,
     /// A client has stopped waiting for an answer.
@@ -103,13 +117,13 @@ pub enum BeatKind {
     CaughtUp,
     Cut,
     Healed,
+    /// Pre-vote or check-quorum was turned on or off.
+    ExtensionSwitched,
     /// A fault or an answer that has no story, in the words of the event log.
     Event,
     /// Feedback on the user's last input.
     Remark,
 
-    /// A leader has lost its majority.
-    SteppedDown,
     /// A step of the protocol that has no story, in the words of the event log.
     Step,
 }
@@ -148,10 +162,17 @@ impl BeatKind {
             | Self::Heartbeats
             | Self::Workload
             | Self::Minority
+            | Self::TwoLeaders
+            | Self::TermsRising
             | Self::NoMajority => Rank::Situation,
             Self::Elected
             | Self::Committed
             | Self::Discarded
+            | Self::Superseded
+            | Self::MinorityWrite
+            | Self::UnreplicatedWrite
+            | Self::RetryAcrossSplit
+            | Self::SteppedDown
             | Self::Follows
             | Self::GaveUp
             | Self::LeaderDied
@@ -167,9 +188,10 @@ impl BeatKind {
             | Self::CaughtUp
             | Self::Cut
             | Self::Healed
+            | Self::ExtensionSwitched
             | Self::Event
             | Self::Remark => Rank::Event,
-            Self::SteppedDown | Self::Step => Rank::Step,
+            Self::Step => Rank::Step,
         }
     }
 
@@ -181,8 +203,26 @@ impl BeatKind {
 
     /// Whether it is the result of a story, which stays longer than other beats.
     pub(super) fn is_result(self) -> bool {
-        use BeatKind::{Changed, Discarded, GaveUp, Read, Saved, Violation};
-        matches!(self, Saved | Read | Changed | Discarded | GaveUp | Violation)
+        use BeatKind::{Changed, Discarded, GaveUp, Read, Saved, Superseded, Violation};
+        matches!(self, Saved | Read | Changed | Discarded | Superseded | GaveUp | Violation)
+    }
+
+    /// Whether the picture would otherwise move on before the caption has been read.
+    pub(super) fn needs_slow_motion(self) -> bool {
+        matches!(
+            self,
+            Self::Committed
+                | Self::Discarded
+                | Self::Superseded
+                | Self::UnreplicatedWrite
+                | Self::RetryAcrossSplit
+                | Self::Breach
+        )
+    }
+
+    /// Whether the state lasts until the user acts, which makes its caption worth repeating.
+    pub(super) fn is_lasting_problem(self) -> bool {
+        matches!(self, Self::NoMajority | Self::TermsRising | Self::TwoLeaders | Self::AwaitsWrite)
     }
 }
 
@@ -191,6 +231,7 @@ impl Beat {
         use BeatKind::{CaughtUp, Changed, Committed, Discarded, NoOp, Read, Replicating, Saved};
         let about = match kind {
             Replicating | Discarded | NoOp => About::Log,
+            BeatKind::Superseded | BeatKind::MinorityWrite => About::Log,
             Committed | Saved | Read | Changed | CaughtUp => About::Commit,
             _ => About::Role,
         };

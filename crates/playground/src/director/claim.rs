@@ -12,6 +12,8 @@ use super::{quorum, requests};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Claim {
     Leads(NodeId),
+    /// The node considers itself the leader, even if a later term has another one.
+    ActsAsLeader(NodeId),
     DoesNotLead(NodeId),
     Campaigns(NodeId),
     /// The node is running and is still in this term.
@@ -44,6 +46,9 @@ impl Claim {
     pub(super) fn holds(self, cluster: &Cluster) -> bool {
         match self {
             Self::Leads(node) => cluster.leader() == Some(node),
+            Self::ActsAsLeader(id) => {
+                cluster.running_nodes().any(|node| node.id() == id && node.is_leader())
+            }
             Self::DoesNotLead(node) => cluster.leader() != Some(node),
             Self::Campaigns(id) => {
                 cluster.running_nodes().any(|node| node.id() == id && node.tally().is_some())
@@ -59,7 +64,7 @@ impl Claim {
             Self::Status(node, status) => cluster.server(node).map(Server::status) == status,
             Self::Running(count) => cluster.running_nodes().count() == count,
             Self::Voters(count) => cluster.members().voters().len() == count,
-            Self::HasCuts(has_cuts) => cluster.network().cuts().next().is_some() == has_cuts,
+            Self::HasCuts(has_cuts) => quorum::has_cuts(cluster) == has_cuts,
             Self::HasEmptyLog(id) => cluster
                 .running_nodes()
                 .any(|node| node.id() == id && node.log().last_index().is_none()),

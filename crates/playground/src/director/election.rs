@@ -101,6 +101,11 @@ impl Election {
                 )
                 .claiming(Claim::Leaderless)
             }
+            Phase::Waiting if cluster.leader().is_some() => general(
+                BeatKind::NoLeader,
+                "The nodes that can't hear the leader wait for their election timers to run out.",
+            )
+            .claiming(Claim::Leaderless),
             Phase::Waiting => general(
                 BeatKind::NoLeader,
                 "Without heartbeats from a leader, the election timers run down.",
@@ -166,7 +171,7 @@ impl Election {
 }
 
 /// The term in which a node is a candidate. A pre-vote doesn't count.
-fn candidate_term(node: &Node) -> Option<Term> {
+pub(super) fn candidate_term(node: &Node) -> Option<Term> {
     let is_candidate = matches!(node.role(), Role::Candidate(state) if !state.is_pre_vote());
     is_candidate.then(|| node.current_term())
 }

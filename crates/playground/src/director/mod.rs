@@ -4,9 +4,9 @@
 //! kinds:
 //!
 //! - Beats that report an event are queued and shown in turn. They come from `story.rs`,
-//!   `outcomes.rs`, `summary.rs`, and `breach.rs`.
+//!   `outcomes.rs`, `stranded.rs`, `summary.rs`, and `breach.rs`.
 //! - Beats that describe the current state fill the gaps between events. They come from
-//!   `situation.rs`, `election.rs`, and `requests.rs`.
+//!   `situation.rs`, `election.rs`, `extensions.rs`, and `requests.rs`.
 //!
 //! A beat is dropped if it's no longer true. Each beat also carries a typed subject, which tells
 //! the app what to highlight.
@@ -14,6 +14,7 @@
 //! At the *Auto* speed setting, `pace.rs` slows down for important moments and skips ahead when the
 //! nodes are only waiting for a timer. `tally.rs` tracks progress toward a majority, `reasons.rs`
 //! provides the explanations for the *Why?* button, and `path.rs` suggests what to try next.
+//! During a demonstration, `guidance.rs` makes those suggestions instead.
 //!
 //! The director never modifies the run, so the same events occur at every speed. It keeps track of
 //! how much real time has passed during playback and chooses a speed for each millisecond. As a
@@ -25,7 +26,10 @@ mod beat;
 mod breach;
 mod claim;
 mod cut;
+mod demonstration;
 mod election;
+mod extensions;
+mod guidance;
 mod opening;
 mod outcomes;
 mod pace;
@@ -37,6 +41,7 @@ mod requests;
 mod situation;
 mod stale;
 mod story;
+mod stranded;
 mod subject;
 mod summary;
 mod tally;
@@ -64,6 +69,10 @@ pub(crate) use self::quorum::reaches;
 pub(crate) use self::situation::no_majority;
 pub use beat::{Beat, BeatKind};
 pub use cut::partition;
+pub use demonstration::{Demonstration, Guidance};
+pub use extensions::Extension;
+pub(crate) use extensions::differs_only_in_extensions;
+pub(crate) use guidance::Guide;
 pub use opening::seed_with_one_candidate;
 pub(crate) use pace::TICK;
 pub use path::Suggestion;
@@ -114,10 +123,19 @@ pub struct Scene<'a> {
 impl<'a> Scene<'a> {
     /// The cluster, if it keeps Raft's promises.
     fn raft(self) -> Option<&'a Cluster> {
-        self.cluster.filter(|cluster| !cluster.has_programs() && !cluster.is_modified())
+        let cluster = self.cluster.filter(|cluster| !cluster.has_programs())?;
+        if !cluster.is_modified() {
+            return Some(cluster);
+        }
+
+        // A comparison is about what goes wrong without a rule, which the event log shows best.
+        (self.compared.is_none() && differs_only_in_extensions(cluster)).then_some(cluster)
     }
 
     fn is_true(self, beat: &Beat) -> bool {
+        if beat.kind == BeatKind::Paused && self.is_playing {
+            return false;
+        }
         self.cluster.is_none_or(|cluster| beat.claims.iter().all(|claim| claim.holds(cluster)))
     }
 }
@@ -141,6 +159,8 @@ pub struct Director {
     election: Election,
     /// The kinds of beats that were shown since the last jump. A repeated story is quicker.
     told: Vec<BeatKind>,
+    /// The classic demonstrations that were started since the last jump.
+    demonstrated: Vec<Demonstration>,
     /// The last stuck request that was explained.
     explained: Option<u64>,
     /// The majority that was reached last, and when.
@@ -203,6 +223,11 @@ impl Director {
         self.previous = None;
     }
 
+    /// Keeps *Try next* from offering this demonstration again.
+    pub(crate) fn note_demonstration(&mut self, demonstration: Demonstration) {
+        self.demonstrated.push(demonstration.classic());
+    }
+
     /// Shows feedback on the user's last input at once.
     pub(crate) fn say(&mut self, scene: Scene<'_>, text: String) {
         self.read(scene);
@@ -238,7 +263,9 @@ impl Director {
         nodes: &[Rc<NodeView>],
         accepts_writes: bool,
     ) -> Option<Suggestion> {
-        let path = Path { view, nodes, progress: self.progress, accepts_writes };
+        let leader_awaits_write = self.situation.leader_awaits_write;
+        let path =
+            Path { view, nodes, progress: self.progress, accepts_writes, leader_awaits_write };
         path.next(view.clock.playing && self.is_telling())
     }
 
@@ -273,10 +300,8 @@ impl Director {
         }
         let is_slow = match unread {
             Some(BeatKind::Elected) => !is_lesson_waiting || self.age < LESSON_SLOW_MOTION_TIME,
-            Some(BeatKind::Committed | BeatKind::Discarded | BeatKind::Breach) => {
-                !is_lesson_waiting
-            }
-            _ => false,
+            Some(kind) => kind.needs_slow_motion() && !is_lesson_waiting,
+            None => false,
         };
         let is_first_write = self.is_first_write();
         let scale = self.pace.tick(cluster, is_lesson_waiting, is_slow, is_first_write);
@@ -331,11 +356,13 @@ impl Director {
             known.kind == beat.kind
                 && match beat.kind {
                     BeatKind::Follows => true,
-                    BeatKind::Discarded => known.entry == beat.entry,
+                    BeatKind::Discarded => known.reads_like(&beat),
                     _ => rank == Rank::Point && *known == beat,
                 }
         };
-        let is_quick_write = beat.kind == BeatKind::Committed && !self.is_first_write();
+        let is_quick_write = beat.kind == BeatKind::Committed
+            && !self.is_first_write()
+            && !self.progress.is_last_write_from_demo;
         let discarded = self.beat().filter(|known| known.kind == BeatKind::Discarded);
         if is_quick_write
             || self.unread().or(discarded).into_iter().chain(&self.waiting).any(repeats)
@@ -392,13 +419,17 @@ impl Director {
         let is_due = |idle: &&Beat| match shown {
             Some(_) if self.awaits_first_heartbeat() && idle.kind != BeatKind::NoOp => false,
             Some(shown) if shown.kind.rank() > Rank::Step && shown.kind != BeatKind::Remark => {
-                !self.told.contains(&idle.kind)
+                (idle.kind.is_lasting_problem() || !self.told.contains(&idle.kind))
                     && (!shown.kind.is_result() || self.age >= RESULT_TIME)
             }
             _ => true,
         };
-        // While an answer is on its way, the sentence stays.
-        let rest = idle.as_ref().and_then(|idle| stuck.as_ref().or(Some(idle).filter(is_due)));
+        let rest = match idle {
+            // While an answer is on its way, the sentence stays.
+            None => None,
+            Some(idle) if stuck.is_some() && idle.kind != BeatKind::TwoLeaders => stuck.as_ref(),
+            Some(idle) => Some(idle).filter(is_due),
+        };
         unexplained.or(progress.as_ref()).or(rest)
     }
 

@@ -9,10 +9,10 @@ use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 use kvorum_raft::{Change, Index, Node, NodeId, Position, QuorumCount, majority};
 use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId};
 
-use super::beat::{Beat, BeatKind};
+use super::beat::{Beat, BeatKind, names};
 use super::claim::Claim;
 use super::quorum;
-use super::requests::{is_failure, is_in_a_log, subject};
+use super::requests::{has_entry, is_failure, is_in_a_log, subject};
 
 /// The number of requests that are remembered.
 const MAX_RECORDS: usize = 32;
@@ -26,11 +26,62 @@ pub(super) struct Outcomes(VecDeque<Record>);
 struct Record {
     id: RequestId,
     operation: Operation,
-    /// The entry of its latest attempt.
-    entry: Option<Position>,
+    /// The entries that its attempts have created, the oldest first.
+    entries: Vec<Position>,
+    /// The nodes that have overwritten one of those entries, in ascending order.
+    overwritten_by: Vec<NodeId>,
     /// The entry that was applied, which may belong to an earlier attempt.
     applied: Option<Position>,
     is_retried: bool,
+}
+
+impl Record {
+    fn latest_entry(&self) -> Option<Position> {
+        self.entries.last().copied()
+    }
+
+    /// The entry in which this request lives on after `lost` was overwritten.
+    fn surviving_entry(&self, cluster: &Cluster, lost: Position) -> Option<Position> {
+        let mut retries = self.entries.iter().copied().filter(|entry| entry.term > lost.term);
+        self.applied.or_else(|| retries.find(|entry| is_in_a_log(cluster, *entry)))
+    }
+
+    /// The caption for `nodes`, which have replaced this request's `entry` with those of `leader`.
+    fn describe_overwrite(
+        &self,
+        cluster: &Cluster,
+        entry: Position,
+        nodes: &[NodeId],
+        leader: NodeId,
+    ) -> Beat {
+        let main_node = nodes.first().copied();
+        let write = subject(&self.operation);
+        let nodes_replace = match nodes {
+            [node] => format!("{node} replaces"),
+            [_, _] => format!("{} replace", names(nodes)),
+            _ => format!("{} nodes replace", nodes.len()),
+        };
+
+        if let Some(survivor) = self.surviving_entry(cluster, entry) {
+            let text = format!(
+                "{nodes_replace} entry {}, an uncommitted attempt at {write}. The client's retry \
+                 is entry {}.",
+                entry.index, survivor.index
+            );
+            return Beat::new(BeatKind::Superseded, main_node, text).with_entry(Some(survivor));
+        }
+
+        let mut pending = cluster.request_traces();
+        let is_retrying =
+            pending.any(|request| request.id == self.id && request.client != ClientId::ONCE);
+        let outcome = if is_retrying {
+            "The client is still retrying."
+        } else {
+            "It was never committed, so no acknowledged write is lost."
+        };
+        let text = format!("{nodes_replace} {write} with {leader}'s entries. {outcome}");
+        Beat::new(BeatKind::Discarded, main_node, text).with_nodes([leader]).with_entry(Some(entry))
+    }
 }
 
 impl Outcomes {
@@ -40,7 +91,8 @@ impl Outcomes {
             let record = Record {
                 id,
                 operation: operation.clone(),
-                entry: None,
+                entries: Vec::new(),
+                overwritten_by: Vec::new(),
                 applied: None,
                 is_retried: false,
             };
@@ -49,8 +101,8 @@ impl Outcomes {
         let Some(record) = self.0.iter_mut().find(|record| record.id == id) else { return };
         record.is_retried |= is_failure(hop);
         if let Hop::Appended { position, .. } = hop {
-            record.is_retried |= record.entry.is_some();
-            record.entry = Some(position);
+            record.is_retried |= !record.entries.is_empty();
+            record.entries.push(position);
         }
         if let Hop::Committed { position, .. } | Hop::Repeated { position, .. } = hop {
             record.applied = Some(position);
@@ -61,34 +113,48 @@ impl Outcomes {
         self.0.iter().find(|record| record.id == id)
     }
 
-    /// The beat for a node that has removed these entries, if one of them is a manual request.
+    /// Among the entries that a node has just removed, finds one from the latest manual request.
     #[inline(never)]
-    pub(super) fn discarded(
+    pub(super) fn find_overwritten(
         &self,
         cluster: &Cluster,
         node: NodeId,
         removed: RangeInclusive<Index>,
-    ) -> Option<Beat> {
+    ) -> Option<Position> {
         let log = cluster.server(node)?.node()?.log();
         let is_removed = |entry: Position| {
             removed.contains(&entry.index)
                 && log.term_at(*removed.start()).is_some_and(|term| term > entry.term)
         };
-        let record = self.0.iter().rfind(|record| record.entry.is_some_and(is_removed))?;
-        let winner = || {
-            let key = record.operation.key()?;
-            let value = cluster.server(cluster.leader()?)?.store()?.get(key)?;
-            Some(format!(" `{key} = {}` remains.", Word(value.as_str())))
-        };
-        let sequel = if cluster.request_traces().any(|request| request.id == record.id) {
-            " The client is still retrying.".to_string()
-        } else {
-            winner().unwrap_or_default()
-        };
-        let lost = noun_phrase(&record.operation);
-        let text = format!("{lost} was never committed, so it's discarded.{sequel}");
-        let beat = Beat::new(BeatKind::Discarded, Some(node), text);
-        Some(beat.with_entry(record.entry).with_request(record.id))
+        let mut entries = self.0.iter().rev().flat_map(|record| record.entries.iter().copied());
+        entries.find(|entry| is_removed(*entry))
+    }
+
+    /// The beat for a node that has overwritten `entry`. Returns `None` if other nodes are about to
+    /// do the same, so that a single caption can name them all.
+    #[inline(never)]
+    pub(super) fn overwritten(
+        &mut self,
+        cluster: &Cluster,
+        node: NodeId,
+        entry: Position,
+    ) -> Option<Beat> {
+        let record = self.0.iter_mut().find(|record| record.entries.contains(&entry))?;
+        if let Err(index) = record.overwritten_by.binary_search(&node) {
+            record.overwritten_by.insert(index, node);
+        }
+
+        let leader = cluster.server(node)?.node()?.leader()?;
+        let mut holders = cluster.servers().filter(|server| has_entry(server, entry));
+        if holders.any(|holder| quorum::reaches(cluster, leader, holder.id())) {
+            return None;
+        }
+
+        // In a fast run, several nodes overwrite the entry within one frame. The names are kept, so
+        // that the last of those captions is complete.
+        let nodes = record.overwritten_by.clone();
+        let beat = record.describe_overwrite(cluster, entry, &nodes, leader);
+        Some(beat.with_nodes(nodes).with_request(record.id))
     }
 
     /// The beat for the end of a request.
@@ -125,8 +191,11 @@ impl Outcomes {
             }
         };
         let entry = record.and_then(|record| match beat.kind {
-            BeatKind::Saved => record.applied.or(record.entry),
-            _ => record.applied.or(record.entry).filter(|entry| is_in_a_log(cluster, *entry)),
+            BeatKind::Saved => record.applied.or(record.latest_entry()),
+            _ => record
+                .applied
+                .or(record.latest_entry())
+                .filter(|entry| is_in_a_log(cluster, *entry)),
         });
         beat.with_entry(entry).with_request(id)
     }
@@ -216,8 +285,9 @@ fn prospect(cluster: &Cluster, record: Option<&Record>) -> &'static str {
     let is_missing_from_leader = |entry: Position| {
         quorum::working_leader(cluster).is_some_and(|leader| !leader.log().contains(Some(entry)))
     };
-    match record.and_then(|record| record.entry) {
-        _ if is_read && quorum::working_leader(cluster).is_some_and(Node::awaits_write) => {
+    let is_write = record.is_none_or(|record| matches!(record.operation, Operation::Write(_)));
+    match record.and_then(Record::latest_entry) {
+        None if !is_write && quorum::working_leader(cluster).is_some_and(Node::awaits_write) => {
             " because the leader has yet to commit a write in its term."
         }
         _ if is_read => ", so the client gave up.",

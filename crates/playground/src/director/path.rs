@@ -7,13 +7,16 @@
 
 use std::rc::Rc;
 
-use kvorum_raft::NodeId;
-use kvorum_raft::store::{Command, Key, Value};
+use kvorum_raft::store::{ClientId, Command, Key, Value};
+use kvorum_raft::{NodeId, Note, StepDown};
 use kvorum_sim::cluster::{Action, Consistency, FactKind, Fault, Hop, MAX_NODES, Operation, YOU};
 
 use super::beat::names;
 use super::cut::{is_voter, partition};
 use crate::view::{Membership, NodeView, Status, View};
+
+/// The key that the suggested requests use.
+const CITY_KEY: &str = "city";
 
 /// The values of the suggested writes, in their order.
 const CITIES: [&str; 6] = ["Oslo", "Rome", "Lima", "Cairo", "Tokyo", "Quito"];
@@ -36,13 +39,28 @@ pub(super) struct Progress {
     has_read: bool,
     has_added: bool,
     has_written_since_kill: bool,
+    pub(super) has_written: bool,
+    pub(super) is_last_write_from_demo: bool,
+    /// Whether a demonstration has written the key, and nobody has read the result yet.
+    pub(super) has_unread_demo_write: bool,
+    /// Present while the latest fault is a partition.
+    pub(super) split: Option<Split>,
+}
+
+/// The departures from the textbook that have occurred during a partition.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Split {
+    pub(super) has_deposed_leader: bool,
+    pub(super) has_retry: bool,
 }
 
 impl Progress {
     pub(super) fn note(&mut self, fact: &FactKind) {
+        self.note_split(fact);
         match fact {
             FactKind::Request {
-                operation: Operation::Write(Command::Set { value, .. }),
+                client,
+                operation: Operation::Write(Command::Set { key, value }),
                 hop: Hop::Sent { attempt: 1, .. },
                 ..
             } => {
@@ -50,16 +68,51 @@ impl Progress {
                     self.next_city = city + 1;
                 }
                 self.has_written_since_kill = true;
+                self.has_written = true;
+                self.is_last_write_from_demo =
+                    *client == ClientId::ONCE && key.as_str() == CITY_KEY;
+                if self.is_last_write_from_demo {
+                    self.has_unread_demo_write = true;
+                }
             }
             FactKind::Fault(Fault::Killed { .. }) => {
                 self.has_killed = true;
                 self.has_written_since_kill = false;
             }
-            FactKind::Request { operation: Operation::Read { .. }, .. } => self.has_read = true,
+            FactKind::Request { operation: Operation::Read { .. }, .. } => {
+                self.has_read = true;
+                self.has_unread_demo_write = false;
+            }
+            // An earlier read didn't show the final result.
+            FactKind::Server(_, Note::Truncated { .. }) if self.is_last_write_from_demo => {
+                self.has_unread_demo_write = true;
+            }
             FactKind::Started(_) => self.has_added = true,
             FactKind::Fault(Fault::Healed) => self.has_healed = true,
             _ => {}
         }
+    }
+
+    fn note_split(&mut self, fact: &FactKind) {
+        match (fact, &mut self.split) {
+            (FactKind::Fault(Fault::Partitioned(_)), split) => *split = Some(Split::default()),
+            (FactKind::Fault(_), split) => *split = None,
+            (
+                FactKind::Server(_, Note::SteppedDown { why: StepDown::NoQuorum, .. }),
+                Some(split),
+            ) => {
+                split.has_deposed_leader = true;
+            }
+            (FactKind::Request { hop: Hop::TimedOut { .. }, .. }, Some(split)) => {
+                split.has_retry = true
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn next_unused_city(self, is_used: impl Fn(&str) -> bool) -> &'static str {
+        let mut cities = CITIES.into_iter().cycle().skip(self.next_city).take(CITIES.len());
+        cities.find(|city| !is_used(city)).unwrap_or(CITIES[0])
     }
 }
 
@@ -70,6 +123,8 @@ pub(super) struct Path<'a> {
     pub(super) progress: Progress,
     /// Whether the nodes accept keys and values like ours.
     pub(super) accepts_writes: bool,
+    /// Whether the leader needs a write before it can handle reads and membership changes.
+    pub(super) leader_awaits_write: bool,
 }
 
 impl Path<'_> {
@@ -79,7 +134,7 @@ impl Path<'_> {
         let summary = &self.view.summary;
         let stopped = self.nodes.iter().find(|node| node.status != Status::Running);
         if summary.running < summary.quorum {
-            return stopped.map(|node| bring_back(node));
+            return stopped.map(|node| bring_back(node.id, node.status));
         }
         let is_cut = !self.view.cuts.is_empty();
         let has_keys = self.nodes.iter().any(|node| node.store_len > 0);
@@ -99,6 +154,9 @@ impl Path<'_> {
         if is_cut {
             return self.during_partition();
         }
+        if self.leader_awaits_write && self.accepts_writes {
+            return self.write(None);
+        }
         if self.is_waiting() {
             return None;
         }
@@ -112,12 +170,12 @@ impl Path<'_> {
                     && self.progress.next_city > 0
                     && !self.progress.has_read =>
             {
-                read()
+                read(None)
             }
             Some(_) if self.accepts_writes && !self.progress.has_written_since_kill => {
                 self.write(None)
             }
-            Some(node) => Some(bring_back(node)),
+            Some(node) => Some(bring_back(node.id, node.status)),
             None if self.is_catching_up() => None,
             None if !self.progress.has_killed => {
                 act("Kill the leader".into(), Action::Kill(leader))
@@ -183,18 +241,13 @@ impl Path<'_> {
 
     /// The next value that no node has.
     fn city(&self) -> &'static str {
-        let is_new = |city: &&str| {
-            !self.nodes.iter().any(|node| node.store.iter().any(|(_, value)| value == city))
-        };
-        let mut cities =
-            CITIES.into_iter().cycle().skip(self.progress.next_city).take(CITIES.len());
-        cities.find(is_new).unwrap_or(CITIES[0])
+        self.progress.next_unused_city(|city| {
+            self.nodes.iter().any(|node| node.store.iter().any(|(_, value)| value == city))
+        })
     }
 
     fn request(&self, via: Option<NodeId>) -> Option<Action> {
-        let command =
-            Command::Set { key: Key::new("city").ok()?, value: Value::new(self.city()).ok()? };
-        Some(Action::Request { client: YOU, operation: Operation::Write(command), via })
+        set_city(self.city(), YOU, via)
     }
 
     fn write(&self, via: Option<NodeId>) -> Option<Suggestion> {
@@ -207,17 +260,25 @@ fn act(label: String, action: Action) -> Option<Suggestion> {
     Some(Suggestion::Act(label, vec![action]))
 }
 
-fn read() -> Option<Suggestion> {
-    let operation =
-        Operation::Read { key: Key::new("city").ok()?, consistency: Consistency::default() };
-    act("Get city".into(), Action::Request { client: YOU, operation, via: None })
+pub(super) fn city_key() -> Option<Key> {
+    Key::new(CITY_KEY).ok()
 }
 
-fn bring_back(node: &NodeView) -> Suggestion {
-    let action = match node.status {
-        Status::Paused => Action::Resume(node.id),
-        Status::Down | Status::Running => Action::Restart(node.id),
+pub(super) fn set_city(city: &str, client: ClientId, via: Option<NodeId>) -> Option<Action> {
+    let command = Command::Set { key: city_key()?, value: Value::new(city).ok()? };
+    Some(Action::Request { client, operation: Operation::Write(command), via })
+}
+
+pub(super) fn read(via: Option<NodeId>) -> Option<Suggestion> {
+    let operation = Operation::Read { key: city_key()?, consistency: Consistency::default() };
+    act("Get city".into(), Action::Request { client: YOU, operation, via })
+}
+
+pub(super) fn bring_back(node: NodeId, status: Status) -> Suggestion {
+    let action = match status {
+        Status::Paused => Action::Resume(node),
+        Status::Down | Status::Running => Action::Restart(node),
     };
     // The card already has a button named "Restart n2", and screen readers need distinct names.
-    Suggestion::Act(format!("Bring {} back", node.id), vec![action])
+    Suggestion::Act(format!("Bring {node} back"), vec![action])
 }

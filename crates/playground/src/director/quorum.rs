@@ -1,6 +1,6 @@
 //! Finds out which nodes can reach a majority.
 
-use kvorum_raft::{Node, NodeId, QuorumCount, majority};
+use kvorum_raft::{Node, NodeId, QuorumCount, Rule, majority};
 use kvorum_sim::cluster::{Cluster, Server, Status};
 
 pub(super) fn status(cluster: &Cluster, node: NodeId) -> Status {
@@ -44,6 +44,22 @@ pub(super) fn best_reach(cluster: &Cluster) -> QuorumCount {
 pub(super) fn working_leader(cluster: &Cluster) -> Option<&Node> {
     let leader = cluster.server(cluster.leader()?)?.node()?;
     has_majority(cluster, leader).then_some(leader)
+}
+
+/// A leader that can't reach a majority but won't step down, because check-quorum is off.
+pub(super) fn stranded_leader(cluster: &Cluster) -> Option<&Node> {
+    if cluster.settings().rules.on(Rule::CheckQuorum) {
+        return None;
+    }
+    cluster.running_nodes().find(|node| node.is_leader() && !has_majority(cluster, node))
+}
+
+pub(super) fn majority_exists(cluster: &Cluster) -> bool {
+    best_reach(cluster).lacks() == 0
+}
+
+pub(super) fn has_cuts(cluster: &Cluster) -> bool {
+    cluster.network().cuts().next().is_some()
 }
 
 /// The repair that brings a cluster without a majority closer to one.

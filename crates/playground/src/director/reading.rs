@@ -72,6 +72,7 @@ impl Director {
         for fact in lines().filter_map(LogLine::fact) {
             self.progress.note(fact);
             self.election.note(fact);
+            self.story.note_truncation(fact);
         }
         if let Some(cluster) = scene.cluster {
             // The next request ends the story of a tally.

@@ -6,6 +6,8 @@ use kvorum_raft::{NodeId, majority};
 use kvorum_sim::cluster::{Cluster, Server};
 
 use super::beat::{Beat, BeatKind, names};
+use super::extensions::Extension;
+use super::quorum::best_reach;
 use crate::view::{NodeView, Safety, Subject};
 
 const OVERLAP: &str =
@@ -20,7 +22,9 @@ pub(super) fn reason(cluster: &Cluster, beat: &Beat) -> Option<String> {
         count => format!("{} of the {count} nodes", majority(voters)),
     };
     let name = beat.node.map_or("the leader".to_string(), |node| node.to_string());
-    of_election(cluster, beat, &name, &quorum)
+    of_extension(cluster, beat.kind, &name, &quorum)
+        .or_else(|| of_lost_write(beat.kind, &name, &quorum))
+        .or_else(|| of_election(cluster, beat, &name, &quorum))
         .or_else(|| of_request(cluster, beat, &name, &quorum))
         .or_else(|| of_fault(beat.kind, &name, &quorum))
 }
@@ -46,6 +50,68 @@ impl Beat {
 
 fn nodes_where(cluster: &Cluster, is_meant: impl Fn(&Server) -> bool) -> Vec<NodeId> {
     cluster.servers().filter(|server| is_meant(server)).map(Server::id).collect()
+}
+
+/// Explains how pre-vote and check-quorum make the cluster differ from the one in the paper.
+fn of_extension(cluster: &Cluster, kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
+    let reach = best_reach(cluster);
+    let pre_votes_fail = Extension::PreVote.is_on(cluster) && reach.lacks() > 0 && reach.agree > 0;
+
+    Some(match kind {
+        BeatKind::NoMajority | BeatKind::Stopped if pre_votes_fail => format!(
+            "Elections and writes need {quorum}. In the Raft paper, the terms would now keep \
+             rising. With pre-vote, a node starts a new term only if it could win."
+        ),
+        BeatKind::TermsRising => format!(
+            "Without pre-vote, a node starts a new term whenever its election timer runs out. It \
+             needs votes from {quorum}, so it times out again. Nothing can be committed in the \
+             meantime, but no committed data is lost."
+        ),
+        BeatKind::SteppedDown => format!(
+            "With check-quorum, {node} gives up after an election timeout without a majority. In \
+             the Raft paper, it would remain leader until it saw a higher term."
+        ),
+        BeatKind::TwoLeaders => format!(
+            "Raft allows one leader per term, and these leaders are in different terms. The old \
+             one can't hear about the new term across the split. That's safe because committing a \
+             write takes {quorum}, and only {node} can reach that many."
+        ),
+        BeatKind::ExtensionSwitched => "Pre-vote and check-quorum aren't in the Raft paper, but \
+            many real systems use them to recover from network faults more smoothly. Kvorum turns \
+            them on by default. Committed data is just as safe without them."
+            .to_string(),
+        _ => return None,
+    })
+}
+
+/// Explains what becomes of a write that its leader couldn't get to a majority.
+fn of_lost_write(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
+    Some(match kind {
+        BeatKind::MinorityWrite => format!(
+            "{node} still considers itself the leader, so it accepts the write and replicates it \
+             as far as it can. It won't apply or acknowledge the write until it's stored on \
+             {quorum}. Until then, another leader can overwrite it."
+        ),
+        BeatKind::UnreplicatedWrite => format!(
+            "{node} wrote the entry to its own disk, but the messages to its followers were lost. \
+             The write isn't committed, so the client hasn't been told that it succeeded. The \
+             other nodes can elect a leader that has never heard of it."
+        ),
+        BeatKind::RetryAcrossSplit => "The split only cuts the links between nodes. A textbook \
+            client stays on one side, but this one keeps trying other nodes, as most real clients do."
+            .to_string(),
+        BeatKind::Discarded => format!(
+            "The leader that accepted this write couldn't commit it, so it never acknowledged it. \
+             A majority then elected a leader that doesn't have the entry. A follower's log has \
+             to match the leader's, so {node} deleted it."
+        ),
+        BeatKind::Superseded => format!(
+            "The old leader couldn't commit this entry, so {node} replaced it to match the new \
+             leader's log. Without a retry, the write would now be gone. It survives because the \
+             client also sent it to the new leader."
+        ),
+        _ => return None,
+    })
 }
 
 fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Option<String> {
@@ -108,11 +174,6 @@ fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Opti
              sender's term, and a node that sees a higher one becomes a follower. That keeps \
              {node} from competing with the new leader."
         ),
-        BeatKind::SteppedDown => format!(
-            "To commit anything, a leader has to reach {quorum}, including itself. {node} went a \
-             whole election timeout without hearing from enough of them. Stepping down lets its \
-             clients look for another leader."
-        ),
         _ => return None,
     })
 }
@@ -141,24 +202,19 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
         }
         BeatKind::Confirming | BeatKind::Read => format!(
             "A leader that is cut off may not know that it has been replaced, so its data could \
-             be stale. Before a normal read, {node} uses a heartbeat to confirm that it still has \
-             the support of {quorum}. If there were a newer leader, at least one of them would \
-             know about the newer term."
+             be stale. Before a linearizable read, {node} uses a heartbeat to confirm that it \
+             still has the support of {quorum}. If there were a newer leader, at least one of them \
+             would know about the newer term."
         ),
         BeatKind::Unanswered | BeatKind::Retry => "A client remembers the last leader it talked \
-            to and can't see when a node fails. If an attempt doesn't succeed, it sends the \
-            request again. The request keeps its sequence number, so a write is never applied \
+            to and can't see when a node fails. If an attempt doesn't succeed, it normally sends \
+            the request again. The request keeps its sequence number, so a write is never applied \
             twice."
             .to_string(),
         BeatKind::GaveUp => "A client only waits for a limited time. Without a reply, it can't \
-            tell whether a write took effect. If the entry is still in a log, a leader may yet \
-            commit it or discard it."
+            tell whether a write took effect. You can see every log, but the client can't. For all \
+            it knows, the write was committed and only the reply was lost."
             .to_string(),
-        BeatKind::Discarded => format!(
-            "The leader that accepted this write couldn't commit it, so it never acknowledged it. \
-             A majority then elected a leader that doesn't have the entry. A follower's log has \
-             to match the leader's, so {node} deleted it."
-        ),
         BeatKind::AwaitsWrite => format!(
             "An entry from an earlier term can still be overwritten, even if a majority has \
              stored it. So {node} only learns what's committed by committing an entry from its \

@@ -1,8 +1,8 @@
 //! The beats about a request that has no answer yet.
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::store::{Command, Word};
-use kvorum_raft::{Change, Node, NodeId, Position, QuorumCount, count};
+use kvorum_raft::store::{ClientId, Command, Word};
+use kvorum_raft::{Change, Log, Node, NodeId, Position, QuorumCount, count};
 use kvorum_sim::cluster::{Cluster, Consistency, Hop, Operation, RequestTrace, Server, Status};
 
 use super::beat::{Beat, BeatKind};
@@ -28,16 +28,22 @@ pub(super) fn label(request: &RequestTrace) -> String {
 }
 
 /// The client, at the start of a sentence.
-fn sender(request: &RequestTrace) -> String {
+pub(super) fn sender(request: &RequestTrace) -> String {
     if request.client.is_own() { "The client".to_string() } else { request.client.to_string() }
 }
 
 /// Whether any node has this entry in its log, even a node that is down.
 pub(super) fn is_in_a_log(cluster: &Cluster, entry: Position) -> bool {
-    cluster.servers().any(|server| {
-        let log = server.node().map_or(&server.disk().durable().log, Node::log);
-        log.get(entry.index).is_some_and(|found| found.term == entry.term)
-    })
+    cluster.servers().any(|server| has_entry(server, entry))
+}
+
+pub(super) fn has_entry(server: &Server, entry: Position) -> bool {
+    log_of(server).get(entry.index).is_some_and(|found| found.term == entry.term)
+}
+
+/// The log in a node's memory, or the one on its disk if the node is down.
+pub(super) fn log_of(server: &Server) -> &Log {
+    server.node().map_or(&server.disk().durable().log, Node::log)
 }
 
 /// The entry that a leader appended for this request most recently, unless it's gone.
@@ -49,7 +55,7 @@ fn entry(cluster: &Cluster, request: &RequestTrace) -> Option<Position> {
     latest.filter(|entry| is_in_a_log(cluster, *entry))
 }
 
-fn last_hop(request: &RequestTrace) -> Option<Hop> {
+pub(super) fn last_hop(request: &RequestTrace) -> Option<Hop> {
     request.hops.last().map(|(_, hop)| *hop)
 }
 
@@ -58,7 +64,7 @@ pub(super) fn target(request: &RequestTrace) -> Option<NodeId> {
     last_target(&request.hops)
 }
 
-fn last_target(hops: &[(Time, Hop)]) -> Option<NodeId> {
+pub(super) fn last_target(hops: &[(Time, Hop)]) -> Option<NodeId> {
     hops.iter().rev().find_map(|(_, hop)| match hop {
         Hop::Sent { to, .. } => Some(*to),
         _ => None,
@@ -79,6 +85,23 @@ pub(super) fn is_confirming(request: &RequestTrace) -> bool {
 pub(super) fn is_replicating(request: &RequestTrace) -> bool {
     matches!(request.operation, Operation::Write(_))
         && matches!(last_hop(request), Some(Hop::Appended { .. }))
+}
+
+/// Whether the response is already on its way to the client.
+pub(super) fn is_answered(request: &RequestTrace) -> bool {
+    matches!(last_hop(request), Some(Hop::Answered { .. }))
+}
+
+/// Whether a request depends on the outcome of the current election.
+#[inline(never)]
+pub(super) fn awaits_election(cluster: &Cluster, request: &RequestTrace) -> bool {
+    if matches!(request.operation, Operation::Read { consistency: Consistency::Stale, .. }) {
+        return false;
+    }
+
+    // If a request to a stopped node is never retried, the next leader won't see it.
+    let is_running = |node| quorum::status(cluster, node) == Status::Running;
+    request.client != ClientId::ONCE || target(request).is_some_and(is_running)
 }
 
 /// The beat for a request that was made at this instant of a paused cluster.
@@ -128,25 +151,34 @@ pub(super) fn stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
         return awaits_write(cluster, request);
     };
     let entry = entry(cluster, request);
-    // An earlier attempt may have been committed without the client hearing about it.
-    let may_be_committed = entry
-        .zip(cluster.latest_store())
-        .is_some_and(|(entry, (applied, _))| entry.index <= applied);
+    let may_be_committed = entry.is_some_and(|entry| may_be_committed(cluster, entry));
     let outcome = match request.operation {
         Operation::Write(_) | Operation::Change(_) if !may_be_committed => "can't be committed",
         _ => "can't complete",
     };
-    let help = match quorum::best_reach(cluster).lacks() {
-        0 => "The majority is cut off.",
-        _ => quorum::remedy(cluster),
+
+    let label = label(request);
+    let text = if quorum::majority_exists(cluster) {
+        // A retry may still succeed on the other side, so this mustn't sound final.
+        format!("{label} went to the side with only {agree} of {of} nodes, so it {outcome} there.")
+    } else {
+        let cause = match agree {
+            0 => "No voting node is running".to_string(),
+            1 => format!("Only 1 of {of} nodes is reachable"),
+            _ => format!("Only {agree} of {of} nodes are reachable"),
+        };
+        format!("{cause}, so {label} {outcome}. {}", quorum::remedy(cluster))
     };
-    let cause = match agree {
-        0 => "No voting node is running".to_string(),
-        1 => format!("Only 1 of {of} nodes is reachable"),
-        _ => format!("Only {agree} of {of} nodes are reachable"),
-    };
-    let text = format!("{cause}, so {} {outcome}. {help}", label(request));
     Some(Beat::new(BeatKind::Stuck, None, text).with_request(request.id).with_entry(entry))
+}
+
+/// Whether an attempt's entry may have been committed without the client hearing about it.
+fn may_be_committed(cluster: &Cluster, entry: Position) -> bool {
+    let is_index_applied =
+        cluster.latest_store().is_some_and(|(applied, _)| entry.index <= applied);
+    let has_committed_another =
+        |node: &Node| node.commit_index() >= Some(entry.index) && !node.log().contains(Some(entry));
+    is_index_applied && !cluster.running_nodes().any(has_committed_another)
 }
 
 /// The beat for a read that a leader without a no-op entry has put off.
@@ -206,8 +238,11 @@ fn unanswered(request: &RequestTrace, target: NodeId, status: Option<Status>) ->
         None => "was removed",
     };
     let (sender, what) = (sender(request), subject(&request.operation));
-    let text =
-        format!("{sender} sent {what} to {target}, which {state}, so it will have to retry.");
+    let text = if request.client == ClientId::ONCE {
+        format!("{sender} is waiting for {target}, which {state}, and won't retry {what}.")
+    } else {
+        format!("{sender} sent {what} to {target}, which {state}, so it will have to retry.")
+    };
     Beat::new(BeatKind::Unanswered, Some(target), text)
         .claiming(Claim::Targets(request.id, target))
         .claiming(Claim::Status(target, status))

@@ -6,7 +6,7 @@ use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace, Stat
 use super::beat::{Beat, BeatKind, names};
 use super::claim::Claim;
 use super::election::Election;
-use super::{quorum, requests};
+use super::{extensions, quorum, requests};
 
 /// The beats that are true of a cluster now.
 #[derive(Clone, Debug, Default)]
@@ -19,6 +19,9 @@ pub(super) struct Situation {
     pub(super) idle: Option<Beat>,
     /// Whether the leader's first message is still on its way to a node.
     pub(super) is_leader_unheard: bool,
+    /// Whether the leader needs a write before it can handle reads and membership changes.
+    pub(super) leader_awaits_write: bool,
+    pub(super) lacks_majority: bool,
 }
 
 /// The stories that the viewer hasn't seen yet, which are told step by step.
@@ -55,32 +58,57 @@ impl Situation {
                 None => request = Some(pending),
             }
         }
-        match (leader, request) {
-            (Some(leader), Some(request)) => {
-                let progress = requests::progress(cluster, leader, request, first.write);
-                Self { progress, stuck, ..Self::default() }
-            }
-            (Some(leader), None) => {
-                let is_leader_unheard = is_unheard(cluster, leader);
-                Self { progress: None, stuck, idle: Some(idle(cluster, leader)), is_leader_unheard }
-            }
-            (None, _) => match no_majority(cluster) {
-                Some(text) => {
-                    let idle = Beat::new(BeatKind::NoMajority, None, text)
-                        .claiming(Claim::Leaderless)
-                        .claiming(Claim::running_now(cluster));
-                    Self { stuck, idle: Some(idle), ..Self::default() }
-                }
-                None => {
-                    election.advance(cluster, first.election);
-                    let beat = match request {
-                        Some(request) => election.beat_for_request(request),
-                        None => election.beat(cluster),
-                    };
-                    Self { progress: Some(beat), stuck, ..Self::default() }
-                }
-            },
+
+        let situation = match leader {
+            Some(leader) => Self::with_leader(cluster, leader, request, first),
+            None => Self::without_leader(cluster, request, first, election),
+        };
+        Self { stuck, ..situation }
+    }
+
+    fn with_leader(
+        cluster: &Cluster,
+        leader: &Node,
+        request: Option<&RequestTrace>,
+        first: FirstTime,
+    ) -> Self {
+        if let Some(request) = request {
+            let progress = requests::progress(cluster, leader, request, first.write);
+            return Self { progress, ..Self::default() };
         }
+
+        Self {
+            idle: Some(idle(cluster, leader)),
+            is_leader_unheard: is_unheard(cluster, leader),
+            leader_awaits_write: leader.awaits_write(),
+            ..Self::default()
+        }
+    }
+
+    fn without_leader(
+        cluster: &Cluster,
+        request: Option<&RequestTrace>,
+        first: FirstTime,
+        election: &mut Election,
+    ) -> Self {
+        if let Some(text) = no_majority(cluster) {
+            let idle = extensions::failing_elections(cluster)
+                .unwrap_or_else(|| Beat::new(BeatKind::NoMajority, None, text))
+                .claiming(Claim::Leaderless)
+                .claiming(Claim::running_now(cluster));
+            return Self { idle: Some(idle), lacks_majority: true, ..Self::default() };
+        }
+
+        election.advance(cluster, first.election);
+        let progress = match request {
+            // The leader replied just before it stopped leading, as it does when it's removed.
+            Some(request) if requests::is_answered(request) => None,
+            Some(request) if requests::awaits_election(cluster, request) => {
+                Some(election.beat_for_request(request))
+            }
+            _ => Some(election.beat(cluster)),
+        };
+        Self { progress, ..Self::default() }
     }
 }
 
@@ -138,6 +166,9 @@ fn idle(cluster: &Cluster, leader: &Node) -> Beat {
     let minority: Vec<NodeId> = cluster.running_nodes().filter(is_cut_off).map(Node::id).collect();
     let beat = |kind, text| Beat::new(kind, Some(id), text).claiming(Claim::Leads(id));
     if !minority.is_empty() {
+        if let Some(old_leader) = quorum::stranded_leader(cluster) {
+            return two_leaders(old_leader, leader);
+        }
         let cut_off = names(&minority);
         let text = format!(
             "{id} leads the majority, while {cut_off} can't elect a leader or commit writes."
@@ -148,6 +179,12 @@ fn idle(cluster: &Cluster, leader: &Node) -> Beat {
             "{id} is serving clients and commits each write once a majority has stored it."
         );
         beat(BeatKind::Workload, text)
+    } else if leader.awaits_write()
+        && let Some(new) = node_waiting_to_join(cluster, leader)
+    {
+        let text =
+            format!("{new} can't join until {id} commits a write in its own term. Set any key.");
+        beat(BeatKind::AwaitsWrite, text).with_nodes([new])
     } else if leader.awaits_write() && leader.commit_index() < leader.log().last_index() {
         let first = Index::after(leader.commit_index());
         let text = format!(
@@ -165,7 +202,28 @@ fn idle(cluster: &Cluster, leader: &Node) -> Beat {
     }
 }
 
-fn uncommitted_no_op(leader: &Node) -> Option<Position> {
+fn two_leaders(old_leader: &Node, new_leader: &Node) -> Beat {
+    let old = old_leader.id();
+    let new = new_leader.id();
+    let text = format!(
+        "{old} is the leader of term {} and {new} is the leader of term {}, but only {new} can \
+         reach a majority.",
+        old_leader.current_term(),
+        new_leader.current_term()
+    );
+    Beat::new(BeatKind::TwoLeaders, Some(new), text)
+        .with_nodes([old])
+        .claiming(Claim::Leads(new))
+        .claiming(Claim::ActsAsLeader(old))
+        .claiming(Claim::HasCuts(true))
+}
+
+fn node_waiting_to_join(cluster: &Cluster, leader: &Node) -> Option<NodeId> {
+    let mut nodes = cluster.running_nodes().map(Node::id);
+    nodes.find(|node| !leader.config().contains(*node) && !cluster.is_removed(*node))
+}
+
+pub(super) fn uncommitted_no_op(leader: &Node) -> Option<Position> {
     let last =
         leader.log().last().filter(|last| last.index.get() > count(leader.commit_index()))?;
     let is_no_op = leader.log().get(last.index)?.payload == Payload::Noop;

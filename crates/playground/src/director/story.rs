@@ -1,15 +1,17 @@
-//! Turns the facts of a cluster that runs Raft with all its rules into beats.
+//! Turns the facts of a cluster that runs Raft with all its safety rules into beats.
 
+use kvorum_determinism::time::Time;
 use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, StepDown, Term, count};
 use kvorum_sim::cluster::{
     BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, Server, Status,
 };
 
-use super::beat::{Beat, BeatKind};
+use super::beat::{Beat, BeatKind, names};
 use super::claim::Claim;
+use super::extensions::{self, Extension};
 use super::outcomes::{self, Outcomes};
-use super::situation::{manual_requests, no_majority};
-use super::{quorum, summary};
+use super::situation::{manual_requests, no_majority, uncommitted_no_op};
+use super::{quorum, stranded, summary};
 use crate::history::LogLine;
 
 /// The earlier facts on which later beats depend.
@@ -24,6 +26,13 @@ pub(super) struct Story {
     returned: Option<NodeId>,
     /// The index of the last entry that the returning node had before it caught up.
     last_known: u64,
+    /// The latest request whose copies on the minority's side have been described.
+    minority_request: Option<u64>,
+    /// When a leader last crashed with the only copy of a write.
+    unreplicated_at: Option<Time>,
+    /// The nodes that were restarted together at `restarted_at`.
+    restarted: Vec<NodeId>,
+    restarted_at: Time,
 }
 
 impl Story {
@@ -34,11 +43,23 @@ impl Story {
         }
     }
 
+    /// A node catches up in the same step in which it overwrites entries. Only the overwritten
+    /// entries get a caption, so call this before [`Self::tell_recovery`].
+    pub(super) fn note_truncation(&mut self, fact: &FactKind) {
+        if matches!(fact, FactKind::Server(_, Note::Truncated { .. })) {
+            self.returned = None;
+        }
+    }
+
     /// The beat for a line of the event log, if it has one.
     pub(super) fn tell(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
-        let Some(fact) = line.fact() else { return Some(summary::beat(line)) };
+        let Some(fact) = line.fact() else {
+            return Some(summary::beat_with_blame(line, Some(cluster)));
+        };
         match fact {
             FactKind::Server(node, note) => self.tell_note(cluster, line, *node, note),
+            // This partition only served to lose the write, so its end isn't worth a caption.
+            FactKind::Fault(Fault::Healed) if self.unreplicated_at == Some(line.at()) => None,
             FactKind::Fault(fault) => Some(self.tell_fault(cluster, line, fault)),
             FactKind::Started(node) => {
                 let text = format!("{node} starts with an empty log and can't vote yet.");
@@ -54,6 +75,8 @@ impl Story {
                         outcomes::committed(by, position, operation, self.copies?)
                             .with_request(*id),
                     ),
+                    (Hop::Appended { .. }, _) => self.tell_minority_write(cluster),
+                    (Hop::Sent { .. }, _) => stranded::retry_across_split(cluster, *id),
                     _ => None,
                 }
             }
@@ -72,7 +95,13 @@ impl Story {
             }
             FactKind::Lost { loss, .. } if *loss != Loss::Dropped => None,
             FactKind::SwitchedOff(_) => None,
-            // Only the choice between the two Rafts leaves a cluster unmodified.
+            FactKind::Switched(rule, _)
+                if !cluster.is_paper()
+                    && let Some(extension) = Extension::from_rule(*rule) =>
+            {
+                Some(extensions::switched(cluster, extension))
+            }
+            // Any other switch that gets here is part of a choice between the two Rafts.
             FactKind::Switched(..) => {
                 Some(Beat::new(BeatKind::Event, None, raft_words(cluster.is_paper()).to_string()))
             }
@@ -91,7 +120,9 @@ impl Story {
             node.leader() == Some(id) && node.current_term() == leader.current_term()
         });
         let node = followers.find(|node| {
-            let has_all = node.commit_index() >= leader.commit_index();
+            // Until its no-op entry commits, a new leader doesn't know what's committed either.
+            let has_all =
+                node.commit_index() >= leader.commit_index() && uncommitted_no_op(leader).is_none();
             self.outdated.contains(&node.id()) || self.returned == Some(node.id()) && has_all
         })?;
         let (node, committed) = (node.id(), count(node.commit_index()));
@@ -121,6 +152,20 @@ impl Story {
         self.returned = None;
     }
 
+    fn tell_minority_write(&mut self, cluster: &Cluster) -> Option<Beat> {
+        // The code in `stranded` loads later, and an election mustn't wait for it.
+        if !quorum::has_cuts(cluster) || manual_requests(cluster).next().is_none() {
+            return None;
+        }
+
+        let beat = stranded::minority_write(cluster)?;
+        if self.minority_request == beat.subject.request {
+            return None;
+        }
+        self.minority_request = beat.subject.request;
+        Some(beat)
+    }
+
     fn tell_note(
         &mut self,
         cluster: &Cluster,
@@ -134,20 +179,28 @@ impl Story {
                 self.copies = Some(copies.new);
                 None
             }
+            Note::Appended { .. } => self.tell_minority_write(cluster),
             Note::Truncated { first, last } => {
-                // The discarded write is the end of this story.
-                let beat = self.outcomes.discarded(cluster, node, first..=last)?;
                 self.forget_recoveries();
-                Some(beat)
+                match self.outcomes.find_overwritten(cluster, node, first..=last) {
+                    Some(entry) => self.outcomes.overwritten(cluster, node, entry),
+                    None => Some(summary::beat(line)),
+                }
             }
             Note::SteppedDown { led: true, why: StepDown::NoQuorum, .. } => {
-                let text = format!("{node} hasn't heard from a majority, so it steps down.");
-                let is_news = manual_requests(cluster).next().is_none();
+                let text = format!(
+                    "{node} hasn't heard from a majority, so it steps down. This rule is called \
+                     check-quorum."
+                );
+                // Without a majority anywhere, a stuck request's caption is more useful.
+                let is_news =
+                    quorum::majority_exists(cluster) || manual_requests(cluster).next().is_none();
                 let beat = Beat::new(BeatKind::SteppedDown, Some(node), text);
                 is_news.then(|| beat.claiming(Claim::DoesNotLead(node)))
             }
             Note::SteppedDown { led: true, why: StepDown::HigherTerm { .. }, .. } => {
-                let text = format!("{node} sees a higher term and steps down as leader.");
+                let term = cluster.server(node)?.node()?.current_term();
+                let text = format!("{node} hears about term {term} and steps down as leader.");
                 Some(
                     Beat::new(BeatKind::Follows, Some(node), text)
                         .claiming(Claim::DoesNotLead(node)),
@@ -164,7 +217,15 @@ impl Story {
 
     fn tell_fault(&mut self, cluster: &Cluster, line: LogLine<'_>, fault: &Fault) -> Beat {
         match *fault {
-            Fault::Killed { node, .. } => stopped(cluster, node, Status::Down, line.is_headline()),
+            Fault::Killed { node, .. } => {
+                if manual_requests(cluster).next().is_some()
+                    && let Some(beat) = stranded::unreplicated_write(cluster, node)
+                {
+                    self.unreplicated_at = Some(line.at());
+                    return beat;
+                }
+                stopped(cluster, node, Status::Down, line.is_headline())
+            }
             Fault::Paused(node) => {
                 let leads = cluster.server(node).and_then(Server::leads).is_some();
                 stopped(cluster, node, Status::Paused, leads)
@@ -176,14 +237,14 @@ impl Story {
                 if cluster.server(node).and_then(Server::leads).is_some() {
                     self.outdated = vec![node];
                 }
-                let text = match fault {
-                    Fault::Resumed(_) => {
-                        format!("{node} resumes and handles any messages that were waiting.")
-                    }
-                    _ => format!("{node} restarts and reloads its term, vote, and log from disk."),
+                let beat = if matches!(fault, Fault::Resumed(_)) {
+                    let text =
+                        format!("{node} resumes and handles any messages that were waiting.");
+                    Beat::new(BeatKind::Returned, Some(node), text)
+                } else {
+                    self.tell_restart(node, line.at())
                 };
-                Beat::new(BeatKind::Returned, Some(node), text)
-                    .claiming(Claim::Status(node, Some(Status::Running)))
+                beat.claiming(Claim::Status(node, Some(Status::Running)))
             }
             Fault::Partitioned(_) => cut(cluster),
             Fault::Healed => {
@@ -195,10 +256,32 @@ impl Story {
         }
     }
 
+    fn tell_restart(&mut self, node: NodeId, now: Time) -> Beat {
+        if self.restarted_at != now || self.restarted.contains(&node) {
+            self.restarted.clear();
+        }
+        self.restarted_at = now;
+        self.restarted.push(node);
+
+        let text = match &self.restarted[..] {
+            [_] => format!("{node} restarts and reloads its term, vote, and log from disk."),
+            nodes => format!(
+                "{} restart and reload their terms, votes, and logs from disk.",
+                names(nodes)
+            ),
+        };
+        Beat::new(BeatKind::Returned, Some(node), text).with_nodes(self.restarted.clone())
+    }
+
     fn expect_recovery(&mut self, cluster: &Cluster) {
         let Some(leader) = quorum::working_leader(cluster) else { return };
         let is_outdated = |node: &&Node| node.current_term() < leader.current_term();
         self.outdated = cluster.running_nodes().filter(is_outdated).map(Node::id).collect();
+        // An old leader gets its own caption when it steps down. Its followers would crowd that out.
+        if cluster.running_nodes().filter(is_outdated).any(Node::is_leader) {
+            self.outdated.clear();
+        }
+
         let is_behind = |node: &&Node| node.commit_index() < leader.commit_index();
         let behind = cluster.running_nodes().find(is_behind);
         self.returned = behind.map(Node::id);
@@ -207,6 +290,14 @@ impl Story {
 }
 
 fn elected(cluster: &Cluster, node: NodeId, term: Term, votes: QuorumCount) -> Beat {
+    if let Some(old) = quorum::stranded_leader(cluster).map(Node::id).filter(|old| *old != node) {
+        let text = format!("{node} becomes leader of term {term}. {old} doesn't know that yet.");
+        return Beat::new(BeatKind::Elected, Some(node), text)
+            .with_nodes([old])
+            .claiming(Claim::Leads(node))
+            .claiming(Claim::ActsAsLeader(old));
+    }
+
     let has_values =
         cluster.servers().filter_map(Server::store).any(|store| store.entries().len() > 0);
     let text = match (votes.of, has_values) {
@@ -247,6 +338,10 @@ fn cut(cluster: &Cluster) -> Beat {
             0 => {
                 format!("The leader, {leader}, can still reach a majority ({agree} of {of} nodes).")
             }
+            _ if !Extension::CheckQuorum.is_on(cluster) => format!(
+                "With check-quorum off, {leader} is still the leader, but it can reach only \
+                 {agree} of {of} nodes."
+            ),
             _ => format!("The leader, {leader}, is left with a minority ({agree} of {of} nodes)."),
         },
         None => "Only the side with a majority can elect a leader.".to_string(),

@@ -24,10 +24,15 @@ pub(super) fn beats<'a>(
             latest.push((kind, line));
         }
     }
-    let blamed = |line: LogLine<'_>| {
-        Some(Beat { subject: subject_of(line), ..blame(cluster?, &line.violation()?)? })
-    };
-    latest.into_iter().map(|(_, line)| blamed(line).unwrap_or_else(|| beat(line))).collect()
+    latest.into_iter().map(|(_, line)| beat_with_blame(line, cluster)).collect()
+}
+
+/// Like [`beat`], but names the switched rule that is to blame if the line reports a violation.
+pub(super) fn beat_with_blame(line: LogLine<'_>, cluster: Option<&Cluster>) -> Beat {
+    match cluster.and_then(|cluster| blame(cluster, &line.violation()?)) {
+        Some(blamed) => Beat { subject: subject_of(line), ..blamed },
+        None => beat(line),
+    }
 }
 
 pub(super) fn beat(line: LogLine<'_>) -> Beat {

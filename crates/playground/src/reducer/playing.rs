@@ -123,7 +123,11 @@ impl Playground {
 
     /// The short answer to *Why?* about the caption, if there is one.
     pub fn reason(&self) -> Option<String> {
-        self.director.reason(scene(&self.shown, self.jumps, self.playing))
+        self.director.reason(self.scene())
+    }
+
+    pub(crate) fn scene(&self) -> Scene<'_> {
+        scene(&self.shown, self.jumps, self.playing)
     }
 }
 

@@ -3,14 +3,14 @@
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
-use kvorum_raft::Index;
 use kvorum_raft::store::{Command, Key, Value};
+use kvorum_raft::{Index, NodeId};
 use kvorum_sim::cluster::Operation;
 use test_support::sweep;
 
 use super::Viewer;
 use crate::ViewSource;
-use crate::director::{BeatKind, TallyKind};
+use crate::director::{BeatKind, TICK, TallyKind};
 use crate::tests::driver::{go, types};
 use crate::view::{MessageEnd, Speed};
 use crate::{Input, Ticket};
@@ -39,6 +39,60 @@ fn overlapping_actions_get_true_sentences_at_every_speed() {
         }
         assert!(!viewer.beats.is_empty());
     }
+}
+
+#[test]
+fn partitions_retries_and_overwritten_entries_get_true_captions() {
+    let mut seen = Vec::new();
+    for seed in 0..sweep::size(24, 300) {
+        let mut rng = Rng::new(seed, 0);
+        // Check each caption in the very tick in which it appears.
+        let mut viewer = Viewer { frame: TICK, ..Viewer::with_city(seed) };
+        let old_leader = viewer.leader();
+        let rule = ["on", "off"][seed as usize % 2];
+        let route = ["".to_string(), format!("via {old_leader}"), "once".to_string()];
+        let lines = [
+            format!("rule check-quorum {rule}"),
+            format!("partition {old_leader} {}", viewer.follower(rng.range(1..=4) as u32)),
+            format!("set city Rome {}", rng.pick(&route).unwrap()),
+        ];
+        for line in lines {
+            viewer.watch_for(RealTime::from_millis(rng.range(0..=2_000)));
+            viewer.act(&line);
+        }
+        viewer.watch_for(RealTime::from_millis(rng.range(0..=40_000)));
+        seen.extend(viewer.kinds());
+
+        let entries_before = write_entries(&viewer, old_leader);
+        viewer.act("heal");
+        viewer.watch_for(RealTime::from_secs(30));
+        seen.extend(viewer.kinds());
+
+        assert_eq!(viewer.playground.view().summary.violation, None, "seed {seed}");
+        let is_overwritten = !write_entries(&viewer, old_leader).starts_with(&entries_before);
+        let is_narrated = viewer
+            .kinds()
+            .iter()
+            .any(|kind| matches!(kind, BeatKind::Discarded | BeatKind::Superseded));
+        assert!(is_narrated || !is_overwritten, "{}", viewer.transcript());
+    }
+
+    for kind in [
+        BeatKind::MinorityWrite,
+        BeatKind::RetryAcrossSplit,
+        BeatKind::TwoLeaders,
+        BeatKind::Discarded,
+        BeatKind::Superseded,
+    ] {
+        assert!(seen.contains(&kind), "no seed produced {kind:?}");
+    }
+}
+
+/// The index and term of each write in a node's log.
+fn write_entries(viewer: &Viewer, id: NodeId) -> Vec<(u64, u64)> {
+    let node = viewer.playground.view().nodes.into_iter().find(|node| node.id == id).unwrap();
+    let writes = node.log.iter().filter(|entry| entry.what.to_string().starts_with("set "));
+    writes.map(|entry| (entry.index, entry.term)).collect()
 }
 
 #[test]
@@ -77,6 +131,8 @@ fn a_request_to_a_paused_cluster_says_so() {
     viewer.act("set city Rome");
     assert_eq!(viewer.kinds(), [BeatKind::Paused]);
     viewer.playground.apply(Input::Play).unwrap();
+    viewer.next_frame();
+    assert_eq!(viewer.kinds(), [BeatKind::Paused, BeatKind::Replicating]);
     viewer.watch_until(BeatKind::Saved);
     viewer.has_seen(&[BeatKind::Paused, BeatKind::Replicating, BeatKind::Saved]);
 }

@@ -1,19 +1,23 @@
 //! Plays each verb's story as a viewer sees it.
 
 mod captions;
+mod demonstrations;
+mod departures;
 mod elections;
 mod pace;
 mod path;
 mod truth;
 mod verbs;
 
+use std::rc::Rc;
+
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::NodeId;
 
-use super::{Beat, BeatKind, seed_with_one_candidate};
+use super::{Beat, BeatKind, Suggestion, seed_with_one_candidate};
 use crate::tests::driver::act;
 use crate::view::Speed;
-use crate::{Input, Playground, ServedStore};
+use crate::{Input, Playground};
 
 const FRAME: RealTime = RealTime::from_micros(16_667);
 
@@ -63,6 +67,16 @@ impl Viewer {
         NodeId((self.leader().0 - 1 + offset) % 5 + 1)
     }
 
+    fn suggestion(&self) -> Option<Suggestion> {
+        let view = self.playground.view();
+        let nodes: Vec<_> = view.nodes.iter().cloned().map(Rc::new).collect();
+        self.playground.director().suggest(&view, &nodes, true)
+    }
+
+    fn caption(&self) -> &str {
+        &self.playground.director().beat().unwrap().text
+    }
+
     fn act(&mut self, line: &str) {
         self.clock = RealTime::ZERO;
         self.beats.clear();
@@ -83,7 +97,7 @@ impl Viewer {
             assert!(reason.len() <= MAX_REASON_CHARS, "{reason}");
             let visible = beat.text.chars().filter(|it| *it != '`').count();
             let is_from_log = matches!(beat.kind, BeatKind::Event | BeatKind::Step)
-                || self.playground.cluster().is_modified();
+                || self.playground.scene().raft().is_none();
             assert!(visible <= MAX_CAPTION_CHARS || is_from_log, "{}", beat.text);
         }
     }

@@ -1,7 +1,5 @@
 //! The suggested path, clicked at any pace.
 
-use std::rc::Rc;
-
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::RealTime;
 use kvorum_sim::cluster::Action;
@@ -15,22 +13,16 @@ use crate::director::BeatKind::{
 use crate::director::Suggestion;
 use crate::view::Speed;
 
-fn suggestion(viewer: &Viewer) -> Option<Suggestion> {
-    let view = viewer.playground.view();
-    let nodes: Vec<_> = view.nodes.iter().cloned().map(Rc::new).collect();
-    viewer.playground.director().suggest(&view, &nodes, true)
-}
-
 /// Takes each suggestion after a delay, up to the lessons. Returns their labels.
 fn follow(viewer: &mut Viewer, mut delay: impl FnMut() -> RealTime) -> Vec<String> {
     let mut labels = Vec::new();
     loop {
-        while suggestion(viewer).is_none() {
+        while viewer.suggestion().is_none() {
             viewer.next_frame();
             assert!(viewer.clock < RealTime::from_secs(600), "{labels:?} {}", viewer.transcript());
         }
         viewer.watch_for(delay());
-        match suggestion(viewer) {
+        match viewer.suggestion() {
             Some(Suggestion::Lessons) => return labels,
             Some(Suggestion::Act(label, actions)) => {
                 if let Action::Partition(sides) = &actions[0] {
@@ -46,6 +38,7 @@ fn follow(viewer: &mut Viewer, mut delay: impl FnMut() -> RealTime) -> Vec<Strin
             Some(Suggestion::AddNode) => {
                 let add = Action::Add(viewer.playground.next_node());
                 viewer.playground.apply(Input::Act(add)).unwrap();
+                viewer.look();
                 labels.push("Add node".to_string());
             }
             None => {}
@@ -74,9 +67,13 @@ fn the_minority_loses_its_write_however_fast_the_path_is_clicked() {
         if speed == 0 {
             viewer.has_seen(&[Heartbeats, CaughtUp, Stuck, Discarded]);
         }
-        let discarded =
-            "`city = Lima` was never committed, so it's discarded. `city = Cairo` remains.";
-        assert!(viewer.transcript().contains(discarded), "{}", viewer.transcript());
+        let (_, discarded) = viewer.beats.iter().find(|(_, beat)| beat.kind == Discarded).unwrap();
+        assert!(discarded.text.contains("replace `city = Lima` with"), "{}", discarded.text);
+        assert!(
+            discarded.text.ends_with("so no acknowledged write is lost."),
+            "{}",
+            discarded.text
+        );
         for node in viewer.playground.view().nodes {
             assert_eq!(*node.store, [("city".to_string(), "Cairo".to_string())]);
         }

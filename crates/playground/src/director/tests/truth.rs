@@ -1,11 +1,11 @@
 //! Checks a sentence against the view that the page draws, without the director's own functions.
 
-use kvorum_raft::{NodeId, Payload};
+use kvorum_raft::{NodeId, Payload, Rule};
 
 use crate::Playground;
-use crate::ViewSource;
 use crate::director::{Beat, BeatKind};
 use crate::view::{AnswerKind, EntryText, NodeView, RequestFacts, RoleView, Safety, Status, View};
+use crate::{ServedStore, ViewSource};
 
 /// The numbers in `3 of 5`.
 fn fraction(text: &str) -> Option<(usize, usize)> {
@@ -35,6 +35,11 @@ pub(super) fn is_true(beat: &Beat, playground: &Playground) -> bool {
     }
     if beat.text.starts_with("Basic Raft") {
         return playground.is_paper();
+    }
+    if beat.kind == BeatKind::ExtensionSwitched {
+        let rule =
+            if beat.text.starts_with("Pre-vote") { Rule::PreVote } else { Rule::CheckQuorum };
+        return playground.cluster().settings().rules.on(rule) == beat.text.contains(" is on,");
     }
     of_cluster(beat, &view)
         .or_else(|| of_request(beat, &view, &playground.request_facts()))
@@ -87,6 +92,22 @@ fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
         BeatKind::Heartbeats | BeatKind::Workload => leads && is_led,
         BeatKind::Minority => leads && running(view).any(|node| reach(view, node.id) < quorum),
         BeatKind::NoMajority => largest_side < quorum && part == largest_side,
+        BeatKind::TermsRising => {
+            let has_candidate = running(view).any(|node| node.role == Some(RoleView::Candidate));
+            has_candidate && largest_side < quorum && part == largest_side
+        }
+        BeatKind::TwoLeaders => {
+            let is_named_old_leader = |old: &NodeView| {
+                beat.text.starts_with(&format!("{} is the leader of term {} ", old.id, old.term))
+                    && matches!(old.role, Some(RoleView::Leader | RoleView::OldLeader))
+                    && reach(view, old.id) < quorum
+            };
+            leads && is_led && running(view).any(is_named_old_leader)
+        }
+        BeatKind::AwaitsWrite => {
+            let leader = leader?;
+            leads && leader.log.iter().all(|entry| entry.term < leader.term)
+        }
         BeatKind::Follows | BeatKind::SteppedDown => !leads,
         BeatKind::CaughtUp => node?.store == leader?.store,
         BeatKind::Started => node?.log_len == 0,
@@ -116,6 +137,8 @@ fn of_request(beat: &Beat, view: &View, requests_in_box: &[RequestFacts]) -> Opt
     };
     let safeties = || view.nodes.iter().filter_map(safety);
     let copies = safeties().filter(|safety| *safety != Safety::InMemory).count();
+    let is_committed = safeties().any(|safety| safety == Safety::Committed);
+    let named_nodes = || view.nodes.iter().filter(|node| beat.subject.nodes.contains(&node.id));
     let requests = || view.request_traces.iter().filter(|request| request.operation == command);
     let is_pending = requests().any(|request| request.answer.is_none());
     let has_ended = |kind| requests().filter_map(|it| it.answer.as_ref()).any(|it| it.kind == kind);
@@ -145,9 +168,23 @@ fn of_request(beat: &Beat, view: &View, requests_in_box: &[RequestFacts]) -> Opt
         BeatKind::Read => answers
             .any(|it| text.contains(&format!("= {}`", it.text)) || it.kind == AnswerKind::Negative),
         BeatKind::GaveUp => has_ended(AnswerKind::Unknown),
-        BeatKind::Discarded => {
-            safety(node?).is_none() && safeties().all(|it| it != Safety::Committed)
+        BeatKind::Discarded => named_nodes().all(|node| safety(node).is_none()) && !is_committed,
+        BeatKind::Superseded => {
+            let retry = beat.entry?;
+            let attempts = |node: &NodeView| -> Vec<u64> {
+                let entries = node.log.iter().filter(|entry| entry.what.to_string() == command);
+                entries.map(|entry| entry.term).collect()
+            };
+            named_nodes().flat_map(attempts).all(|term| term >= retry.term.0)
+                && view.nodes.iter().flat_map(attempts).any(|term| term == retry.term.0)
         }
+        BeatKind::MinorityWrite => {
+            named_nodes().all(|node| safety(node).is_some()) && reach(view, node?.id) < quorum
+        }
+        BeatKind::UnreplicatedWrite => {
+            node?.status == Status::Down && safety(node?).is_some() && copies == 1
+        }
+        BeatKind::RetryAcrossSplit => !view.cuts.is_empty() && reach(view, node?.id) >= quorum,
         _ => return None,
     })
 }

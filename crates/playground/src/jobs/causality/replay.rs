@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::Key;
-use kvorum_raft::{Behavior, Index, NodeId};
+use kvorum_raft::{Behavior, Index, Node, NodeId};
 use kvorum_script::Question;
 use kvorum_script::recording::replay::{Move, next_move};
 use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
@@ -222,7 +222,7 @@ impl CausalReplay {
         let earlier = self.earlier.as_ref().filter(|_| may_be_earlier);
         found.or(earlier).cloned().ok_or_else(|| match question {
             Question::Vote(_) => format!("{id} hasn't voted in term {}.", notes.term.0),
-            Question::Commit(_) => format!("{id} doesn't know of any committed entries."),
+            Question::Commit(_) => explain_missing_commit(self.run.cluster(), server),
             Question::Entry(_, index) => format!("{id}'s log doesn't contain entry {index}."),
             Question::Key(_, key) if server.program().is_some() => {
                 format!("{id} hasn't stored the key {key} since it started.")
@@ -262,5 +262,20 @@ fn find(cluster: &Cluster, which: MessageRef) -> Option<MessageId> {
             };
             cluster.network().flights().filter(is_meant).map(|flight| flight.id).min()
         }
+    }
+}
+
+/// Says that a node knows of no commit, and why if the leader has only entries from earlier terms.
+fn explain_missing_commit(cluster: &Cluster, server: &Server) -> String {
+    let statement = format!("{} doesn't know of any committed entries.", server.id());
+    let leader = server.node().and_then(Node::leader).and_then(|id| cluster.server(id)?.node());
+
+    match leader {
+        Some(leader) if leader.awaits_write() && leader.log().last().is_some() => format!(
+            "{statement} The commit index isn't saved on disk, and the leader, {}, can only \
+             advance it by committing an entry from its own term. Set any key to give it one.",
+            leader.id()
+        ),
+        _ => statement,
     }
 }

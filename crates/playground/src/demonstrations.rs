@@ -1,0 +1,215 @@
+//! Offers and starts the classic Raft demonstrations on the user's own cluster.
+//!
+//! A demonstration consists of ordinary actions, so it's recorded, shared, and undone like anything
+//! else. This module performs the opening step, and `director/guidance.rs` suggests the rest.
+//!
+//! These are free functions because methods of `Playground` become part of the public library.
+
+use std::fmt;
+use std::rc::Rc;
+
+use kvorum_raft::{Node, NodeId, majority};
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::cluster::{Action, Cluster, Hop};
+
+use crate::director::{
+    Demonstration, Director, Extension, Guidance, Guide, differs_only_in_extensions, partition,
+};
+use crate::history::branch::Destination;
+use crate::{Input, Playground, Problem, ServedStore};
+
+/// The reason why a demonstration didn't start.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StartError {
+    /// The cluster has changed since the demonstration was offered.
+    Unavailable,
+    /// The write that was meant to be lost wouldn't even reach the leader's disk.
+    WriteNotStored,
+    Rejected(Problem),
+}
+
+impl From<Problem> for StartError {
+    fn from(problem: Problem) -> Self {
+        Self::Rejected(problem)
+    }
+}
+
+impl fmt::Display for StartError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unavailable => {
+                f.write_str("the cluster has changed, so that demonstration can't start right now")
+            }
+            Self::WriteNotStored => f.write_str(
+                "the leader wouldn't store the write in time; restore its disk and the network, \
+                 and then try again",
+            ),
+            Self::Rejected(problem) => problem.fmt(f),
+        }
+    }
+}
+
+/// The leader whose menu offers [`Demonstration::CLASSICS`], if they can start now.
+#[inline(never)]
+pub fn starting_leader(playground: &Playground) -> Option<NodeId> {
+    guide(playground)?.replaceable_leader()
+}
+
+/// The next step of the demonstration in progress, if there is one.
+#[inline(never)]
+pub fn next_step(playground: &Playground) -> Option<Guidance> {
+    guide(playground)?.next_step()
+}
+
+/// The way to get the textbook behavior, if the cluster is currently departing from it.
+#[inline(never)]
+pub fn textbook_offer(playground: &Playground) -> Option<Demonstration> {
+    guide(playground)?.textbook_offer()
+}
+
+/// The first classic demonstration that the user hasn't seen, if it can start now.
+#[inline(never)]
+pub fn first_unseen(playground: &Playground) -> Option<Demonstration> {
+    guide(playground)?.unseen_demonstration()
+}
+
+/// The extensions that are off, or `None` if the run also differs from the default in other ways.
+#[inline(never)]
+pub fn disabled_extensions(playground: &Playground) -> Option<Vec<Extension>> {
+    let cluster = playground.cluster();
+    if !differs_only_in_extensions(cluster) {
+        return None;
+    }
+    Some(Extension::ALL.into_iter().filter(|extension| !extension.is_on(cluster)).collect())
+}
+
+/// How many writes that were acknowledged to external clients a demonstration would roll back.
+#[inline(never)]
+pub fn writes_taken_back(playground: &Playground, demonstration: Demonstration) -> u64 {
+    let start = match (demonstration, before_last_split(playground)) {
+        (Demonstration::ReplaySplit, Some(position)) => position,
+        _ => playground.spot().position,
+    };
+    playground.history().event_index.writes_after(start)
+}
+
+/// Performs a demonstration's opening actions as a single undo step.
+#[inline(never)]
+pub fn start(playground: &mut Playground, demonstration: Demonstration) -> Result<(), StartError> {
+    // Like a fork, a demonstration needs a run that has finished opening or seeking.
+    playground.admit_input(&Input::Fork)?;
+
+    let leader = starting_leader(playground).ok_or(StartError::Unavailable);
+    let is_offered = textbook_offer(playground) == Some(demonstration);
+    match demonstration {
+        Demonstration::TwoLeaders => split_off_leader(playground, leader?)?,
+        Demonstration::LostWrite => crash_with_write(playground, leader?)?,
+        Demonstration::RisingTerms => kill_majority(playground, leader?)?,
+        _ if !is_offered => return Err(StartError::Unavailable),
+        Demonstration::ReplaySplit => replay_split(playground)?,
+        Demonstration::WithoutPreVote => playground.act_all(&[turn_off(Extension::PreVote)])?,
+    }
+
+    playground.revision += 1;
+    playground.direct(Director::follow_input);
+    playground.director.note_demonstration(demonstration);
+    Ok(())
+}
+
+fn guide(playground: &Playground) -> Option<Guide<'_>> {
+    let is_restricted = playground.is_mirror() || playground.shown.permission.is_some();
+    if is_restricted || playground.has_plans() || playground.run().violation().is_some() {
+        return None;
+    }
+    Guide::new(&playground.director, playground.scene())
+}
+
+fn turn_off(extension: Extension) -> Action {
+    Action::Rule { rule: extension.rule(), on: false }
+}
+
+fn split_off_leader(playground: &mut Playground, leader: NodeId) -> Result<(), Problem> {
+    let nodes: Vec<_> = playground.view().nodes.into_iter().map(Rc::new).collect();
+    let split = Action::Partition(partition(&nodes, Some(leader)));
+    playground.act_all(&[turn_off(Extension::CheckQuorum), split])
+}
+
+/// By now the leader may have stepped down, so it's too late to just turn off check-quorum.
+fn replay_split(playground: &mut Playground) -> Result<(), StartError> {
+    let position = before_last_split(playground).ok_or(StartError::Unavailable)?;
+    let split = playground.recording().actions[position.done].action.clone();
+    playground.shown.run.check_room_for_branch(position.done).map_err(Problem::Full)?;
+
+    playground.seek(Destination::Act(position.done))?;
+    while playground.finish_seeking() == Err(Problem::Seeking) {}
+    // Acting in the past would fork too, but its note about the new branch would cover the captions.
+    playground.fork()?;
+    // If the director saw the jump and the split together, it would treat the split as old news.
+    playground.direct(Director::follow_input);
+
+    Ok(playground.act_all(&[turn_off(Extension::CheckQuorum), split])?)
+}
+
+fn before_last_split(playground: &Playground) -> Option<RunPosition> {
+    let performed = &playground.recording().actions[..playground.spot().position.done];
+    let index = performed.iter().rposition(|timed| matches!(timed.action, Action::Partition(_)))?;
+    Some(RunPosition { instant: performed[index].when, done: index })
+}
+
+fn kill_majority(playground: &mut Playground, leader: NodeId) -> Result<(), Problem> {
+    let cluster = playground.cluster();
+    let voters = cluster.members().voters();
+    let survivor_count = voters.len() - majority(voters);
+    let running = cluster.running_nodes().map(Node::id);
+    let followers = running.filter(|node| *node != leader && voters.contains(node));
+
+    // A surviving leader would keep the others from timing out, so it's always among the victims.
+    let victims = followers.skip(survivor_count).chain([leader]);
+    let mut actions: Vec<Action> = victims.map(Action::Kill).collect();
+    if Extension::PreVote.is_on(cluster) {
+        actions.push(turn_off(Extension::PreVote));
+    }
+    playground.act_all(&actions)
+}
+
+/// A leader sends an entry to its followers as soon as it appends it, so killing the leader isn't
+/// enough to lose a write. It also has to be isolated until it crashes.
+fn crash_with_write(playground: &mut Playground, leader: NodeId) -> Result<(), StartError> {
+    let write = guide(playground).and_then(|guide| guide.write_once(leader));
+    let setup = [Action::Partition(vec![vec![leader]]), write.ok_or(StartError::Unavailable)?];
+    let crash = [Action::Kill(leader), Action::Heal];
+
+    // Check everything first, so that a failure can't leave the leader isolated.
+    let event_count = events_until_stored(playground.cluster().clone(), leader, &setup)
+        .ok_or(StartError::WriteNotStored)?;
+    playground.shown.run.check_room(&[&setup[..], &crash].concat()).map_err(Problem::Full)?;
+
+    playground.act_together(&setup)?;
+    playground.handle_events(event_count)?;
+    for action in &crash {
+        playground.act(action)?;
+        let (history, playback) = playground.shown.run.parts();
+        history.join_last(playback);
+    }
+    Ok(())
+}
+
+/// Rehearses `setup`, which ends with a write, and counts the events until that write is on the
+/// leader's disk. Returns `None` if the client gives up first.
+fn events_until_stored(mut cluster: Cluster, leader: NodeId, setup: &[Action]) -> Option<u64> {
+    let events_before = cluster.events();
+    let mut request_id = None;
+    for action in setup {
+        request_id = cluster.apply(action).ok()?;
+    }
+
+    loop {
+        let request = cluster.request_traces().find(|request| Some(request.id) == request_id)?;
+        if let Some((_, Hop::Appended { position, .. })) = request.hops.last()
+            && cluster.server(leader)?.disk().durable().log.contains(Some(*position))
+        {
+            return Some(cluster.events() - events_before);
+        }
+        cluster.step();
+    }
+}

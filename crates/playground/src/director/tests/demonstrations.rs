@@ -1,0 +1,169 @@
+//! Gives each demonstration by following *Try next*, at a quick pace and at a slow one.
+
+use kvorum_determinism::time::RealTime;
+use test_support::sweep;
+
+use super::Viewer;
+use crate::demonstrations::{self, StartError};
+use crate::director::BeatKind::{
+    Committed, Cut, Discarded, Elected, Follows, GaveUp, Healed, MinorityWrite, Read, Retry,
+    Returned, Saved, SteppedDown, TermsRising, UnreplicatedWrite,
+};
+use crate::director::{Demonstration, Guidance, Suggestion};
+use crate::tests::driver::{commands, go, opened};
+use crate::view::Speed;
+use crate::{Input, Playground};
+
+const QUICK: RealTime = RealTime::ZERO;
+const SLOW: RealTime = RealTime::from_secs(20);
+
+impl Viewer {
+    pub(super) fn start(&mut self, demonstration: Demonstration) {
+        self.clock = RealTime::ZERO;
+        self.beats.clear();
+        demonstrations::start(&mut self.playground, demonstration).unwrap();
+        self.look();
+    }
+
+    /// Clicks each suggestion `delay` after it appears, and returns the first word of each label.
+    pub(super) fn finish_demonstration(&mut self, delay: RealTime) -> Vec<String> {
+        let mut verbs = Vec::new();
+        while let Some(step) = demonstrations::next_step(&self.playground) {
+            assert!(self.clock < RealTime::from_secs(300), "{verbs:?} {}", self.transcript());
+            if let Guidance::Suggest(Suggestion::Act(label, actions)) = &step {
+                self.watch_for(delay);
+                let later_step = demonstrations::next_step(&self.playground);
+                assert_eq!(later_step.as_ref(), Some(&step), "{}", self.transcript());
+
+                self.playground.apply(Input::Together(actions.clone())).unwrap();
+                self.look();
+                verbs.extend(label.split(' ').next().map(String::from));
+            }
+            self.next_frame();
+        }
+
+        self.watch_for(SLOW);
+        assert_eq!(self.playground.view().summary.violation, None, "{}", self.transcript());
+        verbs
+    }
+
+    #[track_caller]
+    pub(super) fn assert_city(&self, city: &str) {
+        for node in self.playground.view().nodes {
+            let expected = [("city".to_string(), city.to_string())];
+            assert_eq!(*node.store, expected, "{}", self.transcript());
+        }
+    }
+}
+
+fn give_on_many_seeds(demonstration: Demonstration, verbs: &[&str], check: impl Fn(&Viewer)) {
+    for seed in 0..sweep::size(6, 100) {
+        for delay in [QUICK, SLOW] {
+            let mut viewer = Viewer::with_city(seed);
+            viewer.start(demonstration);
+            assert_eq!(viewer.finish_demonstration(delay), verbs, "{}", viewer.transcript());
+            println!("{}", viewer.transcript());
+
+            check(&viewer);
+            let has_surprise =
+                viewer.kinds().iter().any(|kind| [SteppedDown, Retry].contains(kind));
+            assert!(!has_surprise, "{}", viewer.transcript());
+            assert_eq!(demonstrations::disabled_extensions(&viewer.playground), Some(vec![]));
+            assert_ne!(demonstrations::first_unseen(&viewer.playground), Some(demonstration));
+        }
+    }
+}
+
+#[test]
+fn two_leaders_take_a_write_each_and_the_minority_loses_its_own() {
+    let verbs = ["Set", "Set", "Heal", "Get", "Turn"];
+    give_on_many_seeds(Demonstration::TwoLeaders, &verbs, |viewer| {
+        viewer.has_seen(&[Cut, MinorityWrite, GaveUp, Committed, Healed, Follows, Discarded, Read]);
+        for phrase in ["doesn't know that yet", "steps down as leader", "replace `city = Rome`"] {
+            assert!(viewer.transcript().contains(phrase), "{}", viewer.transcript());
+        }
+        viewer.assert_city("Lima");
+    });
+}
+
+#[test]
+fn a_crashed_leader_loses_the_write_that_it_did_not_replicate() {
+    give_on_many_seeds(Demonstration::LostWrite, &["Set", "Bring", "Get"], |viewer| {
+        assert_eq!(viewer.kinds()[0], UnreplicatedWrite);
+        viewer.has_seen(&[Elected, Committed, Returned, Discarded, Read]);
+        viewer.has_seen(&[GaveUp, Committed]);
+        assert!(!viewer.kinds().contains(&Healed), "{}", viewer.transcript());
+        viewer.assert_city("Lima");
+    });
+}
+
+#[test]
+fn terms_rise_until_a_majority_is_back() {
+    give_on_many_seeds(Demonstration::RisingTerms, &["Bring", "Turn"], |viewer| {
+        viewer.has_seen(&[TermsRising, Returned, Elected]);
+        assert!(viewer.playground.view().summary.term >= 4);
+        viewer.assert_city("Oslo");
+    });
+}
+
+#[test]
+fn the_demonstrations_follow_each_other_in_any_cluster() {
+    for (nodes, is_paper) in [(3, false), (4, false), (7, false), (3, true), (5, true)] {
+        let mut viewer = Viewer { playground: Playground::new(nodes, 42), ..Viewer::new(0) };
+        viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+        if is_paper {
+            viewer.act("raft paper");
+        }
+        viewer.watch_until(Elected);
+        viewer.act("set city Oslo");
+        viewer.watch_until(Saved);
+
+        let conclusions = [Discarded, Discarded, Elected];
+        for (classic, conclusion) in Demonstration::CLASSICS.into_iter().zip(conclusions) {
+            assert_eq!(demonstrations::first_unseen(&viewer.playground), Some(classic));
+            viewer.start(classic);
+            viewer.finish_demonstration(QUICK);
+            viewer.has_seen(&[conclusion]);
+        }
+        assert_eq!(viewer.playground.is_paper(), is_paper);
+    }
+}
+
+#[test]
+fn a_demonstration_survives_a_reload_and_is_undone_in_one_step() {
+    for demonstration in Demonstration::CLASSICS {
+        let mut viewer = Viewer::with_city(1);
+        viewer.start(demonstration);
+        viewer.watch_for(RealTime::from_secs(40));
+        let step = demonstrations::next_step(&viewer.playground);
+        assert!(matches!(step, Some(Guidance::Suggest(_))), "{demonstration:?}");
+
+        let mut reloaded = opened(viewer.playground.bookmark());
+        reloaded.apply(Input::Pause).unwrap();
+        assert_eq!(reloaded.digest(), viewer.playground.digest());
+        assert_eq!(demonstrations::next_step(&reloaded), step);
+
+        go(&mut viewer.playground, Input::Undo).unwrap();
+        assert_eq!(commands(&viewer.playground), ["set city Oslo"]);
+        assert_eq!(demonstrations::next_step(&viewer.playground), None);
+    }
+}
+
+#[test]
+fn a_demonstration_that_cannot_work_changes_nothing() {
+    for (line, error) in [
+        ("cut n1 -> n2", StartError::Unavailable),
+        ("kill n1 n2", StartError::Unavailable),
+        ("hold all", StartError::Unavailable),
+        ("rule step-down off", StartError::Unavailable),
+        ("disk leader fsync 900ms", StartError::WriteNotStored),
+    ] {
+        let mut playground = Viewer::with_city(1).playground;
+        playground.apply(Input::Console(line.into())).unwrap();
+        let before = (commands(&playground), playground.digest());
+
+        let result = demonstrations::start(&mut playground, Demonstration::LostWrite);
+        assert_eq!(result, Err(error), "{line}");
+        assert_eq!((commands(&playground), playground.digest()), before, "{line}");
+    }
+}

@@ -1,0 +1,132 @@
+//! Checks the explanations and offers for behavior that a reader of the paper wouldn't expect.
+
+use kvorum_determinism::time::RealTime;
+use test_support::sweep;
+
+use super::Viewer;
+use crate::Input;
+use crate::demonstrations::{disabled_extensions, textbook_offer};
+use crate::director::BeatKind::{
+    Changed, Cut, Discarded, Elected, GaveUp, Replicating, RetryAcrossSplit, Saved, SteppedDown,
+    Stuck, Superseded, TermsRising,
+};
+use crate::director::{Demonstration, Extension, Suggestion};
+use crate::tests::driver::{go, play_script};
+
+fn split_and_set_rome(seed: u64) -> Viewer {
+    let mut viewer = Viewer::with_city(seed);
+    viewer.act(&format!("partition {} {}", viewer.leader(), viewer.follower(1)));
+    viewer.act("set city Rome");
+    viewer.watch_until(Saved);
+    viewer
+}
+
+#[test]
+fn a_retry_across_a_split_and_its_overwritten_first_attempt_are_explained() {
+    for seed in 0..sweep::size(6, 100) {
+        let mut viewer = split_and_set_rome(seed);
+        println!("{}", viewer.transcript());
+        viewer.has_seen(&[Stuck, SteppedDown, RetryAcrossSplit, Saved]);
+
+        viewer.act("heal");
+        viewer.watch_until(Superseded);
+        println!("{}", viewer.transcript());
+        assert!(viewer.caption().contains("replace entry 3,"), "{}", viewer.transcript());
+    }
+}
+
+#[test]
+fn an_ordinary_split_can_be_replayed_with_two_leaders() {
+    let mut viewer = split_and_set_rome(1);
+    viewer.watch_for(RealTime::from_secs(20));
+    let sides = viewer.playground.view().sides;
+    assert_eq!(textbook_offer(&viewer.playground), Some(Demonstration::ReplaySplit));
+
+    viewer.start(Demonstration::ReplaySplit);
+    assert_eq!(viewer.playground.view().sides, sides);
+    assert_eq!(viewer.playground.remark(), None);
+    assert_eq!(textbook_offer(&viewer.playground), None);
+
+    viewer.finish_demonstration(RealTime::ZERO);
+    viewer.has_seen(&[Cut, Elected, Discarded]);
+    viewer.assert_city("Lima");
+}
+
+#[test]
+fn pre_vote_is_named_when_it_keeps_the_terms_from_rising() {
+    // The leader is among the victims in the first case, and survives in the second.
+    for offsets in [[0, 1, 2], [1, 2, 3]] {
+        let mut viewer = Viewer::with_city(1);
+        for node in offsets.map(|offset| viewer.follower(offset)) {
+            viewer.act(&format!("kill {node}"));
+        }
+        assert!(viewer.playground.reason().unwrap().contains("pre-vote"));
+        viewer.watch_for(RealTime::from_secs(20));
+        assert!(viewer.caption().contains("pre-vote"), "{}", viewer.transcript());
+
+        viewer.start(Demonstration::WithoutPreVote);
+        viewer.finish_demonstration(RealTime::ZERO);
+        viewer.has_seen(&[TermsRising, Elected]);
+    }
+}
+
+#[test]
+fn only_the_two_extensions_count_as_harmless() {
+    for (lines, expected) in [
+        ("rule prevote off", Some(vec![Extension::PreVote])),
+        ("rule check-quorum off\nrule check-quorum on", Some(vec![])),
+        ("rule prevote off\nrule no-op off", None),
+        ("rule step-down off\nrule step-down on\nrule prevote off", None),
+        ("wipe n1\nrule prevote off", None),
+    ] {
+        let playground = play_script(&format!("cluster 3 seed 1\n{lines}"));
+        assert_eq!(disabled_extensions(&playground), expected, "{lines}");
+    }
+}
+
+#[test]
+fn basic_raft_asks_for_a_write_before_it_adds_a_node() {
+    let mut viewer = Viewer::with_city(1);
+    viewer.act("raft paper");
+    viewer.act("kill leader");
+    viewer.watch_until(Elected);
+    viewer.act("add n6");
+    viewer.watch_until(GaveUp);
+    assert!(viewer.caption().contains("has yet to commit a write"), "{}", viewer.transcript());
+    viewer.watch_for(RealTime::from_secs(20));
+    assert!(viewer.caption().starts_with("n6 can't join until"), "{}", viewer.transcript());
+
+    for expected in ["Set city = Rome", "Add n6 again"] {
+        let Some(Suggestion::Act(label, actions)) = viewer.suggestion() else {
+            panic!("nothing is suggested: {}", viewer.transcript());
+        };
+        assert_eq!(label, expected);
+        viewer.playground.apply(Input::Together(actions)).unwrap();
+        viewer.watch_for(RealTime::from_secs(20));
+    }
+    assert_eq!(viewer.playground.view().summary.members, 6);
+}
+
+#[test]
+fn a_leader_that_removes_itself_needs_no_election_to_reply() {
+    for seed in 0..sweep::size(4, 40) {
+        let mut viewer = Viewer::with_city(seed);
+        for node in [viewer.follower(3), viewer.leader()] {
+            viewer.act(&format!("remove {node}"));
+            viewer.watch_until(Changed);
+            assert_eq!(viewer.kinds(), [Replicating, Changed], "{}", viewer.transcript());
+        }
+    }
+}
+
+#[test]
+fn why_explains_that_basic_raft_commits_nothing_after_a_full_restart() {
+    let mut playground = play_script(
+        "cluster 3 seed 42\nraft paper\nset a 1\nkill n1 n2 n3\nrestart n1 n2 n3\nwait 2s",
+    );
+    for node in 1..=3 {
+        go(&mut playground, Input::Console(format!("why n{node} commit"))).unwrap();
+        let answer = &playground.console(0).next_back().unwrap().text;
+        assert!(answer.contains("an entry from its own term"), "{answer}");
+    }
+}
