@@ -1,5 +1,7 @@
 //! The line below the stage: the director's sentence, *Why?* with its answer, and what to try next.
 
+use kvorum_playground::demonstrations;
+use kvorum_playground::director::{Demonstration, Guidance, Suggestion as PathStep};
 use kvorum_playground::view::Subject;
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::brief;
@@ -9,8 +11,9 @@ use yew::{Callback, Html, html};
 
 use crate::app::snapshot::Snapshot;
 use crate::model::activity::Activity;
+use crate::model::middle::Popup;
 use crate::model::{Event, Page};
-use crate::panels::suggestion::{Suggestion, is_untouched};
+use crate::panels::suggestion::{Suggestion, demonstration_button, is_untouched};
 use crate::state::handles::Handles;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -65,7 +68,14 @@ impl CaptionLine<'_> {
                 if let Some(reason) = reason {
                     <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
                         <p dir="auto">{ text_with_marks(reason) }</p>
-                        <button type="button" class="button" onclick={on_events}>
+                        if let Some(offer) = self.textbook_offer() {
+                            { demonstration_button(&handles.session, offer, "button textbook-offer") }
+                        }
+                        <button
+                            type="button"
+                            class="button"
+                            onclick={on_events}
+                        >
                             { "Show the events" }
                         </button>
                         <button type="button" class="button" onclick={on_close}>{ "Close" }</button>
@@ -79,30 +89,78 @@ impl CaptionLine<'_> {
     fn suggestion(&self, session: &Session) -> Option<Html> {
         let Self { page, snapshot: Snapshot { view, nodes, .. } } = self;
         let Activity::Free { offers_tour } = page.activity else { return None };
-        if page.appearance.screen.projector && !page.hub.is_aside() || page.shows_code() {
+        if page.shows_code() {
             return None;
         }
+
+        // A projector shows only the suggestions that a lecturer needs.
+        let is_projected = page.appearance.screen.projector && !page.hub.is_aside();
+        let offers_tour = offers_tour && !is_projected && is_untouched(&view.cuts, nodes);
+        let guidance = self.guidance();
+        let next = match &guidance {
+            Some(Guidance::Suggest(step)) => Some(step.clone()),
+            Some(Guidance::Watch) => None,
+            None if is_projected => None,
+            // A first visit begins as the prerendered picture does.
+            None if offers_tour && view.summary.leader.is_none() => None,
+            None => self.path_step(),
+        };
+        let demonstration = self.demonstration_offer(guidance.is_none() && next.is_some());
+        if is_projected && guidance.is_none() && demonstration.is_none() {
+            return None;
+        }
+
+        Some(html! {
+            <Suggestion
+                session={session.clone()}
+                {next}
+                {demonstration}
+                {offers_tour}
+                is_broken={view.summary.violation.is_some() && page.observation().is_none()}
+                offers_way_back={!is_projected && page.offers_way_back()}
+            />
+        })
+    }
+
+    /// The next step of the path that introduces a newcomer to the cluster.
+    fn path_step(&self) -> Option<PathStep> {
+        let Self { page, snapshot: Snapshot { view, nodes, .. } } = self;
         // The suggested write sets the key `city`. It does not suit a program that speaks
         // Maelstrom's protocol, and must not end up among a cluster's real data.
         let system = page.observation().map(|observation| observation.system());
         let accepts_writes = !page.hub.shows_store()
             && system.is_none_or(|system| system != System::Program && !system.is_endpoints());
-        let offers_tour = offers_tour && is_untouched(&view.cuts, nodes);
-        // A first visit begins as the prerendered picture does.
-        let suggests = !offers_tour || view.summary.leader.is_some();
-        let next = match page.shown().director() {
-            Some(director) if suggests => director.suggest(view, nodes, accepts_writes),
-            _ => None,
-        };
-        Some(html! {
-            <Suggestion
-                session={session.clone()}
-                {next}
-                {offers_tour}
-                is_broken={view.summary.violation.is_some() && page.observation().is_none()}
-                offers_way_back={page.offers_way_back()}
-            />
-        })
+        page.shown().director()?.suggest(view, nodes, accepts_writes)
+    }
+
+    fn guidance(&self) -> Option<Guidance> {
+        if !self.page.offers_demonstrations() {
+            return None;
+        }
+        demonstrations::next_step(&self.page.playground)
+    }
+
+    fn textbook_offer(&self) -> Option<Demonstration> {
+        if !self.page.offers_demonstrations() {
+            return None;
+        }
+        demonstrations::textbook_offer(&self.page.playground)
+    }
+
+    /// The demonstration to offer beside *Try next*. A new one is offered only while the cluster
+    /// `is_at_rest`, so that it doesn't distract from the captions.
+    fn demonstration_offer(&self, is_at_rest: bool) -> Option<Demonstration> {
+        // The leader's menu and the answer to *Why?* have their own buttons with the same names.
+        let is_offered_elsewhere = matches!(self.page.middle.opened, Some(Popup::Menu(_)))
+            || self.page.appearance.reason().is_some();
+        if !self.page.offers_demonstrations() || is_offered_elsewhere {
+            return None;
+        }
+
+        match self.textbook_offer() {
+            None if is_at_rest => demonstrations::first_unseen(&self.page.playground),
+            offer => offer,
+        }
     }
 
     /// What the caption is about, or the answer to *Why?* while that is open. `None` while a

@@ -9,6 +9,7 @@ use kvorum_course::{Lesson, Talk, Weakness};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{FromParticipant, PageMessage, ToParticipant};
+use kvorum_playground::director::Demonstration;
 use kvorum_playground::{Input, Program};
 use kvorum_practice::{ProblemSet, Response};
 use kvorum_raft::NodeId;
@@ -57,6 +58,9 @@ pub(crate) enum Event {
     /// Explains the caption in a few sentences, or closes them. If it has none, this is
     /// [`Event::Why`].
     ShortWhy(NodeId, Question),
+    Demonstrate(Demonstration),
+    /// Returns from a copy to the live store and gives the store its majority back.
+    RepairStore,
     Appearance(AppearanceMessage),
     Panels(PanelMessage),
     Middle(MiddleMessage),
@@ -122,6 +126,7 @@ events_from!(
     Input(Input),
     Key(Shortcut),
     Guide(GuideRequest),
+    Demonstrate(Demonstration),
     Appearance(AppearanceMessage),
     Panels(PanelMessage),
     Middle(MiddleMessage),

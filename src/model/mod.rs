@@ -27,6 +27,7 @@ pub(crate) mod activity;
 pub(crate) mod appearance;
 pub(crate) mod blackboard;
 pub(crate) mod class;
+mod demonstrations;
 pub(crate) mod editor;
 pub(crate) mod event;
 pub(crate) mod explore;
@@ -179,6 +180,8 @@ impl Page {
             Event::Guide(request) => self.on_guide_request(request),
             Event::Why(node, question) => self.explain(node, question),
             Event::ShortWhy(node, question) => self.explain_briefly(node, question),
+            Event::Demonstrate(demonstration) => self.start_demonstration(demonstration),
+            Event::RepairStore => self.repair_store(),
             Event::Appearance(message) => self.change_appearance(message),
             Event::Panels(message) => self.change_panels(message),
             Event::Middle(message) => self.change_middle(message),

@@ -40,6 +40,8 @@ pub(crate) enum Offer {
     TakeOver,
     /// Leaves a copy for the store.
     Store,
+    /// Leaves a copy for the store, and gives the store its majority back.
+    RepairStore,
     /// Turns on projector mode at the start of a lecture.
     Projector,
     /// Shows the link to a lecture's homework.

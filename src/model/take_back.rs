@@ -1,7 +1,7 @@
 //! Asks before an event takes back writes that a terminal was told had succeeded, or leaves a
 //! live store without a majority.
 
-use kvorum_playground::{Input, ServedStore};
+use kvorum_playground::{Input, ServedStore, demonstrations};
 
 use crate::model::keys::Shortcut;
 use crate::model::panels::Dialog;
@@ -93,6 +93,10 @@ impl Page {
                     writes: self.playground.writes(),
                     replaces_cluster: true,
                 });
+            }
+            Event::Demonstrate(demonstration) => {
+                let writes = demonstrations::writes_taken_back(&self.playground, *demonstration);
+                return Some(TakeBack::Writes { writes, replaces_cluster: false });
             }
             _ => return None,
         };

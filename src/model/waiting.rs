@@ -50,6 +50,7 @@ impl Event {
             | Self::Practice(PracticeEvent::Watch)
             | Self::Why(..)
             | Self::ShortWhy(..)
+            | Self::Demonstrate(_)
             | Self::Editor(EditorEvent::Preview(..)) => true,
             Self::Observed(event) => matches!(event, ObservedEvent::Recording(_)),
             _ => false,

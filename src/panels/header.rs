@@ -93,7 +93,7 @@ fn chips(props: &Props) -> Html {
     let deviation = if *modified == RaftDeviation::No {
         html! { <li hidden=true /> }
     } else {
-        rare_chips::modified(modified)
+        rare_chips::deviation(&props.session, modified)
     };
     let past = props.past.map_or_else(|| html! { <li hidden=true /> }, rare_chips::past);
     let on_verdicts = props.screen.has_tabs().then(|| props.session.on_click(Shortcut::Verdicts));

@@ -111,6 +111,9 @@ fn offer_button(
         }
         Offer::BeginTalk => ("Run it", "", on_click(begin_talk)),
         Offer::Store => ("Show the store", "", on_click(|session| session.send(Shortcut::Back))),
+        Offer::RepairStore => {
+            ("Bring it back online", "", on_click(|session| session.send(Event::RepairStore)))
+        }
         Offer::TakeOver => {
             let title = "Show that cluster here and keep this one under “Saved runs”";
             ("Take over", title, on_click(|session| session.send(Shortcut::TakeOver)))

@@ -2,6 +2,8 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::StoreLocation;
+use kvorum_playground::demonstrations;
+use kvorum_playground::director::Extension;
 use kvorum_playground::view::{RaftDeviation, ViolationSummary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
@@ -9,6 +11,7 @@ use kvorum_sim::check::Property;
 use yew::{Callback, Html, MouseEvent, html};
 
 use crate::model::hub::store::StoreStatus;
+use crate::state::session::Session;
 
 #[inline(never)]
 pub(super) fn engine(engine: &str) -> Html {
@@ -123,9 +126,31 @@ fn catch_up(label: &'static str, title: &'static str, onclick: Callback<MouseEve
     }
 }
 
-/// Says that rules of Raft are switched off in this run.
+/// Says how this run differs from the default Raft, and warns if that could make it unsafe.
 #[inline(never)]
-pub(super) fn modified(modified: &RaftDeviation) -> Html {
+pub(super) fn deviation(session: &Session, deviation: &RaftDeviation) -> Html {
+    match demonstrations::disabled_extensions(&session.playground()) {
+        Some(extensions) => extensions_off(&extensions),
+        None => modified(deviation),
+    }
+}
+
+fn extensions_off(extensions: &[Extension]) -> Html {
+    if extensions.is_empty() {
+        return html! { <li hidden=true /> };
+    }
+
+    let names: Vec<&str> = extensions.iter().map(|extension| extension.name()).collect();
+    let names = names.join(" or ");
+    let title = format!("The Raft paper doesn't use {names} either, so the cluster is still safe");
+    html! {
+        <li class="chip chip-engine chip-paper chip-extensions" {title}>
+            { format!("No {names}") }
+        </li>
+    }
+}
+
+fn modified(modified: &RaftDeviation) -> Html {
     let is_past = matches!(modified, RaftDeviation::Before);
     let (title, words) = match modified {
         RaftDeviation::No => return Html::default(),

@@ -1,12 +1,13 @@
 //! One suggestion of what to try next: the way back, the tour, or the next step of the director's
-//! path.
+//! path. A demonstration can be offered beside it.
 
 use std::rc::Rc;
 
-use kvorum_playground::director::Suggestion as PathStep;
+use kvorum_playground::director::{Demonstration, Suggestion as PathStep};
 use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Input, Permission};
 use kvorum_raft::NodeId;
+use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::Action;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html, use_context};
@@ -20,6 +21,7 @@ use crate::widgets::permit::PermissionContext;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) next: Option<PathStep>,
+    pub(crate) demonstration: Option<Demonstration>,
     /// Whether this is a first visit, and the user has done nothing yet.
     pub(crate) offers_tour: bool,
     /// Whether something has replaced the user's cluster.
@@ -84,6 +86,9 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
                 <span>{ "Try next:" }</span>
                 <button type="button" class="pill" {onclick}>{ words }</button>
             }
+            if let Some(demonstration) = props.demonstration {
+                { demonstration_button(&props.session, demonstration, "demonstration-offer") }
+            }
             if props.offers_tour {
                 <button
                     type="button"
@@ -95,4 +100,22 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
             }
         </div>
     }
+}
+
+#[inline(never)]
+pub(crate) fn demonstration_button(
+    session: &Session,
+    demonstration: Demonstration,
+    class: &'static str,
+) -> Html {
+    let session = session.clone();
+    let onclick = Callback::from(move |event: MouseEvent| {
+        // This button can appear under the pointer in the middle of a double click.
+        if event.detail() < 2 {
+            session.send(demonstration);
+        }
+    });
+
+    let title = sentence(demonstration.hint());
+    html! { <button type="button" {class} {title} {onclick}>{ demonstration.label() }</button> }
 }

@@ -26,7 +26,7 @@ use crate::stage::explanation::Explanation;
 use crate::stage::gestures::{Gesture, StageContent, use_gestures};
 use crate::stage::link_card::{LinkCard, LinkList, direction_of};
 use crate::stage::links::Links;
-use crate::stage::menu::Menu;
+use crate::stage::menu::{self, Menu};
 use crate::stage::message_card::{MessageCard, MessageList};
 use crate::stage::placement::{Placement, use_placement};
 use crate::stage::props::{MarkedNodes, Overlay, StageCallbacks, StageView};
@@ -162,6 +162,8 @@ fn popup(
     Some(match popup {
         Popup::Menu(id) => html! {
             <Menu
+                session={session.clone()}
+                has_demonstrations={menu::has_demonstrations(session, id)}
                 node={Rc::clone(view.node(id)?)}
                 membership={view.membership(id)}
                 has_leader={view.network.leader.is_some()}

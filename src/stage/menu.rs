@@ -1,10 +1,12 @@
 //! The menu of a node, which opens beside its card.
 //!
-//! It begins with what explains, and goes on with every action that can work now. Escape and a
-//! click elsewhere close it.
+//! It begins with what explains, and goes on with every action that can work now. The leader's
+//! menu ends with the classic demonstrations. Escape or a click elsewhere closes the menu.
 
 use std::rc::Rc;
 
+use kvorum_playground::demonstrations;
+use kvorum_playground::director::Demonstration;
 use kvorum_playground::view::{Membership, NodeView, RoleView, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Layout;
@@ -13,15 +15,18 @@ use yew::{Callback, Html, Properties, component, html, use_context, use_effect_w
 
 use crate::browser::focus;
 use crate::model::middle::{CardPart, Popup};
+use crate::state::session::Session;
 use crate::widgets::events::callback;
 use crate::widgets::permit::{PermissionContext, Permit};
 use crate::widgets::popup::{beside, keys};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
+    pub(crate) session: Session,
     pub(crate) node: Rc<NodeView>,
     pub(crate) membership: Membership,
     pub(crate) has_leader: bool,
+    pub(crate) has_demonstrations: bool,
     pub(crate) layout: Rc<Layout>,
     pub(crate) on_act: Callback<Action>,
     pub(crate) on_inspect: Callback<NodeId>,
@@ -57,7 +62,8 @@ pub(crate) fn Menu(props: &Props) -> Html {
         None => ("cut a link, add delay or loss", "its state, disk, and clock"),
     };
     let columns = if props.layout.width > MAX_WIDTH_FOR_ONE_COLUMN { 2 } else { 1 };
-    let rows = (items.len() + 4).div_ceil(columns);
+    let classics: &[_] = if props.has_demonstrations { &Demonstration::CLASSICS } else { &[] };
+    let rows = (items.len() + classics.len() + 4).div_ceil(columns);
     let size =
         (WIDTH * columns as f64, 12.0 + if columns == 2 { LOW_ITEM } else { ITEM } * rows as f64);
     let style = format!("{};--rows:{rows}", beside(&props.layout, &card, size).0);
@@ -100,9 +106,21 @@ pub(crate) fn Menu(props: &Props) -> Html {
                         <small>{ links }</small>
                     </button>
                 }
+                { for classics.iter().map(|classic| demonstration_item(props, *classic)) }
             </div>
         </>
     }
+}
+
+/// Whether this node's menu offers the classic demonstrations.
+pub(super) fn has_demonstrations(session: &Session, node: NodeId) -> bool {
+    let page = session.page();
+    page.offers_demonstrations() && demonstrations::starting_leader(&page.playground) == Some(node)
+}
+
+fn demonstration_item(props: &Props, demonstration: Demonstration) -> Html {
+    let on_choose = props.session.sender().reform(move |()| demonstration);
+    item_button(props, demonstration.label(), demonstration.hint(), on_choose)
 }
 
 /// The item that opens the inspector at its “Why?” questions.
@@ -187,22 +205,28 @@ fn items(Props { node, membership, has_leader, .. }: &Props) -> Vec<Item> {
 fn item(props: &Props, verb: &'static str, hint: &'static str, action: Action) -> Html {
     let role = if matches!(action, Action::Transfer(_)) { " leader" } else { "" };
     let name = format!("{verb} {}{role}", props.node.id);
-    let onclick = {
-        let (on_act, on_close, id) = (props.on_act.clone(), props.on_close.clone(), props.node.id);
+    let on_choose = props.on_act.reform({
         let action = action.clone();
-        Callback::from(move |_| {
-            on_close.emit(());
-            on_act.emit(action.clone());
-            focus::set(&format!("#more-{}", id.0));
-        })
-    };
+        move |()| action.clone()
+    });
+    html! { <Permit {action}>{ item_button(props, &name, hint, on_choose) }</Permit> }
+}
+
+/// An item that closes the menu and returns the focus to the button that opened it.
+fn item_button(props: &Props, name: &str, hint: &'static str, on_choose: Callback<()>) -> Html {
+    let on_close = props.on_close.clone();
+    let node = props.node.id;
+    let onclick = Callback::from(move |_| {
+        on_close.emit(());
+        on_choose.emit(());
+        focus::set(&format!("#more-{}", node.0));
+    });
+
     html! {
-        <Permit {action}>
-            // The hint is the button's description, not part of its accessible name.
-            <button type="button" class="menu-item" aria-description={hint} {onclick}>
-                { name }
-                <small aria-hidden="true">{ hint }</small>
-            </button>
-        </Permit>
+        // The hint is the button's description, not part of its accessible name.
+        <button type="button" class="menu-item" aria-description={hint} {onclick}>
+            { name }
+            <small aria-hidden="true">{ hint }</small>
+        </button>
     }
 }

@@ -9,6 +9,7 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Input, Problem, RunId};
 use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::Action;
 
 use super::{Hub, Player};
 use crate::model::event::Visibility;
@@ -45,6 +46,8 @@ pub(super) struct Store {
     next_whole_run_at_ms: f64,
     /// When the page stops waiting for its pending actions.
     action_deadline_ms: f64,
+    /// The actions that the store needed to regain its majority when the user last made a copy.
+    repairs: Vec<Action>,
 }
 
 enum State {
@@ -169,6 +172,7 @@ impl Page {
             has_previous: false,
             next_whole_run_at_ms: 0.0,
             action_deadline_ms: 0.0,
+            repairs: Vec::new(),
         });
         self.hub.player = Player::Store;
         self.hub.was_player = false;
@@ -221,6 +225,18 @@ impl Page {
         self.previous = None;
         self.notice = None;
         self.ask_for_run(FromFollower::Begin, true);
+    }
+
+    #[inline(never)]
+    pub(in crate::model) fn repair_store(&mut self) {
+        let Some(store) = &self.hub.store else { return };
+        let repairs = store.repairs.clone();
+        self.rejoin();
+
+        // The input waits until the store's run has loaded, so it never reaches the copy.
+        if self.hub.awaits_store() {
+            self.admit(Input::Together(repairs).into());
+        }
     }
 
     /// *Start over* or its *Undo*, once the user has confirmed it.
@@ -297,7 +313,7 @@ impl Page {
             State::Awaited { until_ms, .. } if self.now_ms > *until_ms => self.step_aside(),
             State::Following(follower) if is_taken || !follower.is_on(&self.playground) => {
                 if store.run == Some(shown) && !is_taken {
-                    self.show_notice(Notice::news(ON_COPY).offering(Offer::Store));
+                    self.show_notice(copy_notice(&store.repairs));
                 }
                 self.step_aside();
             }
@@ -347,6 +363,13 @@ impl Page {
             State::Awaited { .. } if is_action(input) => return Some(Err(NO_SERVER.to_string())),
             _ => return None,
         };
+
+        // Once the copy exists, the app no longer knows what state the store is in.
+        let changes_run = is_action(input) || matches!(input, Input::Undo | Input::Fork);
+        if changes_run && !follower.is_for_store(input, &self.playground) {
+            store.repairs = follower.majority_repairs(&self.playground);
+        }
+
         if matches!(input, Input::SeekEnd) {
             follower.go_to_present(&mut self.playground);
             store.next_whole_run_at_ms = 0.0;
@@ -380,4 +403,23 @@ impl Page {
         }
         result
     }
+}
+
+/// Tells the user that they've moved to a copy, which may look healthy while the store isn't.
+fn copy_notice(repairs: &[Action]) -> Notice {
+    if repairs.is_empty() {
+        return Notice::news(ON_COPY).offering(Offer::Store);
+    }
+
+    let describe = |repair: &Action| match repair {
+        Action::Heal => "heal the network".to_string(),
+        _ => repair.to_string(),
+    };
+    let steps: Vec<String> = repairs.iter().map(describe).collect();
+    let text = format!(
+        "You're working on a copy, and the real store is still offline. To bring it back online, \
+         Kvorum can {}.",
+        steps.join(" and ")
+    );
+    Notice::problem(text).offering(Offer::RepairStore).offering(Offer::Store)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
-use kvorum_playground::{Chain, Input, Playground, Speed};
+use kvorum_playground::{Chain, Input, Playground, ServedStore, Speed};
 use test_support::sweep;
 
 use super::action;
@@ -18,6 +18,7 @@ use crate::model::event::Visibility;
 use crate::model::guide_request::{GuideRequest, TalkRequest};
 use crate::model::hub::store::StoreStatus;
 use crate::model::keys::Shortcut;
+use crate::model::notice::Offer;
 use crate::model::take_back::TakeBack;
 
 const PAID: &str = r#"{"key":"order","value":"paid"}"#;
@@ -292,6 +293,33 @@ fn an_action_that_costs_the_store_its_majority_waits_for_confirmation() {
     world.send(Event::Confirmed);
     play(&mut world, 5);
     assert_eq!(server(&mut world).playground.recording().actions.len(), 3);
+}
+
+#[test]
+fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
+    for (fault, repair) in
+        [("kill n2", "restart n2"), ("pause n2", "resume n2"), ("partition n2", "heal the network")]
+    {
+        let mut world = open_shop();
+        assert!(!world.page.offers_demonstrations());
+        for line in ["kill n1", fault] {
+            world.send(Input::Act(action(line)));
+            world.send(Event::Confirmed);
+            play(&mut world, 5);
+        }
+
+        world.send(Shortcut::Undo);
+        play(&mut world, 5);
+        let notice = world.page.notice().expect("a notice about the copy");
+        assert!(notice.text.ends_with(&format!("Kvorum can {repair}.")), "{}", notice.text);
+        assert_eq!(notice.offers, [Offer::RepairStore, Offer::Store]);
+        assert!(server(&mut world).playground.check_health().is_err());
+
+        world.send(Event::RepairStore);
+        play(&mut world, 30);
+        assert!(server(&mut world).playground.check_health().is_ok(), "{fault}");
+        assert!(world.page.hub.shows_store());
+    }
 }
 
 fn click(world: &mut World, choice: u64, rng: &mut Rng) {

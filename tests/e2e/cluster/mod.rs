@@ -1,6 +1,7 @@
 //! Actions on a cluster: requests, faults and searches.
 
 mod clients;
+mod demonstrations;
 mod faults;
 mod journey;
 mod laboratory;

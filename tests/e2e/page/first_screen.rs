@@ -125,8 +125,9 @@ async fn the_suggestions_lead_through_a_death_and_a_partition() -> Outcome {
             let third = page.leader(&[second]).await?;
             follow(page, &format!("Set city = Cairo on n{third}")).await?;
             follow(page, "Heal the network").await?;
-            let lost = "city = Lima was never committed, so it's discarded";
-            page.shows("region", "What has just happened", lost).await?;
+            let lost =
+                format!("replace city = Lima with n{third}'s entries. It was never committed");
+            page.shows("region", "What has just happened", &lost).await?;
             page.shows_value(second, "city = Cairo").await?;
             follow(page, "Add a node").await?;
             page.shows_value(6, "city = Cairo").await?;

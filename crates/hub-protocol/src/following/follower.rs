@@ -9,6 +9,7 @@ use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::JobProgress;
 use kvorum_playground::{Chain, Following, Input, Playground, Problem, RunId, ServedStore};
 use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_sim::cluster::Action;
 
 use super::{Cursor, FromFollower, Seen, ToFollower, is_experiment, majority};
 use crate::Position;
@@ -147,12 +148,24 @@ impl Follower {
         if !self.is_for_store(input, playground) {
             return false;
         }
-        let unshown = playground.recording().actions.iter().skip(playground.spot().position.done);
-        let pending = self.pending.iter().filter_map(|(input, _)| playground.actions_of(input));
-        let earlier: Vec<_> =
-            unshown.map(|timed| timed.action.clone()).chain(pending.flatten()).collect();
         let new = playground.actions_of(input).unwrap_or_default();
-        majority::is_lost_by(playground.cluster(), &earlier, &new)
+        majority::is_lost_by(playground.cluster(), &self.unshown_actions(playground), &new)
+    }
+
+    /// The actions that would give the store its majority back, starting with the repair of the
+    /// latest fault. The list is empty if the store has a majority.
+    pub fn majority_repairs(&self, playground: &Playground) -> Vec<Action> {
+        let unshown = self.unshown_actions(playground);
+        let recorded = playground.recording().actions.iter().map(|timed| &timed.action);
+        let latest_first = recorded.chain(&unshown).rev();
+        majority::repairs(playground.cluster(), &unshown, latest_first)
+    }
+
+    /// The store's actions that the app knows of but hasn't performed yet.
+    fn unshown_actions(&self, playground: &Playground) -> Vec<Action> {
+        let recorded = playground.recording().actions.iter().skip(playground.spot().position.done);
+        let pending = self.pending.iter().filter_map(|(input, _)| playground.actions_of(input));
+        recorded.map(|timed| timed.action.clone()).chain(pending.flatten()).collect()
     }
 
     /// The connection has ended. Returns whether an action of the user is left without an answer.

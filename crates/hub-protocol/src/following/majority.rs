@@ -1,4 +1,5 @@
-//! Predicts whether a user's actions would leave a store unable to serve its clients.
+//! Predicts whether a user's actions would leave a store unable to serve its clients, and finds
+//! the actions that would bring it back.
 
 use kvorum_raft::{Change, NodeId, majority};
 use kvorum_sim::cluster::{Action, Cluster, Operation, Server, Status};
@@ -8,12 +9,44 @@ pub(super) fn is_lost_by(cluster: &Cluster, earlier: &[Action], new: &[Action]) 
     if new.iter().all(is_read_or_write) {
         return false;
     }
-    let mut forecast =
-        Forecast { cluster: cluster.clone(), voters: cluster.members().voters().to_vec() };
-    earlier.iter().for_each(|action| forecast.apply(action));
+    let mut forecast = Forecast::after(cluster, earlier);
     let had_majority = forecast.has_majority();
     new.iter().for_each(|action| forecast.apply(action));
     had_majority && !forecast.has_majority()
+}
+
+/// The actions that restore the majority that the cluster lacks after the `earlier` actions. The
+/// faults in `history` are repaired in the given order, and only until there's a majority.
+pub(super) fn repairs<'a>(
+    cluster: &Cluster,
+    earlier: &[Action],
+    history: impl Iterator<Item = &'a Action>,
+) -> Vec<Action> {
+    let mut forecast = Forecast::after(cluster, earlier);
+    // A fault can be older than the store's current run, in which case it isn't in the history.
+    let voters = forecast.voters.clone().into_iter();
+    let fallbacks = voters.flat_map(|node| [Action::Restart(node), Action::Resume(node)]);
+
+    let mut repairs = Vec::new();
+    for repair in history.filter_map(repair_for).chain(fallbacks).chain([Action::Heal]) {
+        if forecast.has_majority() {
+            break;
+        }
+        if forecast.needs(&repair) {
+            forecast.apply(&repair);
+            repairs.push(repair);
+        }
+    }
+    repairs
+}
+
+fn repair_for(fault: &Action) -> Option<Action> {
+    match *fault {
+        Action::Kill(node) | Action::KillTorn(node) => Some(Action::Restart(node)),
+        Action::Pause(node) => Some(Action::Resume(node)),
+        Action::Partition(_) | Action::Cut { .. } => Some(Action::Heal),
+        _ => None,
+    }
 }
 
 fn is_read_or_write(action: &Action) -> bool {
@@ -27,6 +60,24 @@ struct Forecast {
 }
 
 impl Forecast {
+    fn after(cluster: &Cluster, actions: &[Action]) -> Self {
+        let voters = cluster.members().voters().to_vec();
+        let mut forecast = Self { cluster: cluster.clone(), voters };
+        actions.iter().for_each(|action| forecast.apply(action));
+        forecast
+    }
+
+    /// Whether the fault that this action repairs is still present.
+    fn needs(&self, repair: &Action) -> bool {
+        let status = |node| self.cluster.server(node).map(Server::status);
+        match *repair {
+            Action::Restart(node) => status(node) == Some(Status::Down),
+            Action::Resume(node) => status(node) == Some(Status::Paused),
+            Action::Heal => self.cluster.network().cuts().next().is_some(),
+            _ => false,
+        }
+    }
+
     fn apply(&mut self, action: &Action) {
         if is_read_or_write(action) || self.cluster.apply(action).is_err() {
             return;

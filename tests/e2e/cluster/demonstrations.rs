@@ -1,0 +1,73 @@
+//! Gives the three classic demonstrations with the mouse, as a lecturer would on a projector.
+
+use driver::{Outcome, Page, Window};
+use thirtyfour::error::WebDriverResult;
+
+const START: &str = "?seed=42&mode=watch&speed=1000&projector";
+
+async fn start_from_menu(page: &Page, leader: u32, demonstration: &str) -> WebDriverResult<()> {
+    page.press_on(leader, "Actions for").await?;
+    page.click("button", demonstration).await
+}
+
+/// Clicks a suggestion, which appears once the previous step has been narrated.
+async fn follow(page: &Page, suggestion: &str) -> WebDriverResult<()> {
+    page.fast_forward(page.find("button", suggestion)).await?;
+    page.click("button", suggestion).await
+}
+
+async fn read_caption(page: &Page, text: &str) -> WebDriverResult<()> {
+    page.shows("region", "What has just happened", text).await?;
+    Ok(())
+}
+
+/// Returns the leader that has replaced `old`.
+async fn show_two_leaders(page: &Page, old: u32) -> WebDriverResult<u32> {
+    start_from_menu(page, old, "Show two leaders").await?;
+    page.shows("list", "The cluster now", "No check-quorum").await?;
+    read_caption(page, &format!("n{old} is the leader of term 1 and")).await?;
+    let new = page.leader(&[old]).await?;
+
+    follow(page, &format!("Set city = Oslo on n{old}")).await?;
+    follow(page, &format!("Set city = Rome on n{new}")).await?;
+    follow(page, "Heal the network").await?;
+    read_caption(page, &format!("replace city = Oslo with n{new}'s entries")).await?;
+    page.shows_value(old, "city = Rome").await?;
+
+    follow(page, "Get city").await?;
+    follow(page, "Turn check-quorum back on").await?;
+    page.wait_until_text_gone("No check-quorum").await?;
+    Ok(new)
+}
+
+/// Returns the leader that has replaced `old`.
+async fn show_lost_write(page: &Page, old: u32) -> WebDriverResult<u32> {
+    start_from_menu(page, old, "Show a lost write").await?;
+    let new = page.leader(&[old]).await?;
+
+    follow(page, &format!("Set city = Cairo on n{new}")).await?;
+    follow(page, &format!("Bring n{old} back")).await?;
+    read_caption(page, &format!("n{old} replaces city = Lima")).await?;
+
+    follow(page, "Get city").await?;
+    read_caption(page, "You read city = Cairo").await?;
+    Ok(new)
+}
+
+#[tokio::test]
+async fn a_lecturer_gives_the_three_demonstrations_with_the_mouse() -> Outcome {
+    Window::LAPTOP
+        .open(START, async |page| {
+            let first_leader = page.leader(&[]).await?;
+            let second_leader = show_two_leaders(page, first_leader).await?;
+            let third_leader = show_lost_write(page, second_leader).await?;
+
+            start_from_menu(page, third_leader, "Show rising terms").await?;
+            read_caption(page, "the terms keep rising").await?;
+            page.press_on(third_leader, "Restart").await?;
+            follow(page, "Turn pre-vote back on").await?;
+            page.shows_value(third_leader, "city = Cairo").await?;
+            Ok(())
+        })
+        .await
+}
