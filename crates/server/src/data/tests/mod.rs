@@ -123,8 +123,15 @@ fn actions(data: &DataFolder) -> usize {
 }
 
 fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    files.map(|file| (file.clone(), fs::read(file).unwrap())).collect()
+    let mut contents = BTreeMap::new();
+    for entry in fs::read_dir(folder).unwrap() {
+        let file = entry.unwrap().path();
+        // Windows doesn't let us read a file that a server has locked, but lock files are empty.
+        let is_empty = file.metadata().unwrap().len() == 0;
+        let bytes = if is_empty { Vec::new() } else { fs::read(&file).unwrap() };
+        contents.insert(file, bytes);
+    }
+    contents
 }
 
 /// The sentence with which a folder is refused. Its files must stay as they are.
