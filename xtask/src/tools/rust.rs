@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Result, ensure};
 
@@ -42,6 +43,10 @@ impl RustPart {
     }
 
     pub(super) fn install(&self, log: &PrefixedOutput) -> Result<()> {
+        // rustup doesn't lock the toolchain, so two installs at once can corrupt it.
+        static RUSTUP: Mutex<()> = Mutex::new(());
+        let _guard = RUSTUP.lock().unwrap_or_else(PoisonError::into_inner);
+
         log.say("installing with rustup (first run only)");
         log.run(Command::new("rustup").args(self.arguments()), Verbosity::Progress)?;
         ensure!(self.is_there()?, "The Rust toolchain on your PATH isn't managed by rustup.");
