@@ -19,6 +19,9 @@ jobs:
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 40
+    permissions:
+      contents: read
+      pages: read
     steps:
       - uses: actions/checkout@v6
         with:
@@ -28,10 +31,13 @@ jobs:
         with:
           shared-key: page
           cache-directories: ~/.cache/kvorum/tools
+      # Ask GitHub for the site's URL, which is different for a custom domain or a repository named OWNER.github.io.
+      - id: pages
+        uses: actions/configure-pages@v5
       - run: cargo xtask build
         env:
-          # Where the page will be, for those who post it.
-          KVORUM_ADDRESS: https://${{ github.repository_owner }}.github.io/${{ github.event.repository.name }}
+          # Link previews need an absolute URL.
+          KVORUM_ADDRESS: ${{ steps.pages.outputs.base_url }}
       - uses: actions/upload-pages-artifact@v5
         with:
           path: dist
