@@ -41,6 +41,12 @@ pub struct Credentials {
 
 impl Credentials {
     pub(super) fn tls(&self) -> Result<ClientConfig> {
+        // Plain HTTP never calls the cryptography library, so it works on any processor.
+        #[cfg(target_arch = "x86_64")]
+        if self.cacert.is_some() || self.cert.is_some() {
+            require_cpu_features(&tls_cpu_features())?;
+        }
+
         let mut roots = RootCertStore::empty();
         if let Some(file) = &self.cacert {
             roots.add_parsable_certificates(certificates(file)?);
@@ -83,4 +89,45 @@ fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>> {
         .map_err(|why| anyhow!("Can't read {}: {why}", file.display()))?;
     ensure!(!all.is_empty(), "{} doesn't contain a certificate in PEM format.", file.display());
     Ok(all)
+}
+
+/// The features that Graviola panics without, and whether this processor has each one.
+#[cfg(target_arch = "x86_64")]
+fn tls_cpu_features() -> [(&'static str, bool); 6] {
+    [
+        ("ADX", is_x86_feature_detected!("adx")),
+        ("AES", is_x86_feature_detected!("aes")),
+        ("AVX", is_x86_feature_detected!("avx")),
+        ("AVX2", is_x86_feature_detected!("avx2")),
+        ("BMI1", is_x86_feature_detected!("bmi1")),
+        ("PCLMULQDQ", is_x86_feature_detected!("pclmulqdq")),
+    ]
+}
+
+#[cfg(target_arch = "x86_64")]
+fn require_cpu_features(features: &[(&str, bool)]) -> Result<()> {
+    let missing: Vec<&str> =
+        features.iter().filter(|(_, is_present)| !is_present).map(|(name, _)| *name).collect();
+    ensure!(
+        missing.is_empty(),
+        "Kvorum can't use TLS because this processor doesn't support {}. If this is a virtual \
+         machine, set its CPU type to match the host. Otherwise, connect over http:// through a \
+         local proxy that handles TLS.",
+        missing.join(", ")
+    );
+    Ok(())
+}
+
+#[cfg(all(test, target_arch = "x86_64"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_error_names_only_the_missing_cpu_features() {
+        assert!(require_cpu_features(&[("ADX", true), ("AVX2", true)]).is_ok());
+
+        let old_processor = [("ADX", false), ("AES", true), ("AVX2", false)];
+        let error = require_cpu_features(&old_processor).unwrap_err().to_string();
+        assert!(error.contains("doesn't support ADX, AVX2."), "{error}");
+    }
 }
