@@ -4,6 +4,8 @@
 //! Both binaries get the same files, each in a folder of its own below `target/windows`. They must
 //! end with the same status, print the same text and write the same files. Only the slashes in
 //! their output may differ.
+//!
+//! With `--server-tests`, the task runs the server's own tests under Wine instead.
 
 mod cases;
 mod wine;
@@ -28,6 +30,9 @@ pub(crate) struct Options {
     /// Compare against this Linux binary instead of building one
     #[arg(long, value_name = "FILE")]
     linux: Option<PathBuf>,
+    /// Run the server's tests under Wine instead of comparing the two binaries
+    #[arg(long, conflicts_with = "linux")]
+    server_tests: bool,
 }
 
 /// Lints the CLI and the development tasks for Windows. It links nothing, so it needs only the
@@ -45,7 +50,7 @@ pub(crate) fn check(toolbox: &Toolbox, features: Option<&str>) -> Result<Command
 pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     ensure!(
         cfg!(target_os = "linux"),
-        "This task only runs on Linux because it uses the Linux binary as its reference."
+        "This task only runs on Linux because it uses Wine and the Linux binary."
     );
     let given = options.linux.as_ref().map(|file| {
         fs::canonicalize(file)
@@ -54,6 +59,10 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let given = given.transpose()?;
     let toolbox = prerequisites::to_run_wine(root)?;
     let folder = toolbox.target()?.join("windows");
+    if options.server_tests {
+        return test_server(&toolbox, &folder);
+    }
+
     let steps = Steps::new(if given.is_some() { 4 } else { 5 });
     steps.run("lint for Windows", || run_command(&mut check(&toolbox, None)?))?;
     let windows = steps.run("build for Windows", || build(&toolbox, Some(WINDOWS_TARGET)))?;
@@ -69,6 +78,26 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
         compare_servers(&linux, &windows)?;
         check_refusals(&windows)?;
         compare_files(&linux.folder, &windows.folder)
+    })?;
+    steps.finish();
+    Ok(())
+}
+
+fn test_server(toolbox: &Toolbox, folder: &Path) -> Result<()> {
+    let arguments =
+        ["test", "--locked", "--package=kvorum-server", "--tests", "--target", WINDOWS_TARGET];
+    let steps = Steps::new(3);
+
+    // Build first, because Wine shuts down when it has been idle for two minutes.
+    steps.run("build the server's tests for Windows", || {
+        run_command(toolbox.cargo(&arguments)?.arg("--no-run"))
+    })?;
+    let wine = steps.run("start Wine", || Wine::start(folder))?;
+
+    steps.run("run the server's tests under Wine", || {
+        let mut cargo = toolbox.cargo(&arguments)?;
+        wine.set_as_runner(&mut cargo);
+        run_command(cargo.arg("--no-fail-fast"))
     })?;
     steps.finish();
     Ok(())

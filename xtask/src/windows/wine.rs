@@ -51,8 +51,19 @@ impl Wine {
         command
     }
 
+    /// Makes a Cargo command run its Windows executables under this Wine.
+    pub(super) fn set_as_runner(&self, cargo: &mut Command) {
+        self.set_environment(cargo);
+        cargo.env("CARGO_TARGET_X86_64_PC_WINDOWS_GNU_RUNNER", "wine");
+    }
+
     fn tool(&self, name: &str) -> Command {
         let mut command = Command::new(name);
+        self.set_environment(&mut command);
+        command
+    }
+
+    fn set_environment(&self, command: &mut Command) {
         command.env("WINEPREFIX", &self.prefix).env("WINEDEBUG", "-all");
         // No downloads of Mono and Gecko, no entries in the user's menu, no debugger after a crash,
         // and no windows.
@@ -60,7 +71,6 @@ impl Wine {
         command.env_remove("DISPLAY").env_remove("WAYLAND_DISPLAY");
         // Wine converts the names of files by the locale.
         command.env("LC_ALL", "C.UTF-8");
-        command
     }
 
     fn silent(&self, name: &str) -> Command {
