@@ -72,6 +72,11 @@ pub(crate) fn with_hub(page: &str) -> Result<String> {
     replace_once(page, NO_HUB, WITH_HUB)
 }
 
+/// Reverses [`with_hub`], so that the app runs on its own instead of trying to reach a server.
+pub(crate) fn without_hub(page: &str) -> String {
+    page.replacen(WITH_HUB, NO_HUB, 1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -12,19 +12,19 @@
 
 mod background;
 mod builder;
+mod listeners;
 mod running_copy;
 mod server;
 mod trunk;
 
 use std::env;
 use std::env::consts::EXE_SUFFIX;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
-use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use clap::Parser;
 use clap::error::ErrorKind;
 
@@ -42,6 +42,8 @@ pub(crate) const PROFILE: &str = "serve";
 pub(crate) const HELP: &str = "\
 Options:
   -p, --port <PORT>            The port to serve the app on [default: 8080]
+  -a, --address <IP>           The address to listen on, such as 0.0.0.0 in a container. Other
+                               machines get only the app, not the HTTP API [default: 127.0.0.1]
       --open                   Open the app in a browser
       --cargo-profile <NAME>   The Cargo profile to build the app with [default: serve]
 
@@ -54,6 +56,8 @@ served by Trunk, which is installed automatically if needed.";
 struct Options {
     #[arg(short, long, default_value_t = PORT)]
     port: u16,
+    #[arg(short, long = "address", value_name = "IP")]
+    addresses: Vec<IpAddr>,
     #[arg(long)]
     open: bool,
     #[arg(long, default_value = PROFILE)]
@@ -69,9 +73,13 @@ pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
 }
 
 fn serve(root: &Path, options: &Options) -> Result<()> {
-    let listener = listen(options.port)?;
-    let address = format!("http://localhost:{}", listener.local_addr()?.port());
-    let server = Server::start(listener);
+    let listeners = listeners::bind_all(&options.addresses, options.port)?;
+    let address = listeners::local_url(listeners[0].local_addr()?);
+    if listeners::is_public(&options.addresses) {
+        println!("Other machines can open the app, but only this one can use the HTTP API.");
+    }
+
+    let server = Server::start(listeners);
     server.set_status("Downloading dependencies and Rust's WebAssembly target.");
     let toolbox = prerequisites::to_serve(root)?;
     let mut watcher = Watcher::new(root)?;
@@ -98,28 +106,6 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
             Err(error) => println!("Rebuild failed. Still serving the previous version: {error:#}"),
         }
     }
-}
-
-fn listen(port: u16) -> Result<TcpListener> {
-    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-    // macOS and Windows would let this address share its port with another program's wildcard.
-    let bound = match TcpStream::connect_timeout(&address, Duration::from_millis(100)) {
-        Ok(_) => Err(std::io::ErrorKind::AddrInUse.into()),
-        Err(_) => TcpListener::bind(address),
-    };
-    bound.map_err(|error| {
-        let problem = match error.kind() {
-            std::io::ErrorKind::AddrInUse => {
-                format!(
-                    "Port {port} is in use, possibly by another instance of Kvorum. Stop the \
-                     program that's using it, or try"
-                )
-            }
-            _ => format!("Couldn't listen on port {port}: {error}. Try"),
-        };
-        let other = if port == PORT { 8090 } else { PORT };
-        anyhow!("{problem} another port: cargo xtask serve --port {other}")
-    })
 }
 
 /// The environment variable that names a folder with prebuilt binaries. The end-to-end tests set
@@ -158,10 +144,17 @@ mod tests {
     #[test]
     fn the_options_are_read_as_trunk_reads_them_and_are_explained() {
         let read = |line: &str| Options::try_parse_from(line.split_whitespace());
-        let usual = || Options { port: PORT, open: false, cargo_profile: PROFILE.to_owned() };
+        let usual = || Options {
+            port: PORT,
+            addresses: Vec::new(),
+            open: false,
+            cargo_profile: PROFILE.to_owned(),
+        };
         assert_eq!(read("").unwrap(), usual());
         assert_eq!(read("--open -p 9000").unwrap(), Options { port: 9000, open: true, ..usual() });
         assert_eq!(read("--port=9001").unwrap().port, 9001);
+        assert_eq!(read("--address 127.0.0.2 -a ::1").unwrap().addresses.len(), 2);
+        assert_eq!(read("--address here").unwrap_err().kind(), ErrorKind::ValueValidation);
         assert_eq!(read("--port many").unwrap_err().kind(), ErrorKind::ValueValidation);
         assert_eq!(read("--release").unwrap_err().kind(), ErrorKind::UnknownArgument);
         for option in Options::command().get_arguments() {
@@ -187,14 +180,5 @@ mod tests {
         };
         let (ours, trunks) = (tree(&["--package=kvorum"]), tree(&[]));
         assert_eq!(ours.difference(&trunks).collect::<Vec<_>>(), [""; 0]);
-    }
-
-    #[test]
-    fn a_port_in_use_is_refused_with_another_one() {
-        let taken = listen(0).unwrap();
-        let port = taken.local_addr().unwrap().port();
-        let refusal = listen(port).unwrap_err().to_string();
-        assert!(refusal.starts_with(&format!("Port {port} is in use")), "{refusal}");
-        assert!(refusal.ends_with("cargo xtask serve --port 8080"), "{refusal}");
     }
 }

@@ -4,6 +4,7 @@
 //! the first page. Each connection carries one request, so the request line decides where the whole
 //! connection goes.
 
+mod access;
 #[cfg(test)]
 mod tests;
 
@@ -13,9 +14,10 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+use self::access::{CrossSite, LANDING_PAGE, Peer, SECURITY_HEADERS};
 use crate::bundle::{BoundModule, Files};
-use crate::code;
 use crate::content::{fingerprint, media_type};
+use crate::{code, postprocess};
 
 /// The route that names the current build. The page asks for it, and reloads when the answer
 /// changes.
@@ -42,6 +44,10 @@ const HUB_NOT_YET: &str = "\
 const HUB_FAILED: &str = "\
     The server that handles this request has exited or failed to build. See the output of `cargo \
     xtask serve` for details.\n";
+const API_IS_LOCAL: &str = "\
+    The HTTP API is only available on the machine or container that's running `cargo xtask \
+    serve`. To offer it to other machines, use `kvorum --listen`.\n";
+const OTHER_SITE: &str = "Other websites aren't allowed to use this server.\n";
 
 /// Far above the hub's own limit, so that the hub's error message reaches the client.
 const MAX_HEAD_BYTES: u64 = 4 << 20;
@@ -76,17 +82,21 @@ struct Site {
 pub(super) struct Server(Arc<(Mutex<Site>, Condvar)>);
 
 impl Server {
-    pub(super) fn start(listener: TcpListener) -> Self {
+    pub(super) fn start(listeners: Vec<TcpListener>) -> Self {
         let server = Self::default();
-        let accepting = server.clone();
-        thread::spawn(move || {
-            for client in listener.incoming().flatten() {
-                let server = accepting.clone();
-                // A client may disconnect at any time; that ends only its own thread.
-                thread::spawn(move || server.answer(&client));
-            }
-        });
+        for listener in listeners {
+            let server = server.clone();
+            thread::spawn(move || server.accept_connections(&listener));
+        }
         server
+    }
+
+    fn accept_connections(&self, listener: &TcpListener) {
+        for client in listener.incoming().flatten() {
+            let server = self.clone();
+            // A client may disconnect at any time; that ends only its own thread.
+            thread::spawn(move || server.answer(&client, Peer::at(client.peer_addr()?.ip())));
+        }
     }
 
     /// Replaces the page. The engine may depend on the same change, so the page waits for the next
@@ -122,18 +132,26 @@ impl Server {
         self.0.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn answer(&self, client: &TcpStream) -> io::Result<()> {
+    fn answer(&self, client: &TcpStream, peer: Peer) -> io::Result<()> {
         client.set_nodelay(true)?;
         let mut reader = BufReader::new(client);
         let Some(request) = Request::read(&mut reader)? else { return Ok(()) };
         let respond = |status, kind, body: &[u8]| request.respond(client, status, kind, body);
+
+        match CrossSite::of(&request) {
+            Some(CrossSite::LinkToApp) => return respond(OK, HTML, LANDING_PAGE.as_bytes()),
+            Some(CrossSite::Forbidden) => return respond(FORBIDDEN, TEXT, OTHER_SITE.as_bytes()),
+            None => {}
+        }
+
         let (path, site) = (request.path.as_str(), self.site());
         let name = path.trim_start_matches('/');
-        if name.is_empty() || name == "index.html" {
-            let (status, page) = site.index();
+        if request.is_for_app() {
+            let (status, page) = site.index(peer);
             drop(site);
             return respond(status, HTML, page.as_bytes());
         }
+
         let (build, folders) = (site.build.clone(), [&site.files, &site.code].map(Arc::clone));
         drop(site);
         if path == BUILD_ROUTE {
@@ -150,6 +168,12 @@ impl Server {
             let why = b"The JavaScript engine is still being built.\n";
             return respond("404 Not Found", TEXT, why);
         }
+
+        // The Kvorum server can't check this itself, because all of its connections come from us.
+        if peer == Peer::Remote {
+            return respond(FORBIDDEN, TEXT, API_IS_LOCAL.as_bytes());
+        }
+
         if path == JOINED_ROUTE {
             self.site().is_page_joining = false;
             self.0.1.notify_all();
@@ -187,21 +211,27 @@ impl Server {
 
 impl Site {
     /// The status and the text of `index.html`, with the script that reloads it.
-    fn index(&self) -> (&'static str, String) {
+    fn index(&self, peer: Peer) -> (&'static str, String) {
         let (status, page) =
             self.page.as_deref().map_or((UNAVAILABLE, WAITING_PAGE), |page| (OK, page));
-        let hub = if matches!(self.hub, Hub::At(_)) { "" } else { HUB_IS_BUILDING };
+        let page = match (peer, self.hub) {
+            (Peer::Remote, _) => postprocess::without_hub(page),
+            (Peer::Local, Hub::At(_)) => page.to_owned(),
+            (Peer::Local, _) => page.replacen("</head>", &format!("{HUB_IS_BUILDING}</head>"), 1),
+        };
+
         let reload = format!(
             "<script>setInterval(() => fetch({BUILD_ROUTE:?}).then(it => it.ok ? it.text() : \
              '').then(build => build && build !== {:?} && location.reload(), () => {{}}), \
              500)</script>\n",
             self.build
         );
-        (status, page.replacen("</head>", &format!("{hub}{reload}</head>"), 1))
+        (status, page.replacen("</head>", &format!("{reload}</head>"), 1))
     }
 }
 
 const OK: &str = "200 OK";
+const FORBIDDEN: &str = "403 Forbidden";
 const UNAVAILABLE: &str = "503 Service Unavailable";
 const HTML: &str = "text/html; charset=utf-8";
 const TEXT: &str = "text/plain; charset=utf-8";
@@ -231,6 +261,18 @@ impl Request {
         Ok(path.map(String::from_utf8_lossy).map(String::from).map(|path| Self { lines, path }))
     }
 
+    fn is_for_app(&self) -> bool {
+        matches!(self.path.trim_start_matches('/'), "" | "index.html")
+    }
+
+    fn header(&self, wanted: &str) -> Option<&str> {
+        self.lines[1..]
+            .iter()
+            .filter_map(|line| str::from_utf8(line).ok()?.split_once(':'))
+            .find(|(name, _)| name.eq_ignore_ascii_case(wanted))
+            .map(|(_, value)| value.trim())
+    }
+
     fn respond(
         &self,
         mut client: &TcpStream,
@@ -240,7 +282,7 @@ impl Request {
     ) -> io::Result<()> {
         let head = format!(
             "HTTP/1.1 {status}\r\ncontent-type: {kind}\r\ncontent-length: {}\r\n\
-             cache-control: no-store\r\nconnection: close\r\n\r\n",
+             {SECURITY_HEADERS}cache-control: no-store\r\nconnection: close\r\n\r\n",
             body.len()
         );
         client.write_all(head.as_bytes())?;

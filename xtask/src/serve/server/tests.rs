@@ -4,7 +4,7 @@ use crate::bundle::bundle;
 fn start() -> (Server, SocketAddr) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    (Server::start(listener), address)
+    (Server::start(vec![listener]), address)
 }
 
 fn send(address: SocketAddr, request: &str) -> TcpStream {
@@ -146,4 +146,68 @@ fn the_engine_is_missing_until_it_is_built_for_the_present_page() {
     assert!(head.contains("content-length: 6") && head.ends_with("\r\n\r\n"), "{head}");
     server.publish_page(String::new(), Files::new());
     assert!(!has_engine());
+}
+
+/// Sends a request over loopback, but has the server treat it as coming from another machine.
+fn get_as_remote_peer(server: &Server, path: &str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    thread::scope(|scope| {
+        scope.spawn(|| server.answer(&listener.accept().unwrap().0, Peer::Remote));
+        get(address, path)
+    })
+}
+
+#[test]
+fn another_machine_gets_the_app_but_not_the_api() {
+    let (server, address) = start();
+    let page = r#"<head><meta name="kvorum-hub" content="here"></head>"#;
+    server.publish_page(page.into(), files("a.wasm", "module"));
+
+    let remote_page = get_as_remote_peer(&server, "/");
+    assert!(remote_page.contains(r#"content="none""#), "{remote_page}");
+    assert!(!remote_page.contains(HUB_IS_BUILDING), "{remote_page}");
+    assert!(get_as_remote_peer(&server, "/a.wasm").ends_with("module"));
+    assert!(get_as_remote_peer(&server, BUILD_ROUTE).starts_with("HTTP/1.1 200"));
+
+    echoing_hub(&server, 0);
+    for path in ["/set?key=a&value=1", "/dump", "/hub/page", "/hub/page/poll", JOINED_ROUTE] {
+        let response = get_as_remote_peer(&server, path);
+        assert!(response.starts_with("HTTP/1.1 403"), "{path}: {response}");
+    }
+
+    assert!(get(address, "/").contains(r#"content="here""#));
+    assert!(get(address, "/dump").starts_with("GET /dump"));
+}
+
+#[test]
+fn another_site_can_link_to_the_app_but_not_use_or_frame_it() {
+    let (server, address) = start();
+    server.publish_page("five cards".into(), Files::new());
+    let navigate = |request: &str, site: &str, destination: &str| {
+        let head = format!(
+            "{request} HTTP/1.1\r\nSec-Fetch-Site: {site}\r\nSec-Fetch-Mode: navigate\r\n\
+             Sec-Fetch-Dest: {destination}\r\n\r\n"
+        );
+        io::read_to_string(send(address, &head)).unwrap()
+    };
+
+    for site in ["cross-site", "same-site"] {
+        for request in ["GET /", "GET /?seed=7", "GET /index.html"] {
+            let response = navigate(request, site, "document");
+            assert!(response.contains("Open this link in Kvorum?"), "{response}");
+            assert!(response.contains("cross-origin-opener-policy: same-origin"), "{response}");
+        }
+        for (request, destination) in
+            [("GET /", "iframe"), ("POST /", "document"), ("GET /set", "document")]
+        {
+            let response = navigate(request, site, destination);
+            assert!(response.starts_with("HTTP/1.1 403"), "{request}: {response}");
+        }
+    }
+
+    assert!(navigate("GET /", "none", "document").ends_with("five cards"));
+    // The dialog for embedding a run previews the app in a frame.
+    assert!(navigate("GET /", "same-origin", "iframe").ends_with("five cards"));
+    assert!(get(address, "/").contains("frame-ancestors 'self'"));
 }
