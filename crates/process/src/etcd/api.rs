@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, ErrorKind};
-use std::sync::Mutex;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
@@ -14,11 +14,11 @@ use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use kvorum_trace::trace::Status;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::timeout;
 
 use super::credentials::Credentials;
-use crate::lock;
+use super::login::Login;
 
 /// The size limit of a response, in bytes. A page of a dump fits even with the longest values of
 /// etcd.
@@ -78,11 +78,8 @@ impl fmt::Display for ApiError {
 impl std::error::Error for ApiError {}
 
 pub(super) struct Api {
-    http: Client<HttpsConnector<HttpConnector>, Body>,
-    /// Name and password.
-    login: Option<(String, String)>,
-    /// The auth token from the last login.
-    token: Mutex<Option<String>>,
+    transport: Transport,
+    login: Option<Arc<Login>>,
 }
 
 impl Api {
@@ -93,8 +90,12 @@ impl Api {
         plain.enforce_http(false);
         let connector = HttpsConnectorBuilder::new().with_tls_config(credentials.tls()?);
         let connector = connector.https_or_http().enable_http1().wrap_connector(plain);
-        let http = Client::builder(TokioExecutor::new()).build(connector);
-        Ok(Self { http, login: credentials.login()?, token: Mutex::default() })
+        let transport = Transport(Client::builder(TokioExecutor::new()).build(connector));
+
+        let login = credentials
+            .login()?
+            .map(|(user, password)| Login::new(transport.clone(), user, password));
+        Ok(Self { transport, login })
     }
 
     pub(super) fn has_login(&self) -> bool {
@@ -109,34 +110,33 @@ impl Api {
         body: &Value,
         time_limit: Duration,
     ) -> Result<Value, ApiError> {
-        let answer = async {
-            let token = lock(&self.token).clone();
-            let has_token = token.is_some();
-            let answer = self.post(url, path, body, token).await;
-            // Log in only on demand: logging in needs a majority, and tokens expire. A new token
-            // brings no new permission.
-            let wants_login = answer.as_ref().is_err_and(|error| {
-                let is_denied = !has_token && error.says("permission denied");
-                is_denied || error.says("user name is empty") || error.says("auth")
-            });
-            let Some((name, password)) = self.login.as_ref().filter(|_| wants_login) else {
-                return answer;
-            };
-            let login = json!({ "name": name, "password": password });
-            let given = self.post(url, "auth/authenticate", &login, None).await?;
-            let token = given.get("token").and_then(Value::as_str).map(str::to_string);
-            lock(&self.token).clone_from(&token);
-            self.post(url, path, body, token).await
+        let response = async {
+            match &self.login {
+                Some(login) => login.post(url, path, body).await,
+                None => self.transport.post(url, path, body, None).await,
+            }
         };
-        timeout(time_limit, answer).await.unwrap_or(Err(ApiError::Unanswered))
+        timeout(time_limit, response).await.unwrap_or(Err(ApiError::Unanswered))
     }
 
-    async fn post(
+    /// Reads a JSON page that is not part of the API, such as `version`.
+    pub(super) async fn page(&self, url: &str, path: &str, time_limit: Duration) -> Option<Value> {
+        let request = Request::get(format!("{url}/{path}")).body(Body::empty()).ok()?;
+        timeout(time_limit, self.transport.send(request)).await.ok()?.ok()
+    }
+}
+
+/// Sends individual requests, without a timeout. Its clones share one pool of connections.
+#[derive(Clone)]
+pub(super) struct Transport(Client<HttpsConnector<HttpConnector>, Body>);
+
+impl Transport {
+    pub(super) async fn post(
         &self,
         url: &str,
         path: &str,
         body: &Value,
-        token: Option<String>,
+        token: Option<&str>,
     ) -> Result<Value, ApiError> {
         let mut request = Request::post(format!("{url}/v3/{path}"))
             .header(header::CONTENT_TYPE, "application/json");
@@ -146,14 +146,8 @@ impl Api {
         self.send(request.body(Body::from(body.to_string())).map_err(broken)?).await
     }
 
-    /// Reads a JSON page that is not part of the API, such as `version`.
-    pub(super) async fn page(&self, url: &str, path: &str, time_limit: Duration) -> Option<Value> {
-        let request = Request::get(format!("{url}/{path}")).body(Body::empty()).ok()?;
-        timeout(time_limit, self.send(request)).await.ok()?.ok()
-    }
-
     async fn send(&self, request: Request<Body>) -> Result<Value, ApiError> {
-        let response = self.http.request(request).await.map_err(|error| {
+        let response = self.0.request(request).await.map_err(|error| {
             if error.is_connect() {
                 ApiError::Unreachable(root_cause(error))
             } else {

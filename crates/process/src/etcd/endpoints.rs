@@ -156,9 +156,8 @@ impl Endpoints {
         };
         // A member that was cut off may have an old list.
         let id = number(&report["header"], "member_id");
-        let latest = self.journal.look(|cluster| cluster.states().map(|(_, _, term)| term).max());
         let has_latest =
-            number(&report, "leader") != 0 && Some(number(&report, "raftTerm")) >= latest;
+            number(&report, "leader") != 0 && number(&report, "raftTerm") >= self.current_term();
         let leads = self.endpoint_of_leader().is_none_or(|leader| leader == url);
         if let Some(list) = list.ok().filter(|_| has_latest && leads) {
             self.update_members(&list, &BTreeMap::from([(id, url)]));
@@ -175,6 +174,14 @@ impl Endpoints {
         if member.status.replace(status.clone()).as_ref() != Some(&status) {
             self.journal.record(TraceEventKind::Status(status));
         }
+    }
+
+    /// The highest term among the members that are responding. The others don't count because
+    /// restoring a snapshot resets the term, and a member from before that may never return.
+    fn current_term(&self) -> u64 {
+        let known = lock(&self.known);
+        let statuses = known.members.values().filter_map(|member| member.status.as_ref());
+        statuses.map(|status| status.term).max().unwrap_or(0)
     }
 
     fn mark_unreachable(&self, url: &str, why: &str) {

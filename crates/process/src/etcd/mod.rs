@@ -18,6 +18,7 @@ mod diagnosis;
 mod endpoints;
 mod executable;
 mod frames;
+mod login;
 mod ports;
 mod processes;
 mod proxy;
