@@ -8,7 +8,7 @@ module.exports = [
   { ignores: ["target/", "dist/", "content/programs/stages/raft.js"] },
   configs.recommended,
   { files: ["assets/**/*.js", "tests/**/*.js"], languageOptions: { globals: browser } },
-  { files: ["content/programs/nodes/**/*.js"], languageOptions: { globals: node } },
+  { files: ["content/programs/nodes/**/*.js", "content/clients/*.mjs", "tests/store/*.mjs"], languageOptions: { globals: node } },
   // The sandbox instantiates a program's class.
   { files: ["crates/js/tests/**/*.js", "tests/cli/**/*.js"], rules: { "no-unused-vars": ["error", { varsIgnorePattern: "^Server$" }] } },
   // The driver joins these scripts with code that calls their helpers and defines `judge`.

@@ -1,0 +1,106 @@
+"""A small client for Kvorum's HTTP API. See docs/clients.md for an explanation."""
+
+from __future__ import annotations
+
+import json
+import time
+import uuid
+from collections.abc import Generator, Iterator
+from contextlib import contextmanager, suppress
+from http.client import HTTPException
+from urllib.error import HTTPError
+from urllib.parse import urljoin
+from urllib.request import Request, urlopen
+
+TIMEOUT_SECONDS = 35  # The server gives up after 30.
+RETRY_SECONDS = 0.1
+
+
+class Unavailable(Exception):
+    """The store didn't respond, so a write may or may not take effect."""
+
+
+class Store:
+    def __init__(self, url: str, token: str = "") -> None:
+        self.url = url
+        self.headers = {"Content-Type": "application/json"}
+        if token:
+            self.headers["Authorization"] = f"Bearer {token}"
+
+    def request(self, path: str, **parameters: str) -> dict | None:
+        """Return the response, or None if the key is missing or has an unexpected value."""
+        request = Request(urljoin(self.url, path), json.dumps(parameters).encode(), self.headers)
+        try:
+            with urlopen(request, timeout=TIMEOUT_SECONDS) as response:
+                return json.load(response)
+        except HTTPError as error:
+            if error.code == 409 or (error.code == 404 and path == "/get"):
+                return None
+            # A proxy reports an unavailable server as 502 or 504.
+            if error.code in (502, 503, 504):
+                raise Unavailable(error.read().decode()) from error
+            raise RuntimeError(error.read().decode()) from error
+        except (OSError, HTTPException) as error:
+            raise Unavailable(error) from error
+
+    def get(self, key: str) -> str | None:
+        response = self.request("/get", key=key)
+        return response["value"] if response else None
+
+    def get_existing(self, key: str) -> str:
+        value = self.get(key)
+        if value is None:
+            raise LookupError(f"Create the key {key} before you use it.")
+        return value
+
+    def set(self, key: str, value: str) -> None:
+        self.request("/set", key=key, value=value)
+
+    def compare_and_set(self, key: str, expected: str, value: str) -> bool:
+        return self.request("/set", key=key, expected=expected, value=value) is not None
+
+    def list_keys(self, prefix: str = "", page_size: int = 1000) -> Iterator[str]:
+        after = ""
+        while page := self.request("/keys", prefix=prefix, after=after, limit=str(page_size)):
+            yield from page["keys"]
+            if not page.get("more"):
+                return
+            after = page["keys"][-1]
+
+    def increment(self, key: str) -> int:
+        """Add 1 to a counter. If you retry after Unavailable, you may count twice."""
+        while True:
+            current = self.get_existing(key)
+            count = int(current) + 1
+            if self.compare_and_set(key, current, str(count)):
+                return count
+
+    @contextmanager
+    def lock(self, key: str) -> Generator[None, None, None]:
+        """Wait for a lock and hold it. Its key must have been created with the value "free"."""
+        owner = uuid.uuid4().hex
+        self._acquire(key, owner)
+        try:
+            yield
+        finally:
+            self._release(key, owner)
+
+    def _acquire(self, key: str, owner: str) -> None:
+        held = f"held by {owner}"
+        while True:
+            with suppress(Unavailable):
+                current = self.get_existing(key)
+                # An earlier attempt may have succeeded even though its response was lost.
+                if current == held:
+                    return
+                if current.startswith("free") and self.compare_and_set(key, current, held):
+                    return
+            time.sleep(RETRY_SECONDS)
+
+    def _release(self, key: str, owner: str) -> None:
+        while True:
+            with suppress(Unavailable):
+                # Never reuse a value, or a delayed request could take the lock again.
+                self.compare_and_set(key, f"held by {owner}", f"freed by {owner}")
+                return
+            time.sleep(RETRY_SECONDS)
