@@ -31,17 +31,23 @@ const EXCHANGES: &[(&str, u16, &str)] = &[
     ("GET /set?key=b&value=3&expected=", 409, "not changed: Key not found"),
     ("GET /set?key=a/2&value=2&expected=", 200, SUCCESS),
     ("GET /set?key=b", 400, "the parameter `value` is missing"),
-    ("PUT /set?key=b&value=1", 405, "PUT is not supported: use GET or POST"),
+    ("PUT /set?key=b&value=1", 405, "this path doesn't support PUT; use GET or POST"),
     ("GET /keys", 200, r#"{"keys":["a/1","a/2","ü"]}"#),
     ("GET /keys?prefix=a/&limit=2", 200, r#"{"keys":["a/1","a/2"]}"#),
     ("GET /keys?prefix=%C3%BC", 200, r#"{"keys":["ü"]}"#),
     ("GET /keys?after=a/1&limit=1", 200, r#"{"keys":["a/2"],"more":true}"#),
+    ("GET /keys?limit=2&offset=2", 200, r#"{"keys":["ü"]}"#),
+    ("GET /keys?limit=1&offset=1", 200, r#"{"keys":["a/2"],"more":true}"#),
+    ("GET /keys?prefix=a/&offset=1", 200, r#"{"keys":["a/2"]}"#),
+    ("GET /keys?after=a/1&offset=1", 200, r#"{"keys":["ü"]}"#),
+    ("GET /keys?offset=18446744073709551615", 200, r#"{"keys":[]}"#),
+    ("GET /keys?offset=-1", 400, "`offset` must be a whole number of at least 0, not `-1`"),
     ("GET /keys?prefix=a&after=x", 200, r#"{"keys":[]}"#),
     ("DELETE /delete?key=%C3%BC", 200, SUCCESS),
     ("GET /delete?key=a/1", 200, SUCCESS),
     ("GET /delete?key=a/1", 404, "Key not found"),
     ("GET /dump", 200, r#"{"key":"a/2","value":"2"}"#),
-    ("DELETE /nodes/n9", 404, "there is no node n9: /cluster lists the nodes"),
+    ("DELETE /nodes/n9", 404, "there is no node n9; see /cluster for a list of nodes"),
 ];
 
 #[test]
@@ -178,7 +184,7 @@ fn the_token_opens_the_store_and_nothing_else() {
             "GET /hub/etcd",
             "POST /hub/page/poll?id=1",
         ] {
-            server.client().expect(request, 404, "there is nothing at this address");
+            server.client().expect(request, 404, "this path doesn't exist");
         }
         let mut local = Client::new(server.page);
         local.expect("GET /", 200, "kvorum-hub");
@@ -219,4 +225,39 @@ fn overwrites_do_not_fill_the_etcd_that_kvorum_starts() {
         server.client().ok("GET /set?key=small&value=1", "");
         status["dbSizeInUse"].as_str().unwrap().parse::<u64>().unwrap() < 20_000_000
     });
+}
+
+#[test]
+fn every_response_names_its_charset() {
+    for kind in KINDS {
+        let server = Server::of(kind, 1);
+        for (request, media_type) in [
+            ("POST /set?key=city&value=K%C3%B6ln", "application/json"),
+            ("GET /get?key=city", "application/json"),
+            ("GET /keys", "application/json"),
+            ("GET /cluster", "application/json"),
+            ("GET /dump", "application/x-ndjson"),
+            ("POST /set?key=city&value=Rome&expected=Oslo", "text/plain"),
+            ("PUT /set", "text/plain"),
+            ("GET /missing", "text/plain"),
+        ] {
+            let response = server.client().fetch(request, b"").unwrap();
+            let expected = format!("{media_type}; charset=utf-8");
+            assert_eq!(response.header("content-type"), Some(expected.as_str()), "{request}");
+        }
+    }
+}
+
+#[test]
+fn a_null_expectation_points_to_the_lock_recipe_and_writes_nothing() {
+    let server = Server::of(Kind::BuiltIn, 1);
+    let mut client = server.client();
+
+    let request = json!({ "key": "lock", "value": "mine", "expected": null });
+    let (status, body) = client.send("POST /set", &request.to_string()).unwrap();
+
+    assert_eq!(status, 400);
+    assert!(body.contains("`expected`") && body.contains("docs/clients.md#a-lock"), "{body}");
+    assert!(include_str!("../../docs/clients.md").contains("\n## A lock\n"));
+    client.expect("GET /get?key=lock", 404, "Key not found");
 }

@@ -35,7 +35,7 @@ pub(crate) fn check(cluster: &Cluster, operation: &Operation) -> Result<(), Curl
     let Some(limit) = exceeded_limit(store, store, operation, under_way(), MAX) else {
         return Ok(());
     };
-    let body = format!("the store is full: it holds at most {limit}. Delete keys to make room");
+    let body = format!("the store has reached its limit of {limit}; delete keys to make room");
     Err(CurlAnswer { status: 507, body })
 }
 

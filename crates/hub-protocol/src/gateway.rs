@@ -69,13 +69,13 @@ pub(crate) fn send(
     playground.apply(Input::Outside { ticket, operation, via, client }).map_err(|problem| {
         let (status, advice) = match problem {
             Problem::Refused(ActionError::Unknown(_)) if is_change => {
-                (404, ": /cluster lists the nodes")
+                (404, "; see /cluster for a list of nodes")
             }
             Problem::Refused(ActionError::Last(_)) => (409, ": add another node first"),
             Problem::Refused(_) | Problem::NotPermitted(_) if is_change => (409, ""),
             Problem::Full(_) if playground.has_programs() => (
                 503,
-                ". Only Kvorum's own Raft can drop its history, and these nodes run a program",
+                ". The history can't be dropped because the nodes are running a custom program",
             ),
             _ => (503, ""),
         };

@@ -50,7 +50,8 @@ pub fn has_experiment(playground: &Playground) -> bool {
 /// A sentence that names the request and its effect; `None` if there is nothing to repair.
 pub fn repair_advice(playground: &Playground) -> Option<String> {
     let lines: Vec<String> = repairs(playground).iter().map(Action::to_string).collect();
-    (!lines.is_empty()).then(|| format!("POST /repair does this: {}.", lines.join(", ")))
+    (!lines.is_empty())
+        .then(|| format!("To fix this, send POST /repair, which will run: {}.", lines.join(", ")))
 }
 
 pub(crate) fn repair(playground: &mut Playground) -> CurlAnswer {

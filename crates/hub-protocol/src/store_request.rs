@@ -82,17 +82,16 @@ impl StoreRequest {
 /// The HTTP answer for a finished request from outside.
 pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
     let body = match answer {
-        None => {
-            "the page went to another instant before an answer came: in the run it now shows, the \
-             request was never sent"
-                .to_string()
-        }
+        None => "the app jumped to a different point in time before the cluster responded, so \
+             this request is no longer part of the run"
+            .to_string(),
         Some(Answer::Unread) => format!(
-            "no answer within {CLIENT_TIMEOUT} of cluster time; /cluster shows which node leads"
+            "no response within {CLIENT_TIMEOUT} of simulated time; check /cluster to see \
+             if there is a leader"
         ),
         Some(Answer::Unknown) => format!(
-            "no answer within {CLIENT_TIMEOUT} of cluster time: a write may or may not have \
-             happened; /cluster shows which node leads"
+            "no response within {CLIENT_TIMEOUT} of simulated time, so the write may or may \
+             not have happened; check /cluster to see if there is a leader"
         ),
         Some(answer) => return CurlAnswer::from_answer(answer),
     };
@@ -174,7 +173,7 @@ mod tests {
         playground.apply(Input::Console("kill n1 n2".to_string())).unwrap();
         let (status, body) = ask(&mut playground, "set", &[("key", "k"), ("value", "v")]);
         assert_eq!(status, 503);
-        assert!(body.starts_with("no answer within 3s of cluster time"), "{body}");
+        assert!(body.starts_with("no response within 3s of simulated time"), "{body}");
     }
 
     #[test]

@@ -32,7 +32,7 @@ pub trait ServedStore {
             Listing::Dump => true,
         };
         if needs_all_data && cluster.servers().all(|server| store_of(server).is_none()) {
-            let body = "the nodes run a program, and none shows its store".to_string();
+            let body = "the program on these nodes doesn't expose its store".to_string();
             return CurlAnswer { status: 501, body };
         }
         listing.of(latest_store(cluster).into_iter())

@@ -19,7 +19,7 @@ use crate::token::Token;
 /// The original `Host` header, which Trunk's proxy replaces.
 const FORWARDED_HOST: &str = "x-forwarded-host";
 
-const OTHER_SITE: &str = "pages on other sites can't use this server";
+const OTHER_SITE: &str = "other websites aren't allowed to use this server";
 
 /// The paths that other sites may link to. `/open` leads to the run from the command line.
 const APP_PATHS: [&str; 3] = ["/", "/index.html", "/open"];
@@ -43,7 +43,8 @@ pub(crate) async fn check(
     let is_terminal = store_api::is_for_terminals(request.uri().path());
     let why = match refusal(access, request.headers()) {
         None if is_terminal && !from.ip().to_canonical().is_loopback() => {
-            "terminals can only send requests from the host's machine: use a browser to take part"
+            "the HTTP API is only available on the host's machine; use a browser to join \
+             the class"
         }
         None => return next.run(request).await,
         Some(OTHER_SITE) if is_link_to_app(&request) => return landing_page(),
@@ -86,12 +87,14 @@ pub(crate) async fn check_token(
         None if request.uri().path().trim_matches('/') == "health" => {
             let response = next.run(request).await;
             if response.status().is_server_error() {
-                return (response.status(), "this server can't serve the store now\n")
+                return (response.status(), "this server can't serve requests right now\n")
                     .into_response();
             }
             return response;
         }
-        None => "this store needs its token: send the header `Authorization: Bearer TOKEN`\n",
+        None => {
+            "this store requires a token; send it in the header `Authorization: Bearer TOKEN`\n"
+        }
     };
     (StatusCode::UNAUTHORIZED, [(WWW_AUTHENTICATE, "Bearer")], why).into_response()
 }
@@ -106,9 +109,9 @@ fn refusal(access: Access, headers: &HeaderMap) -> Option<&'static str> {
     let hosts = [header("host"), header(FORWARDED_HOST)];
     if !hosts.into_iter().flatten().all(|host| access.knows(host)) {
         return Some(match access {
-            Access::ThisMachine => "this server only answers requests to localhost and 127.0.0.1",
+            Access::ThisMachine => "this server only accepts requests to localhost or 127.0.0.1",
             Access::Network => {
-                "this server only answers requests to its IP address and to localhost"
+                "this server only accepts requests to its IP address or to localhost"
             }
         });
     }

@@ -136,7 +136,7 @@ impl Class {
         if elapsed < pause {
             let left = (pause - elapsed).as_secs() + 1;
             return refuse(&format!(
-                "one request every {} seconds: try again in {left} s",
+                "you can send one request every {} seconds; try again in {left} s",
                 pause.as_secs()
             ));
         }
@@ -376,7 +376,9 @@ mod tests {
         let refused = |class: &mut Class| class.permit("a", set()).err().map(|answer| answer.body);
         assert_eq!((refused(&mut class), refused(&mut class)), (None, None));
         class.apply_command(Command::MayAsk(RequestPolicy::Slowly));
-        assert!(refused(&mut class).unwrap().starts_with("one request every 10 seconds"));
+        assert!(
+            refused(&mut class).unwrap().starts_with("you can send one request every 10 seconds")
+        );
         class.apply_command(Command::MayAsk(RequestPolicy::Never));
         assert_eq!(refused(&mut class).unwrap(), "the host has switched requests off");
         assert!(class.permit("a", of_terminal("keys")).is_err());

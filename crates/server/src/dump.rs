@@ -13,6 +13,8 @@ use kvorum_hub_protocol::StoreRequest;
 use kvorum_raft::store::Store;
 use kvorum_script::{Listing, Route};
 
+use crate::store_api::DUMP_CONTENT_TYPE;
+
 /// A part ends with the first entry that brings its keys and values to this size.
 const PART_BYTES: usize = 16_000;
 
@@ -52,7 +54,7 @@ impl Iterator for Dump {
 impl IntoResponse for Dump {
     fn into_response(self) -> Response {
         let body = Body::new(DumpBody { dump: self, pause: None });
-        ([(CONTENT_TYPE, "application/x-ndjson")], body).into_response()
+        ([(CONTENT_TYPE, DUMP_CONTENT_TYPE)], body).into_response()
     }
 }
 

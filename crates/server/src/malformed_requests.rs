@@ -12,12 +12,12 @@ use crate::open_files::Permit;
 
 /// The explanations, by the start of the response.
 const REFUSALS: [(&[u8], &str); 3] = [
-    (b"HTTP/1.1 400 ", "this request can't be read\n"),
+    (b"HTTP/1.1 400 ", "this request is malformed\n"),
     (
         b"HTTP/1.1 414 ",
-        "this address is too long: send long values in the body, as curl --data does\n",
+        "the URL is too long; send long values in the body, for example with curl --data\n",
     ),
-    (b"HTTP/1.1 431 ", "the headers of this request are too long\n"),
+    (b"HTTP/1.1 431 ", "the request headers are too long\n"),
 ];
 
 pub(crate) struct ExplainingStream {
@@ -107,7 +107,7 @@ mod tests {
             format!("GET /set?key=k&value={} HTTP/1.1\r\nhost: a\r\n\r\n", "v".repeat(70_000));
         for (request, status, words) in [
             (&*long, "414", "--data"),
-            ("what is this?\r\n\r\n", "400", "this request can't be read"),
+            ("what is this?\r\n\r\n", "400", "this request is malformed"),
         ] {
             let answer = exchange(Router::new(), request, Duration::ZERO).await;
             let (head, body) = answer.split_once("\r\n\r\n").unwrap();

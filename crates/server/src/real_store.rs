@@ -26,7 +26,10 @@ impl RealStore {
 
     async fn follow(self, route: Route) -> CurlAnswer {
         let Ok(_place) = self.places.try_acquire() else {
-            let why = format!("{} requests are already waiting for an answer", LIMITS.waiting);
+            let why = format!(
+                "the server is busy with {} other requests; try again later",
+                LIMITS.waiting
+            );
             return CurlAnswer::unavailable(why);
         };
         let journal = self.cluster.journal();
@@ -36,7 +39,8 @@ impl RealStore {
                 CurlAnswer::bad_request(ActionError::Unknown(node).to_string())
             }
             Route::Request(Operation::Change(Change::Remove(node)), _) if is_unknown(node) => {
-                let body = format!("{}: /cluster lists the nodes", ActionError::Unknown(node));
+                let body =
+                    format!("{}; see /cluster for a list of nodes", ActionError::Unknown(node));
                 CurlAnswer { status: 404, body }
             }
             Route::Request(operation, via) => self.cluster.request(operation, via).await,
@@ -47,7 +51,7 @@ impl RealStore {
             Route::List(listing) => self.cluster.list(listing).await,
             Route::Cluster => journal.look(observed_state),
             Route::Repair => {
-                let body = "/repair is for the built-in cluster, and this one is real".to_string();
+                let body = "/repair only works with the built-in cluster".to_string();
                 CurlAnswer { status: 501, body }
             }
             Route::Health => health_answer(self.cluster.check_health().await),

@@ -29,15 +29,15 @@ async fn read_within(
             Ok(Some(Ok(frame))) => bytes.extend_from_slice(&frame.into_data().unwrap_or_default()),
             Ok(Some(Err(_))) => break (StatusCode::BAD_REQUEST, "is incomplete".to_string()),
             Err(_) => {
-                let why = format!("has stalled for {} s", max_pause.as_secs());
+                let why = format!("stalled for {} seconds", max_pause.as_secs());
                 break (StatusCode::REQUEST_TIMEOUT, why);
             }
         }
         if bytes.len() > max_bytes {
-            break (StatusCode::PAYLOAD_TOO_LARGE, format!("can have at most {max_bytes} bytes"));
+            break (StatusCode::PAYLOAD_TOO_LARGE, format!("is longer than {max_bytes} bytes"));
         }
     };
-    Err((status, format!("the request's body {why}; nothing was changed")))
+    Err((status, format!("the request body {why}, so nothing was changed")))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 use axum::Router;
 use axum::body::{Body, HttpBody};
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, header};
+use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use kvorum_hub_protocol::StoreRequest;
@@ -15,6 +15,11 @@ use kvorum_script::{CurlAnswer, Route};
 use crate::store_request::{path_of, read};
 
 use crate::dump::Dump;
+
+// Without a charset, Windows PowerShell 5.1 decodes a response as Latin-1.
+const JSON_CONTENT_TYPE: &str = "application/json; charset=utf-8";
+const TEXT_CONTENT_TYPE: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
+pub(crate) const DUMP_CONTENT_TYPE: &str = "application/x-ndjson; charset=utf-8";
 
 /// The routes for terminals, each also with a slash at its end. `Trunk.toml` has a proxy for each.
 const PATHS: [&str; 10] = [
@@ -72,8 +77,8 @@ async fn answer<S: Store>(State(store): State<S>, request: Request) -> Response 
     }
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let header = match status {
-        StatusCode::OK if path == "dump" => (header::CONTENT_TYPE, "application/x-ndjson".into()),
-        StatusCode::OK => (header::CONTENT_TYPE, "application/json".into()),
+        StatusCode::OK if path == "dump" => (header::CONTENT_TYPE, DUMP_CONTENT_TYPE.into()),
+        StatusCode::OK => (header::CONTENT_TYPE, JSON_CONTENT_TYPE.into()),
         StatusCode::METHOD_NOT_ALLOWED => (header::ALLOW, Route::methods(&path).join(", ")),
         _ => return (status, body).into_response(),
     };
@@ -84,15 +89,16 @@ async fn answer<S: Store>(State(store): State<S>, request: Request) -> Response 
 pub(crate) async fn explain_status(mut response: Response) -> Response {
     let is_empty = response.body().size_hint().exact() == Some(0);
     let why = match response.status() {
-        StatusCode::BAD_REQUEST => "this request can't be read".to_string(),
+        StatusCode::BAD_REQUEST => "this request is malformed".to_string(),
         StatusCode::NOT_FOUND => {
-            format!("there is nothing at this address: use {}", PATHS.join(", "))
+            format!("this path doesn't exist; the API's paths are {}", PATHS.join(", "))
         }
-        StatusCode::METHOD_NOT_ALLOWED => "this address needs GET".to_string(),
+        StatusCode::METHOD_NOT_ALLOWED => "this path only supports GET".to_string(),
         _ => return response,
     };
     if is_empty {
         response.headers_mut().remove(header::CONTENT_LENGTH);
+        response.headers_mut().insert(header::CONTENT_TYPE, TEXT_CONTENT_TYPE);
         *response.body_mut() = Body::from(format!("{why}\n"));
     }
     response

@@ -41,11 +41,12 @@ pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
     Ok(StoreRequest { path, parameters, client: None })
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum BadBody {
     Json { line: usize, column: usize },
     NoObject,
-    NoText,
+    WrongType { parameter: String },
+    NullExpected,
     NoParts,
     Surrogate,
     Charset,
@@ -55,16 +56,28 @@ impl fmt::Display for BadBody {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Json { line, column } => {
-                write!(f, "the JSON in the body has an error in line {line}, column {column}")
+                write!(f, "the request body has invalid JSON at line {line}, column {column}")
             }
             Self::NoObject => {
                 write!(f, "the JSON in the body must be an object, such as {{\"key\":\"color\"}}")
             }
-            Self::NoText => write!(f, "each parameter in the body must be a string or a number"),
-            Self::Surrogate => write!(f, "a string in the body has half of a surrogate pair"),
-            Self::Charset => write!(f, "send the body as UTF-8, and use Base64 for other bytes"),
+            Self::WrongType { parameter } => {
+                write!(f, "the parameter `{parameter:.40}` must be a string or a number")
+            }
+            Self::NullExpected => write!(
+                f,
+                "`expected` can't be null. It must be the key's current value, so you can't use \
+                 it to create a key. Leave it out to write unconditionally. If you need a lock, \
+                 create its key once beforehand, as shown in docs/clients.md#a-lock"
+            ),
+            Self::Surrogate => write!(f, "a string in the body contains an unpaired surrogate"),
+            Self::Charset => write!(
+                f,
+                "the body's encoding isn't supported; use UTF-8 for \
+                text and Base64 for binary data"
+            ),
             Self::NoParts => {
-                write!(f, "the form in the body is incomplete, or its parts have no names")
+                write!(f, "the multipart form is incomplete, or one of its parts has no name")
             }
         }
     }
@@ -129,7 +142,8 @@ fn of_json(body: &[u8]) -> Result<Parameters, CurlAnswer> {
             [b'"', ..] => serde_json::from_str(value.get()).map_err(|_| BadBody::Surrogate)?,
             // Keep numbers as they were typed: `1.10` and `1.1` are different versions.
             [b'-' | b'0'..=b'9', ..] => value.get().to_string(),
-            _ => return Err(BadBody::NoText.into()),
+            b"null" if name == "expected" => return Err(BadBody::NullExpected.into()),
+            _ => return Err(BadBody::WrongType { parameter: name }.into()),
         };
         // Escapes have hidden these signs of binary data from the check of the whole body.
         let is_control = |letter: char| letter.is_control() && !letter.is_ascii_whitespace();
@@ -228,7 +242,10 @@ mod tests {
     fn bad_json_is_named() {
         assert_eq!(pairs(r#"{"key": }"#), Err(BadBody::Json { line: 1, column: 9 }.into()));
         assert_eq!(pairs("[1]"), Err(BadBody::NoObject.into()));
-        assert_eq!(pairs(r#"{"key": ["a"]}"#), Err(BadBody::NoText.into()));
+        assert_eq!(
+            pairs(r#"{"key": ["a"]}"#),
+            Err(BadBody::WrongType { parameter: "key".into() }.into())
+        );
     }
 
     #[test]

@@ -56,6 +56,7 @@ fn terminal() -> String {
         "/keys",
         "/keys?prefix=c&limit=1",
         "/keys?prefix=c&after=city",
+        "/keys?limit=1&offset=1",
         "/delete?key=city",
         "/dump",
         "/health",

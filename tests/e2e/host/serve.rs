@@ -49,7 +49,7 @@ async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
     // The page is closed. A request may still go to it; that one ends when the hub has noticed and
     // goes on from there.
     let first = typed(GET).await;
-    let is_early = first.contains("was closed before it answered");
+    let is_early = first.contains("was closed before it responded");
     assert!(is_early || first == VALUE, "{first}");
     assert_eq!(
         typed(r#"curl "http://localhost:8080/get?key=color""#).await,

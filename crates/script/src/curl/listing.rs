@@ -9,8 +9,9 @@ use super::{CurlAnswer, json};
 /// A request for many keys, in the order of their bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Listing {
-    /// At most `limit` keys that begin with `prefix`, and come after the key `after`.
-    Keys { prefix: String, after: String, limit: usize },
+    /// At most `limit` keys that begin with `prefix`, and come after the key `after`. The first
+    /// `offset` such keys are skipped.
+    Keys { prefix: String, after: String, offset: usize, limit: usize },
     /// All keys with their values, as one JSON object a line.
     Dump,
 }
@@ -30,11 +31,12 @@ impl Listing {
     /// Lists these keys and values, which are sorted.
     pub fn of<'a>(&self, entries: impl Iterator<Item = (&'a str, &'a str)>) -> CurlAnswer {
         let body = match self {
-            Self::Keys { prefix, after, limit } => {
+            Self::Keys { prefix, after, offset, limit } => {
                 let mut keys = entries
                     .map(|(key, _)| key)
                     .skip_while(|key| *key < prefix.as_str() || *key <= after.as_str())
-                    .take_while(|key| key.starts_with(prefix));
+                    .take_while(|key| key.starts_with(prefix))
+                    .skip(*offset);
                 let listed: Vec<String> = keys.by_ref().take(*limit).map(json).collect();
                 let more = if keys.next().is_some() { r#","more":true"# } else { "" };
                 format!(r#"{{"keys":[{}]{more}}}"#, listed.join(","))

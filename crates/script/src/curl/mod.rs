@@ -187,11 +187,11 @@ mod tests {
             parse(&url).unwrap().call.unwrap_err().body
         };
         assert_eq!(body("set?key=k"), "the parameter `value` is missing");
-        let vlaue = "there is no parameter `vlaue` here: did you mean `value`?";
+        let vlaue = "unknown parameter `vlaue`; did you mean `value`?";
         assert_eq!(body("set?key=k&vlaue=v"), vlaue);
-        let ttl = "there is no parameter `ttl` here: use one of key, value, expected, via";
+        let ttl = "unknown parameter `ttl`; the valid ones are key, value, expected, via";
         assert_eq!(body("set?key=k&value=v&ttl=3"), ttl);
-        assert_eq!(body("get?key=k&key=l"), "the parameter `key` occurs twice");
+        assert_eq!(body("get?key=k&key=l"), "the parameter `key` was given more than once");
         let reads = "`reads` must be one of linearizable, lease, leader, stale, not `fast`";
         assert_eq!(body("get?key=k&reads=fast"), reads);
         assert_eq!(body("get?key=k&from=3"), "`from` must be a node such as n1, not `3`");

@@ -36,13 +36,14 @@ enum TextError {
 impl TextError {
     fn answer(self, subject: &str) -> CurlAnswer {
         let why = match self {
-            Self::Binary => "is not text: keys and values are text, so use Base64 for other bytes",
-            Self::Utf16 => "looks like UTF-16: send text as UTF-8, and use Base64 for other bytes",
+            Self::Binary => "isn't text; to store binary data, encode it as Base64",
+            Self::Utf16 => "looks like UTF-16; use UTF-8 for text and Base64 for binary data",
             Self::MixedEncodings => {
-                "is only partly UTF-8: send text as UTF-8, and use Base64 for other bytes"
+                "is only partly UTF-8; use UTF-8 for text and Base64 for binary data"
             }
             Self::StrayPercent => {
-                "has an escape that is not UTF-8: write `%` as `%25`, as curl --data-urlencode does"
+                "contains an escape that isn't valid UTF-8; write a literal `%` as `%25`, \
+                 or use curl --data-urlencode"
             }
         };
         CurlAnswer::bad_request(format!("{subject} {why}"))

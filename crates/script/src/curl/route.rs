@@ -37,12 +37,13 @@ impl Route {
         let body = match method {
             _ if Self::methods(path).contains(&method) => return Ok(()),
             _ if path.starts_with("nodes") => {
-                "POST /nodes adds a node, DELETE /nodes/n3 removes one, and GET /cluster lists them"
+                "use POST /nodes to add a node, DELETE /nodes/n3 to remove one, or GET \
+                 /cluster to list them"
                     .into()
             }
-            _ if path == "repair" => "/repair changes the cluster: use POST".into(),
-            "HEAD" => "HEAD changes nothing: use GET or POST".into(),
-            _ => format!("{method} is not supported: use GET or POST"),
+            _ if path == "repair" => "/repair requires POST because it changes the cluster".into(),
+            "HEAD" => "a HEAD request can't change the store; use GET or POST".into(),
+            _ => format!("this path doesn't support {method}; use GET or POST"),
         };
         Err(CurlAnswer { status: 405, body })
     }
@@ -52,7 +53,7 @@ impl Route {
         let among = |known| check_names(parameters, known).map(|()| Parameters(parameters));
         if let Some(name) = path.strip_prefix("nodes/") {
             among(&[])?;
-            let why = "name the node in the address, as in /nodes/n3";
+            let why = "the path must end with a node's name, as in /nodes/n3";
             let node = node(name).ok_or_else(|| CurlAnswer::bad_request(why.to_string()))?;
             return Ok(Self::Request(Operation::Change(Change::Remove(node)), None));
         }
@@ -109,16 +110,16 @@ fn delete(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
 
 fn keys(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
     // Programs may rely on `/keys` to ignore other parameters, so only a misspelled one is refused.
-    const KNOWN: &[&str] = &["prefix", "after", "limit"];
+    const KNOWN: &[&str] = &["prefix", "after", "offset", "limit"];
     let meant = parameters.0.iter().filter(|(name, _)| nearest(name, KNOWN).is_some());
     check_names(&meant.cloned().collect::<Vec<_>>(), KNOWN)?;
-    let text = |name| parameters.optional(name).unwrap_or_default().to_string();
-    let Ok(limit @ 1..) = parameters.optional("limit").map_or(Ok(u64::MAX), str::parse) else {
-        let why = format!("`limit` must be a number from 1, not `{}`", text("limit"));
-        return Err(CurlAnswer::bad_request(why));
-    };
-    let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-    Ok(Route::List(Listing::Keys { prefix: text("prefix"), after: text("after"), limit }))
+
+    Ok(Route::List(Listing::Keys {
+        prefix: parameters.optional("prefix").unwrap_or_default().to_string(),
+        after: parameters.optional("after").unwrap_or_default().to_string(),
+        offset: parameters.count("offset", 0)?.unwrap_or(0),
+        limit: parameters.count("limit", 1)?.unwrap_or(usize::MAX),
+    }))
 }
 
 fn value(text: &str) -> Result<Value, CurlAnswer> {
@@ -143,6 +144,18 @@ impl<'a> Parameters<'a> {
             .ok_or_else(|| CurlAnswer::bad_request(format!("the parameter `{name}` is missing")))
     }
 
+    fn count(self, name: &str, min: u64) -> Result<Option<usize>, CurlAnswer> {
+        let Some(text) = self.optional(name) else { return Ok(None) };
+
+        // Parse 64 bits, so that the app's 32-bit build accepts the same numbers as the server.
+        match text.parse::<u64>() {
+            Ok(count) if count >= min => Ok(Some(usize::try_from(count).unwrap_or(usize::MAX))),
+            _ => Err(CurlAnswer::bad_request(format!(
+                "`{name}` must be a whole number of at least {min}, not `{text}`"
+            ))),
+        }
+    }
+
     fn key(self) -> Result<Key, CurlAnswer> {
         Key::new(self.required("key")?).map_err(|why| CurlAnswer::bad_request(why.to_string()))
     }
@@ -161,15 +174,17 @@ fn check_names(parameters: &[(String, String)], known: &[&'static str]) -> Resul
         if !known.contains(&name.as_str()) {
             let meant = match nearest(name, known) {
                 Some(meant) => format!("did you mean `{meant}`?"),
-                None if known.is_empty() => "leave it out".to_string(),
-                None => format!("use one of {}", known.join(", ")),
+                None if known.is_empty() => "this path doesn't take any".to_string(),
+                None => format!("the valid ones are {}", known.join(", ")),
             };
             let name: String = name.chars().take(40).collect();
-            let body = format!("there is no parameter `{name}` here: {meant}");
+            let body = format!("unknown parameter `{name}`; {meant}");
             return Err(CurlAnswer::bad_request(body));
         }
         if parameters[..place].iter().any(|(before, _)| before == name) {
-            return Err(CurlAnswer::bad_request(format!("the parameter `{name}` occurs twice")));
+            return Err(CurlAnswer::bad_request(format!(
+                "the parameter `{name}` was given more than once"
+            )));
         }
     }
     Ok(())

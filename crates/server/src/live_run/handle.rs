@@ -119,7 +119,8 @@ impl Handle {
             Err(_) => {
                 let seconds = LIMITS.patience.as_secs();
                 CurlAnswer::unavailable(format!(
-                    "no answer within {seconds} seconds: a write may or may not have happened"
+                    "no response within {seconds} seconds, so a write may or may not have \
+                     happened"
                 ))
             }
         }

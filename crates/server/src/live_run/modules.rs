@@ -58,10 +58,11 @@ pub(super) fn can_play(run: &Archive) -> bool {
 pub(super) fn why_parked(run: &Archive) -> &'static str {
     let lacks_engine = |source: &Source| source.module().is_none() && source.engine().is_none();
     if run.programs().iter().any(lacks_engine) {
-        "the cluster runs a program, and the server's JavaScript engine is still being built: \
-         show the cluster's page, or ask again later"
+        "the server can't run the cluster's program because its JavaScript engine is still \
+         being built; switch to the app's tab, or try again later"
     } else {
-        "the cluster runs a Go module that only its page has: show that page, then ask again"
+        "the server doesn't have the cluster's Go module; switch to the tab that loaded it \
+         and try again"
     }
 }
 

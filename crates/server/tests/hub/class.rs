@@ -95,7 +95,7 @@ async fn while_a_lesson_asks_the_cluster_waits_for_its_host() {
     drop(host);
     anna.until(|anna| !anna.class.has_host).await;
     let (status, why) = anna.request("set city Oslo").await;
-    assert!(status == 503 && why.contains("waits for the host"), "{status} {why}");
+    assert!(status == 503 && why.contains("waiting for the host"), "{status} {why}");
     let mut back = Page::open(hub).await;
     back.say(FromPage::Offer { brings: OfferedRun::Nothing, token }).await;
     let FromHub::Host(Some(run)) = back.hear().await else { panic!("the run of the class") };

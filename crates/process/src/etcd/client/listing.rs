@@ -33,9 +33,10 @@ impl Client {
     async fn list_once(&self, listing: &Listing) -> Result<CurlAnswer, ClientError> {
         let mut reader = Reader { client: self, revision: 0, bytes: 0 };
         match listing {
-            Listing::Keys { prefix, after, limit } => {
-                // One more key tells whether there are more.
-                let keys = reader.keys(prefix, after, limit.saturating_add(1)).await?;
+            Listing::Keys { prefix, after, offset, limit } => {
+                // etcd can't skip keys, so fetch those too. An extra key reveals another page.
+                let key_count = offset.saturating_add(*limit).saturating_add(1);
+                let keys = reader.keys(prefix, after, key_count).await?;
                 Ok(listing.of(keys.iter().map(|key| (key.as_str(), ""))))
             }
             Listing::Dump => {

@@ -14,8 +14,8 @@ use crate::live_run::modules::{can_play, why_parked};
 use crate::live_run::playing::{AWAKE_AFTER_REQUEST, open};
 use crate::live_run::{PageId, ReplayError, Requester, needs_store, refuse, reply};
 
-const HOST_LEFT: &str = "the page that ran the cluster was closed before it answered: a write may \
-    or may not have happened";
+const HOST_LEFT: &str = "the tab that was running the cluster was closed before it \
+    responded, so a write may or may not have happened";
 
 #[derive(Default)]
 pub(super) struct Requests {
@@ -60,7 +60,10 @@ impl Requests {
 impl DemoRun {
     pub(super) fn admit(&mut self, request: LiveRequest, requester: Requester) {
         if !self.requests.has_room() {
-            let why = format!("{} requests are already waiting for an answer", LIMITS.waiting);
+            let why = format!(
+                "the server is busy with {} other requests; try again later",
+                LIMITS.waiting
+            );
             return refuse(requester, why);
         }
         if needs_store(&request) && !self.requests.missing.is_empty() {
@@ -91,7 +94,7 @@ impl DemoRun {
             match to.try_send(pending.request.to_host(ticket).into()) {
                 Ok(()) => pending.page = Some(*page),
                 Err(TrySendError::Full(_)) => {
-                    let why = "the page that runs the cluster can't keep up with the requests";
+                    let why = "the tab that's running the cluster can't keep up with the requests";
                     return self.finish(pending, CurlAnswer::unavailable(why.to_string()));
                 }
                 Err(TrySendError::Closed(_)) => self.take_run_back(),
@@ -108,7 +111,7 @@ impl DemoRun {
     /// Returns the answer if there is one at once.
     fn ask_own_cluster(&mut self, ticket: u64, request: &LiveRequest) -> Option<CurlAnswer> {
         if self.has_open_question() {
-            let why = "the lesson has asked a question, and the cluster waits for the host";
+            let why = "the lesson is showing a question, so the cluster is waiting for the host";
             return Some(CurlAnswer::unavailable(why.to_string()));
         }
         let Player::Hub(playground) = &mut self.player else { return None };

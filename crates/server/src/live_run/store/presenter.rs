@@ -26,7 +26,7 @@ impl Presenter {
         self.last_ticket += 1;
         match self.to.try_send(request.to_host(self.last_ticket).into()) {
             Ok(()) => drop(self.forwarded.insert(self.last_ticket, requester)),
-            Err(_) => refuse(requester, "the host's page can't keep up with the requests"),
+            Err(_) => refuse(requester, "the host's tab can't keep up with the requests"),
         }
     }
 

@@ -46,7 +46,10 @@ impl StoreRun {
         if self.playground.is_by_hand()
             && matches!(Route::try_from(&request), Ok(Route::Request(..) | Route::AddNode))
         {
-            return refuse(requester, "all timers and messages are held: POST /repair ends that");
+            return refuse(
+                requester,
+                "all timers and messages are being held; send POST /repair to release them",
+            );
         }
         self.awake_for = AWAKE_AFTER_REQUEST;
         self.feed.overtake_pages(&mut self.playground);

@@ -33,8 +33,9 @@ impl fmt::Display for ReplayError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::MissingProgram => f.write_str(
-                "the cluster runs a Go module that this machine lacks: store it with \
-                 `kvorum nodes MODULE.wasm` and start again, or choose Start over on the page",
+                "the cluster needs a Go module that isn't on this machine; add it with \
+                 `kvorum nodes MODULE.wasm` and restart the server, or click Start over in \
+                 the app",
             ),
             Self::Rejected(problem) => write!(f, "the cluster can't be reopened: {problem}"),
         }
