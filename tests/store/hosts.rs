@@ -1,131 +1,20 @@
 //! Runs the commands of `docs/store.md` on three hosts, takes the leader's host away twice,
 //! replaces a member that has lost its disk, and judges the clients' history.
-//!
-//! The hosts are ports of 127.0.0.1, where paused processes stand in for a link that is down. Under
-//! `tests/store/in-namespaces` they are network namespaces with the page's own addresses.
 
-use std::net::SocketAddr;
-use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::SeqCst};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
 
 use kvorum_determinism::rng::Rng;
 use kvorum_process::supervisor::Process;
 use kvorum_raft::store::{self, Key, Outcome, Value};
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::{Answer, Consistency, Operation, RequestId};
-use tempfile::TempDir;
 use test_server::Client;
 
-use crate::servers::{TOKEN, folder, free_address, program, start_quietly, until, with_token};
-
-const PAGE: &str = include_str!("../../docs/store.md");
-
-const HOSTS: [usize; 3] = [1, 2, 3];
-
-struct Network {
-    folder: TempDir,
-    /// The start of the namespaces' names.
-    namespaces: Option<String>,
-    /// Each address of the page, and the one that stands for it.
-    addresses: Vec<(String, SocketAddr)>,
-}
-
-impl Network {
-    fn new() -> Self {
-        let namespaces = env::var("KVORUM_NAMESPACES").ok();
-        let mut addresses = Vec::new();
-        for host in HOSTS {
-            for port in [2379, 2380, 8080] {
-                let written = format!("10.0.0.{host}:{port}");
-                let real =
-                    if namespaces.is_some() { written.parse().unwrap() } else { free_address() };
-                addresses.push((written, real));
-            }
-        }
-        let folder = folder();
-        fs::write(folder.path().join("token"), TOKEN).unwrap();
-        Self { folder, namespaces, addresses }
-    }
-
-    fn address(&self, host: usize, port: u16) -> SocketAddr {
-        let wanted = format!("10.0.0.{host}:{port}");
-        self.addresses.iter().find(|(written, _)| *written == wanted).unwrap().1
-    }
-
-    /// The page's command that contains these words, on a host. Host 4 is that of the clients.
-    fn command(&self, host: usize, words: &str) -> Command {
-        let page = PAGE.replace("\\\n", "");
-        let line = page
-            .lines()
-            .find(|line| line.starts_with("    ") && line.contains(words))
-            .expect(words);
-        let mut line = line.replace("$N", &host.to_string());
-        for (written, real) in &self.addresses {
-            line = line.replace(written, &real.to_string());
-        }
-        let mut command = Command::new("env");
-        if let Some(name) = &self.namespaces {
-            command.args(["ip", "netns", "exec", &format!("{name}{host}")]);
-        } else if line.contains("--listen ") {
-            line += " --port 0";
-        }
-        let script = format!(
-            r#"kvorum() {{ exec "$KVORUM" "$@"; }}; etcd() {{ exec "$ETCD" "$@"; }}
-            etcdctl() {{ "${{ETCDCTL:?}}" "$@"; }}; {line}"#
-        );
-        command.args(["sh", "-c", &script]).current_dir(self.folder.path());
-        command.env("KVORUM", program()).env("no_proxy", "*");
-        command
-    }
-
-    fn output(&self, host: usize, words: &str) -> String {
-        let output = self.command(host, words).output().unwrap();
-        assert!(output.status.success(), "{words}: {output:?}");
-        String::from_utf8(output.stdout).unwrap()
-    }
-
-    fn start_etcd(&self, host: usize) -> Process {
-        start_quietly(&mut self.command(host, "etcd --name"))
-    }
-
-    fn start_kvorum(&self, host: usize) -> Process {
-        self.wait_for_health(host, 2379);
-        let process = start_quietly(&mut self.command(host, "kvorum etcd --endpoints"));
-        self.wait_for_health(host, 8080);
-        process
-    }
-
-    fn wait_for_health(&self, host: usize, port: u16) {
-        until("a healthy host", || {
-            Client::new(self.address(host, port)).status("GET /health") == 200
-        });
-    }
-
-    fn set_link(&self, host: usize, processes: &[Process], is_up: bool) {
-        if let Some(name) = &self.namespaces {
-            let arguments =
-                format!("-n {name}4 link set to{host} {}", if is_up { "up" } else { "down" });
-            assert!(Command::new("ip").args(arguments.split(' ')).status().unwrap().success());
-            return;
-        }
-        for process in processes {
-            process.pause(!is_up).unwrap();
-        }
-    }
-
-    fn leader(&self) -> usize {
-        let mut leader = None;
-        until("a leader", || {
-            let cluster = with_token(self.address(1, 8080), TOKEN).json("GET /cluster");
-            leader = HOSTS.into_iter().find(|host| cluster["leader"] == format!("n{host}"));
-            leader.is_some()
-        });
-        leader.unwrap()
-    }
-}
+use crate::network::{HOSTS, Network, replace_third_member};
+use crate::servers::{TOKEN, start_quietly, until, with_token};
 
 /// Two clients of each host, and their history.
 #[derive(Default)]
@@ -240,22 +129,6 @@ fn cause_faults(network: &Network, processes: &mut [Vec<Process>], clients: &Cli
     clients.away.store(1, SeqCst);
     processes[0].clear();
     clients.wait_for_progress(1);
-}
-
-fn replace_third_member(network: &Network) -> Process {
-    network.output(3, "rm -rf etcd3");
-    let members = network.output(3, "member list");
-    let line = members.lines().find(|line| line.contains("host3")).unwrap();
-    let (id, _) = line.split_once(',').unwrap();
-    for words in ["member remove", "member add"] {
-        // Etcd refuses a change for five seconds after a member's return.
-        until(words, || {
-            let output = network.command(3, words).env("ID", id).output().unwrap();
-            println!("{words}: {output:?}");
-            output.status.success()
-        });
-    }
-    start_quietly(&mut network.command(3, "--initial-cluster-state existing"))
 }
 
 #[test]

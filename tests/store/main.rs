@@ -8,8 +8,11 @@
 #![expect(clippy::disallowed_methods, reason = "real processes run in real time")]
 
 mod api;
+mod clients;
 mod hosts;
+mod network;
 mod refusals;
+mod restore;
 mod servers;
 #[cfg(target_os = "linux")]
 mod speed;

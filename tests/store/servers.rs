@@ -144,8 +144,11 @@ impl Server {
 
     pub(crate) fn start(arguments: &str) -> Self {
         let (folder, page) = (folder(), free_address());
-        let arguments =
-            format!("{arguments} --port {} --listen 127.0.0.1:0 --token-file token", page.port());
+        let arguments = format!(
+            "{arguments} --port {} --listen {} --token-file token",
+            page.port(),
+            free_address()
+        );
         let mut process =
             test_server::Server::start(kvorum(folder.path(), &arguments).arg("--with-parent"));
         let address = process.address_after("the store at http://");

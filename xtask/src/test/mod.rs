@@ -335,7 +335,14 @@ impl Run {
         command.env("ETCD", etcd_3_5().file()?).args(["--test", "etcd", "--test", "store", "--"]);
         let filters = &self.choice.filters;
         if filters.is_empty() {
-            command.args(["endpoints::a_read", "refusals::", "settings::", "api::", "hosts::"]);
+            command.args([
+                "endpoints::a_read",
+                "refusals::",
+                "settings::",
+                "api::",
+                "hosts::",
+                "restore::",
+            ]);
         }
         let passed = tally::run(log, command.args(filters), [], Extent::Filtered)?;
         ensure!(passed > 0 || !filters.is_empty(), "No tests ran with etcd 3.5.");

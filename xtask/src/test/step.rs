@@ -191,7 +191,10 @@ impl Step {
                 "../shared/outside/etcd-raft-example.ndjson",
                 "tla/example.ndjson from https://github.com/etcd-io/raft",
             )],
-            Self::Etcd => [vec![Unix, System("curl", CURL)], tools([etcd(), etcdctl()])].concat(),
+            Self::Etcd => {
+                [vec![Unix, System("curl", CURL)], interpreters, tools([etcd(), etcdctl()])]
+                    .concat()
+            }
             Self::SecondEtcd => {
                 [vec![Unix, System("curl", CURL)], tools([etcd_3_5(), etcdctl()])].concat()
             }

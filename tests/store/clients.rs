@@ -1,0 +1,173 @@
+//! Runs the Python and JavaScript examples from `docs/clients.md`.
+//!
+//! The lock tests start *contenders*, which increment a counter once and then follow commands. On
+//! `acquire`, a contender takes the lock and prints `acquired`. It holds the lock until `release`.
+
+use std::io::{BufRead, BufReader, Write};
+use std::path::Path;
+use std::process::{ChildStdin, ChildStdout, Command, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::time::Duration;
+use std::{fs, thread};
+
+use kvorum_process::supervisor::Process;
+
+use crate::servers::{Kind, Server, TOKEN, kvorum, until};
+
+const GUIDE: &str = include_str!("../../docs/clients.md");
+const EXAMPLE_URL: &str = "http://localhost:8080";
+
+const CONTENDERS: usize = 10;
+const TURNS_PER_CONTENDER: usize = 2;
+
+/// Longer than the clients' pause between attempts, so that each one tries to take a held lock.
+const HOLD_TIME: Duration = Duration::from_millis(120);
+
+struct Language {
+    interpreter: &'static str,
+    extension: &'static str,
+}
+
+const LANGUAGES: [Language; 2] = [
+    Language { interpreter: "python3", extension: "py" },
+    Language { interpreter: "node", extension: "mjs" },
+];
+
+impl Language {
+    /// Reads a file from the repository, given its path without the extension.
+    fn read(&self, path: &str) -> String {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(path).with_extension(self.extension);
+        fs::read_to_string(file).unwrap()
+    }
+
+    /// Saves a program next to a copy of the client, and returns the command that runs it.
+    fn install(&self, folder: &Path, source: &str) -> Command {
+        let file = |name| folder.join(name).with_extension(self.extension);
+        fs::write(file("store"), self.read("content/clients/store")).unwrap();
+        fs::write(file("main"), source).unwrap();
+
+        let mut command = Command::new(self.interpreter);
+        command.arg(file("main")).env("no_proxy", "*").env("PYTHONUTF8", "1");
+        command
+    }
+}
+
+fn create_counter_and_lock(server: &Server) {
+    server.client().ok("POST /set", "key=visits&value=0");
+    server.client().ok("POST /set", "key=report-lock&value=free");
+}
+
+#[test]
+fn the_examples_in_the_guide_work() {
+    for language in LANGUAGES {
+        let example = language.read("content/clients/example");
+        assert!(GUIDE.contains(&example) && example.contains(EXAMPLE_URL), "{example}");
+
+        let server = Server::of(Kind::BuiltIn, 1);
+        let example = example.replace(EXAMPLE_URL, &format!("http://{}", server.page));
+        let mut command = language.install(server.folder.path(), &example);
+
+        let error = String::from_utf8(command.output().unwrap().stderr).unwrap();
+        assert!(error.contains("Create the key visits before you use it."), "{error}");
+
+        create_counter_and_lock(&server);
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(
+            String::from_utf8(output.stdout).unwrap(),
+            "city/ch Zürich\ncity/no Oslo\ncity/pe Lima\nVisits: 1\n\
+             Only one client at a time gets here.\n"
+        );
+        server.client().expect("GET /get?key=report-lock", 200, "freed by");
+    }
+}
+
+#[derive(Default)]
+struct LockUsage {
+    holders: AtomicUsize,
+    finished_turns: AtomicUsize,
+}
+
+impl LockUsage {
+    fn take_turns(&self, mut input: ChildStdin, output: ChildStdout) {
+        let mut output = BufReader::new(output).lines();
+        for _ in 0..TURNS_PER_CONTENDER {
+            writeln!(input, "acquire").unwrap();
+            assert_eq!(output.next().unwrap().unwrap(), "acquired");
+
+            assert_eq!(self.holders.fetch_add(1, SeqCst), 0, "two clients hold the lock");
+            thread::sleep(HOLD_TIME);
+            self.holders.fetch_sub(1, SeqCst);
+
+            writeln!(input, "release").unwrap();
+            self.finished_turns.fetch_add(1, SeqCst);
+        }
+        writeln!(input, "exit").unwrap();
+    }
+}
+
+fn start_contenders(server: &Server) -> Vec<Process> {
+    let mut contenders = Vec::new();
+    for language in LANGUAGES {
+        let source = language.read("tests/store/contender");
+        for _ in 0..CONTENDERS / LANGUAGES.len() {
+            // Give each one a folder, so that we never rewrite a file that another is loading.
+            let folder = server.folder.path().join(format!("contender{}", contenders.len()));
+            fs::create_dir(&folder).unwrap();
+
+            let mut command = language.install(&folder, &source);
+            command.arg(format!("http://{}", server.address)).arg(TOKEN);
+            command.stdin(Stdio::piped()).stdout(Stdio::piped());
+            contenders.push(Process::start(&mut command).unwrap());
+        }
+    }
+    contenders
+}
+
+/// Checks that every contender gets all of its turns alone, despite a fault partway through.
+fn compete_for_lock(mut server: Server, inject_fault: fn(&mut Server)) {
+    create_counter_and_lock(&server);
+    let usage = &LockUsage::default();
+
+    thread::scope(|scope| {
+        // If the test fails, dropping the contenders unblocks the threads that are reading from them.
+        let mut contenders = start_contenders(&server);
+        until("every increment of the counter", || {
+            server.client().json("GET /get?key=visits")["value"] == CONTENDERS.to_string().as_str()
+        });
+
+        for contender in &mut contenders {
+            let input = contender.child().stdin.take().unwrap();
+            let output = contender.child().stdout.take().unwrap();
+            scope.spawn(move || usage.take_turns(input, output));
+        }
+
+        until("the first turns", || usage.finished_turns.load(SeqCst) >= 3);
+        inject_fault(&mut server);
+        until("the remaining turns", || {
+            usage.finished_turns.load(SeqCst) == CONTENDERS * TURNS_PER_CONTENDER
+        });
+    });
+}
+
+#[test]
+fn ten_clients_never_share_the_lock_while_the_leader_is_killed() {
+    compete_for_lock(Server::of(Kind::RunningEtcd, 3), |server| {
+        let leader = server.leader();
+        drop(server.members.remove(leader));
+    });
+}
+
+#[test]
+fn ten_clients_never_share_the_lock_while_the_built_in_store_crashes() {
+    compete_for_lock(Server::of(Kind::BuiltIn, 1), |server| {
+        server.process.child.kill().unwrap();
+        server.process.child.wait().unwrap();
+
+        let arguments = format!(
+            "--data data --port 0 --listen {} --token-file token --with-parent",
+            server.address
+        );
+        server.process = test_server::Server::start(&mut kvorum(server.folder.path(), &arguments));
+    });
+}

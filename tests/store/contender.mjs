@@ -1,0 +1,28 @@
+// Competes for a counter and then for a lock. clients.rs describes the protocol.
+
+import { createInterface } from "node:readline";
+import { Store, Unavailable } from "./store.mjs";
+
+const [url, token] = process.argv.slice(2);
+const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+
+/** Loses the response to every third write, because a real crash rarely hits that moment. */
+class LossyStore extends Store {
+  writes = 0;
+
+  async compareAndSet(key, expected, value) {
+    const succeeded = await super.compareAndSet(key, expected, value);
+    if (this.writes++ % 3 === 0) throw new Unavailable();
+    return succeeded;
+  }
+}
+
+await new Store(url, token).increment("visits");
+
+const store = new LossyStore(url, token);
+while ((await input.next()).value === "acquire") {
+  await store.withLock("report-lock", async () => {
+    console.log("acquired");
+    await input.next();
+  });
+}

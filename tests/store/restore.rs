@@ -1,0 +1,125 @@
+//! Follows the backup and restore procedures in `docs/store.md`.
+
+use kvorum_process::supervisor::Process;
+use serde_json::json;
+use test_server::Client;
+
+use crate::network::{HOSTS, Network, replace_third_member};
+use crate::servers::{TOKEN, start_quietly, until, with_token};
+
+const ROOT_LOGIN: &str = "root:open";
+
+fn client(network: &Network, host: usize) -> Client {
+    with_token(network.address(host, 8080), TOKEN)
+}
+
+/// Retries a write, because a busy machine can cause an election at any time.
+fn set(client: &mut Client, key: &str, value: &str) {
+    until("a write", || client.status(&format!("POST /set?key={key}&value={value}")) == 200);
+}
+
+fn start_members(network: &Network) -> Vec<Process> {
+    HOSTS.into_iter().map(|host| network.start_etcd(host)).collect()
+}
+
+/// Stops the members, restores the snapshot on every host, and returns the new members.
+fn restore_snapshot(network: &Network, members: Vec<Process>) -> Vec<Process> {
+    drop(members);
+    for host in HOSTS {
+        network.output(host, "mv etcd$N");
+        network.output(host, "snapshot restore");
+    }
+    start_members(network)
+}
+
+fn enable_authentication(network: &Network) {
+    let (name, password) = ROOT_LOGIN.split_once(':').unwrap();
+    let mut etcd = Client::new(network.address(1, 2379));
+    for (path, body) in [
+        ("user/add", json!({ "name": name, "password": password })),
+        ("role/add", json!({ "name": "root" })),
+        ("user/grant", json!({ "user": name, "role": "root" })),
+        ("enable", json!({})),
+    ] {
+        etcd.ok(&format!("POST /v3/auth/{path}"), &body.to_string());
+    }
+}
+
+#[test]
+fn a_gateway_logs_in_again_after_a_restore() {
+    let network = Network::new();
+    let members = start_members(&network);
+    let start_gateway = |host| {
+        let flags = format!("--user {ROOT_LOGIN}");
+        let mut command = network.command_with_flags(host, "kvorum etcd --endpoints", &flags);
+        let gateway = start_quietly(&mut command);
+        network.wait_for_health(host, 8080);
+        gateway
+    };
+
+    network.wait_for_health(1, 2379);
+    enable_authentication(&network);
+    let _first_gateway = start_gateway(1);
+    set(&mut client(&network, 1), "city", "Oslo");
+    let backup = network.command(1, "snapshot save").env("ETCDCTL_USER", ROOT_LOGIN).output();
+    assert!(backup.as_ref().unwrap().status.success(), "{backup:?}");
+
+    // Gateways that log in after these writes get tokens from far beyond the restored log.
+    for number in 0..100 {
+        set(&mut client(&network, 1), &format!("later{number}"), "1");
+    }
+    let _later_gateways = [2, 3].map(start_gateway);
+    let _members = restore_snapshot(&network, members);
+
+    // A load balancer sends nothing but health checks until one succeeds.
+    network.wait_for_health(2, 8080);
+    assert_eq!(client(&network, 2).json("GET /keys"), json!({ "keys": ["city"] }));
+
+    // The third gateway has to recover from writes alone.
+    set(&mut client(&network, 3), "city", "Lima");
+    client(&network, 2).expect("GET /get?key=city", 200, "Lima");
+}
+
+/// Restoring resets the term and gives the third member its original ID back.
+#[test]
+fn a_gateway_finds_a_replaced_member_after_a_restore() {
+    let network = Network::new();
+    let mut members = start_members(&network);
+    let _gateway = network.start_kvorum(1);
+    let mut client = client(&network, 1);
+
+    drop(members.pop());
+    members.push(replace_third_member(&network));
+    network.wait_for_health(3, 2379);
+
+    // Restarting all the members forces an election, which raises the term.
+    drop(members);
+    let members = start_members(&network);
+    set(&mut client, "city", "Oslo");
+    until("the new member", || client.status("GET /get?key=city&from=n4") == 200);
+
+    network.output(1, "snapshot save");
+    set(&mut client, "city", "Rome");
+    let _members = restore_snapshot(&network, members);
+
+    until("the original member", || client.status("GET /get?key=city&from=n3") == 200);
+    client.expect("GET /get?key=city", 200, "Oslo");
+    set(&mut client, "city", "Lima");
+}
+
+#[test]
+fn a_copy_of_a_running_stores_journal_is_a_complete_backup() {
+    let network = Network::new();
+    let server = start_quietly(&mut network.command(1, "kvorum --data my-store --listen"));
+    set(&mut client(&network, 1), "city", "Oslo");
+
+    network.output(1, "mkdir my-backup");
+    network.output(1, "cp my-store/run.journal");
+    set(&mut client(&network, 1), "city", "Rome");
+    drop(server);
+
+    let flags = "--listen 10.0.0.1:8080 --token-file token";
+    let _server = start_quietly(&mut network.command_with_flags(1, "--data my-backup", flags));
+    network.wait_for_health(1, 8080);
+    client(&network, 1).expect("GET /get?key=city", 200, "Oslo");
+}
