@@ -53,7 +53,7 @@ impl fmt::Display for SheetError {
         match self {
             Self::UnknownFormat => f.write_str(
                 "This isn't a Canvas gradebook or a Moodle grading worksheet. Use the CSV file \
-                 that you exported, with its original headers in the first row.",
+                 that you exported, without adding rows or moving or renaming columns.",
             ),
             Self::UnevenRow(row) => write!(
                 f,
@@ -65,8 +65,9 @@ impl fmt::Display for SheetError {
                  export the gradebook again.",
             ),
             Self::NoGradeColumn(Platform::Moodle) => f.write_str(
-                "This sheet has no column for points. A Moodle worksheet must list at least one \
-                 student, and its assignment can't use a scale.",
+                "This sheet has no column for points. In a Moodle worksheet, each grade must be \
+                 empty or a number, and must be followed by the same maximum grade. Scales aren't \
+                 supported.",
             ),
             Self::UnknownColumn(name) => write!(f, "The sheet has no grade column named “{name}”."),
             Self::AmbiguousColumn(name) => write!(f, "More than one column is named “{name}”."),
