@@ -58,3 +58,19 @@ fn the_logs_are_shown_as_they_were_read_and_the_json_keeps_its_names() {
     assert!(output.contains("Ignored: “Figure 8”."), "{output}");
     assert_eq!(answers(pasted)["electable"], json!(["n2", "n3"]));
 }
+
+#[test]
+fn a_doomed_entry_differs_from_one_that_can_still_be_committed() {
+    let logs = "A: 2.1 6.1\nB: 2.1 2.2\nC: 2.1 7.1\nD: 2.1 7.1 7.2\nE: 2.1";
+    let (_, output) = kvorum(&["explain", logs]);
+    let entries = answers(logs)["unsafe"].as_array().expect("a list").clone();
+
+    for (term, committable, words) in [(6, true, "can still be"), (2, false, "can never be")] {
+        let label = format!("entry 2 of term {term}");
+        assert!(
+            output.lines().any(|line| line.contains(&label) && line.contains(words)),
+            "{output}"
+        );
+        assert!(entries.contains(&json!({ "index": 2, "term": term, "committable": committable })));
+    }
+}

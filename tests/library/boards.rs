@@ -3,7 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that fails says where")]
 
-use kvorum_board::{Board, Ending, FIGURES, Log};
+use kvorum_board::{Board, Ending, FIGURES, Fate, Log};
 use kvorum_course::{Lesson, Rehearsal};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
@@ -57,7 +57,7 @@ fn prove(board: &Board, entries: usize) {
         let is_on_majority = |copies| 2 * copies > board.logs().len();
         assert_eq!(
             copies(Ending::Committed).is_some_and(is_on_majority),
-            entry.may_survive,
+            entry.fate == Fate::Committable,
             "{board}"
         );
     }

@@ -1,5 +1,7 @@
 //! The three answers about a board, each with its reason.
 
+use std::cmp::Reverse;
+
 use crate::contradiction::{self, Contradiction};
 use crate::history::{self, Possibility};
 use crate::model::{Log, Reign, Term, can_win, majority, voters};
@@ -7,6 +9,11 @@ use crate::safety::{self, Future};
 use crate::story::{Ending, Story};
 use crate::words::{form, list, name, terms};
 use crate::{Board, MAX_NODES, Naming, Square};
+
+const DOOMED: &str = "It can never be committed, because no node can win an election while it has \
+    this entry.";
+const UNDECIDED: &str = "Kvorum can't decide whether it can still be committed, because it doesn't \
+    know whether these logs can occur.";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
@@ -33,8 +40,17 @@ pub struct UnsafeEntry {
     /// `entry 2 of term 3`.
     pub label: String,
     pub reason: String,
-    /// Whether another continuation commits it.
-    pub may_survive: bool,
+    pub fate: Fate,
+}
+
+/// Whether an entry that isn't safe could still be committed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fate {
+    Committable,
+    /// No future leader can have the entry.
+    Doomed,
+    /// Nothing rules out a commit, but we don't know whether the logs can occur in the first place.
+    Undecided,
 }
 
 impl Explanation {
@@ -207,38 +223,72 @@ impl Explanation {
     /// Each entry that is not safe, the one with most copies first. Nodes that are down count,
     /// because they can restart.
     pub fn unsafe_entries(&self) -> Vec<UnsafeEntry> {
-        let Board { logs, down, naming, .. } = &self.board;
         if self.safe.is_none() {
             return Vec::new();
         }
+        let logs = &self.board.logs;
         let contenders = safety::contenders(logs);
-        let entry = |square @ Square { node, index }| {
-            let has = |other: &usize| logs[*other].starts_with(&logs[node][..=index]);
-            let winner = contenders.iter().copied().find(|node| !has(node))?;
-            (0..logs.len()).find(has).filter(|first| *first == node)?;
-            let copies = (0..logs.len()).filter(has).count();
-            let label = format!("entry {} of term {}", naming.index(index), logs[node][index]);
-            let most = if copies >= majority(logs.len()) { " (a majority), but" } else { ", and" };
-            let how = if down[winner] { "restart and win" } else { "win" };
-            let when = if can_win(logs, winner) {
-                ""
-            } else {
-                " if another leader first overwrites newer entries with older ones"
-            };
-            let reason = format!(
-                "It's stored on {copies} of {} nodes{most} {} could {how} without it{when}.",
-                logs.len(),
-                naming.node(winner)
-            );
-            let may_survive = contenders.iter().any(has);
-            Some((copies, UnsafeEntry { square, label, reason, may_survive }))
+
+        let mut entries = Vec::new();
+        for (node, log) in logs.iter().enumerate() {
+            for index in 0..log.len() {
+                let square = Square { node, index };
+                let is_first_copy = self.holders(square)[0] == node;
+                if is_first_copy {
+                    entries.extend(self.unsafe_entry(square, &contenders));
+                }
+            }
+        }
+
+        entries
+            .sort_by_key(|entry| (Reverse(self.holders(entry.square).len()), entry.square.index));
+        entries
+    }
+
+    /// The nodes that have a copy of the entry on this square.
+    fn holders(&self, square: Square) -> Vec<usize> {
+        let logs = &self.board.logs;
+        let prefix = &logs[square.node][..=square.index];
+        (0..logs.len()).filter(|node| logs[*node].starts_with(prefix)).collect()
+    }
+
+    /// Returns `None` if the entry is safe. `contenders` are the nodes that could ever be elected.
+    fn unsafe_entry(&self, square: Square, contenders: &[usize]) -> Option<UnsafeEntry> {
+        let Board { logs, naming, .. } = &self.board;
+        let holders = self.holders(square);
+        let rival = *contenders.iter().find(|node| !holders.contains(node))?;
+
+        let (fate, outlook) = match contenders.iter().find(|node| holders.contains(node)) {
+            None => (Fate::Doomed, DOOMED.to_string()),
+            Some(_) if self.is_possible().is_none() => (Fate::Undecided, UNDECIDED.to_string()),
+            Some(holder) => {
+                let election = self.describe_election(*holder, "with");
+                (Fate::Committable, format!("It can still be committed, because {election}."))
+            }
         };
-        let squares = logs.iter().enumerate();
-        let squares =
-            squares.flat_map(|(node, log)| (0..log.len()).map(move |index| Square { node, index }));
-        let mut all: Vec<_> = squares.filter_map(entry).collect();
-        all.sort_by_key(|(copies, entry)| (std::cmp::Reverse(*copies), entry.square.index));
-        all.into_iter().map(|(_, entry)| entry).collect()
+
+        let is_on_majority = holders.len() >= majority(logs.len());
+        let reason = format!(
+            "It's stored on {} of {} nodes{} {}. {outlook}",
+            holders.len(),
+            logs.len(),
+            if is_on_majority { " (a majority), but" } else { ", and" },
+            self.describe_election(rival, "without"),
+        );
+        let term = logs[square.node][square.index];
+        let label = format!("entry {} of term {term}", naming.index(square.index));
+        Some(UnsafeEntry { square, label, reason, fate })
+    }
+
+    /// For example, "n2 could win without it".
+    fn describe_election(&self, contender: usize, preposition: &str) -> String {
+        let Board { logs, down, naming, .. } = &self.board;
+        let win = if down[contender] { "restart and win" } else { "win" };
+        let mut text = format!("{} could {win} {preposition} it", naming.node(contender));
+        if !can_win(logs, contender) {
+            text += " if another leader first overwrites newer entries with older ones";
+        }
+        text
     }
 
     /// The node that is marked `leader`, if it can lead with these logs.

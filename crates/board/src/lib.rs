@@ -13,6 +13,7 @@
 //! result into a script. This lets a cluster reproduce the logs through ordinary elections and
 //! writes, without any state being injected into its nodes.
 
+mod characters;
 mod contradiction;
 mod draft;
 mod examples;
@@ -27,10 +28,11 @@ mod words;
 
 use std::fmt;
 
+pub use characters::plain_character;
 pub use contradiction::Contradiction;
 pub use draft::{Draft, Mistake, Row};
 pub use examples::{FIGURES, Figure};
-pub use explanation::{Ballot, Explanation, UnsafeEntry};
+pub use explanation::{Ballot, Explanation, Fate, UnsafeEntry};
 pub use model::{Log, Term};
 pub use naming::Naming;
 pub use story::{Ending, Story, TALK_ID};

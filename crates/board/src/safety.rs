@@ -14,6 +14,12 @@
 //!   contender's log ever gets old enough to vote for this node, or for one after it.
 //! - Otherwise one contender has an old part that another lacks. As a leader, it can put that part
 //!   on all the others, after which they vote for this node. [`Future::age_logs`] does it.
+//!
+//! In the first case, every future leader's log consists of a contender's entries and new ones. So
+//! an entry that no contender has is *doomed*, meaning that it can never be committed. Any other
+//! entry can still be committed, and [`Future::committing`] shows how.
+//!
+//! All of this assumes that no messages from earlier leaders are still in flight.
 
 use crate::model::{Log, Rank, Reign, Term, can_win, common_length, majority, rank, receive};
 

@@ -3,8 +3,8 @@
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 
-use kvorum_board::{Draft, Explanation};
-use serde_json::json;
+use kvorum_board::{Draft, Explanation, Fate};
+use serde_json::{Value, json};
 
 use crate::CommandResult;
 use crate::output::say;
@@ -27,6 +27,7 @@ pub(super) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
                 "reason": explanation.reason(),
                 "electable": explanation.electable(),
                 "safe": explanation.safe_index(),
+                "unsafe": unsafe_entries(&explanation),
                 "script": explanation.story().map(|story| story.text),
             })
         );
@@ -35,6 +36,21 @@ pub(super) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
         print_logs(&draft);
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn unsafe_entries(explanation: &Explanation) -> Vec<Value> {
+    let mut entries = Vec::new();
+    for entry in explanation.unsafe_entries() {
+        let term = explanation.board.logs()[entry.square.node][entry.square.index];
+        let committable = match entry.fate {
+            Fate::Committable => Some(true),
+            Fate::Doomed => Some(false),
+            Fate::Undecided => None,
+        };
+        let index = entry.square.index + 1;
+        entries.push(json!({ "index": index, "term": term, "committable": committable }));
+    }
+    entries
 }
 
 fn print(explanation: &Explanation) {

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum_board::{Ballot, Ending, Explanation, UnsafeEntry};
+use kvorum_board::{Ballot, Ending, Explanation, Fate, UnsafeEntry};
 use yew::{Html, Properties, component, html};
 
 use super::POSSIBLE_ANSWER;
@@ -115,7 +115,7 @@ fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) ->
             </option>
         }
     };
-    let fate = shown.map(|UnsafeEntry { square, label, reason, may_survive }| {
+    let fate = shown.map(|UnsafeEntry { square, label, reason, fate }| {
         let Some(session) = session else {
             return html! { <p>{ format!("Not safe: {label}. ") }{ text_with_marks(reason) }</p> };
         };
@@ -142,7 +142,7 @@ fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) ->
                         >
                             { "Show me" }
                         </button>
-                        if *may_survive {
+                        if *fate == Fate::Committable {
                             <button
                                 type="button"
                                 class="button"

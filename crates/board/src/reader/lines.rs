@@ -2,6 +2,7 @@
 
 use super::vocabulary::{TITLES, counts_from, is_in, is_number, is_usual_name, term_digits, words};
 use super::{doubts, latex, lists};
+use crate::plain_character;
 
 /// Markdown, LaTeX and slides, in the order of their replacement.
 const MARKUP: [(&str, &str); 8] = [
@@ -79,15 +80,13 @@ fn name_empty_corner(lines: &mut [String]) {
 /// The ASCII form of a character; `None` for quotes and invisible ones.
 fn plain(letter: char) -> Option<char> {
     match letter {
-        '"' | '\'' | '`' | '“' | '”' | '‘' | '’' | '$' | '\u{feff}' | '\u{200b}' => None,
-        '！'..='～' => char::from_u32(u32::from(letter) - 0xfee0),
-        '₀'..='₉' => char::from_digit(u32::from(letter) - u32::from('₀'), 10),
+        '"' | '\'' | '`' | '“' | '”' | '‘' | '’' | '$' => None,
         '、' => Some(','),
         '⟨' | '〈' | '【' => Some('['),
         '⟩' | '〉' | '】' => Some(']'),
         '&' | '│' | '┃' | '║' => Some('|'),
         '─'..='╿' => Some('='),
-        _ => Some(letter),
+        _ => plain_character(letter),
     }
 }
 

@@ -4,6 +4,7 @@
 //! together can tell: which are titles or indexes, and what a pair of numbers means. Whatever is
 //! left out is listed for the user, and a text with two meanings is refused.
 
+mod dotted;
 mod doubts;
 mod latex;
 mod lines;
@@ -11,6 +12,7 @@ mod lists;
 mod row;
 mod vocabulary;
 
+use self::dotted::common_first_index;
 pub(crate) use self::row::MAX_WORD_CHARS;
 use self::row::{Item, ParsedRow};
 use self::vocabulary::{
@@ -57,6 +59,7 @@ pub(crate) fn read(text: &str, unclear_names: UnclearNames) -> Result<Draft, Str
     reader.skip_placeholders();
     reader.resolve_pairs()?;
     doubts::check_rows(&reader.rows)?;
+    reader.resolve_dotted_entries()?;
     if unclear_names == UnclearNames::Refuse {
         doubts::check_names(&reader.rows)?;
     }
@@ -275,15 +278,10 @@ impl Reader {
                 .map(|row| row.items.iter().filter(is_entry).map(half).collect())
                 .collect()
         };
-        let first_index = |logs: &[Vec<String>]| {
-            let mut starts = logs.iter().filter(|log| !log.is_empty()).map(|log| counts_from(log));
-            let first = starts.next()??;
-            starts.all(|start| start == Some(first)).then_some(first)
-        };
         let (left, right) =
             side(0).zip(side(1)).filter(|_| self.rows.len() > 1).ok_or(UNCLEAR_LISTS)?;
         let is_command = |cell: &String| !cell.parse().is_ok_and(|term: Term| term <= MAX_TERM);
-        let (first, logs) = match (first_index(&left), first_index(&right)) {
+        let (first, logs) = match (common_first_index(&left), common_first_index(&right)) {
             _ if self.has_placeholders && right.iter().flatten().all(is_command) => (1, left),
             (Some(first), None) => (first, right),
             // Go prints `{term command}`, and a test's commands count up too.
@@ -296,6 +294,22 @@ impl Reader {
         }
         for (row, log) in self.rows.iter_mut().zip(logs) {
             row.items = vec![Item::List(log)];
+        }
+        Ok(())
+    }
+
+    /// Replaces entries such as `2.1` with their terms.
+    fn resolve_dotted_entries(&mut self) -> Result<(), &'static str> {
+        let logs: Vec<_> = self.rows.iter().map(ParsedRow::cells).collect();
+        let Some(reading) = dotted::read(&logs, self.draft.first_index).transpose()? else {
+            return Ok(());
+        };
+
+        if reading.first_index != 1 {
+            self.draft.first_index = Some(reading.first_index);
+        }
+        for (row, terms) in self.rows.iter_mut().zip(reading.logs) {
+            row.items = vec![Item::List(terms)];
         }
         Ok(())
     }

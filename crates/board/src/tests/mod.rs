@@ -8,7 +8,7 @@ mod texts;
 use kvorum_determinism::rng::Rng;
 
 use crate::model::{Log, Reign, Term, can_win, receive};
-use crate::{Board, Ending, Explanation, FIGURES, Square};
+use crate::{Board, Ending, Explanation, FIGURES, Fate, Square};
 
 /// A number below `count`.
 fn pick(rng: &mut Rng, count: usize) -> usize {
@@ -81,7 +81,7 @@ fn check_witnesses(explanation: &Explanation) {
         let is_safe = |logs: Vec<Log>| crate::safety::safe_entries(&logs).starts_with(entries);
         assert_eq!(
             end(Ending::Committed).map(is_safe),
-            entry.may_survive.then_some(true),
+            (entry.fate == Fate::Committable).then_some(true),
             "{board}: {entry:?}"
         );
     }
@@ -148,7 +148,8 @@ fn figure_8_has_the_history_and_both_endings_of_the_paper() {
     assert_eq!(entry.label, "entry 2 of term 2");
     assert_eq!(
         entry.reason,
-        "It's stored on 3 of 5 nodes (a majority), but S5 could win without it."
+        "It's stored on 3 of 5 nodes (a majority), but S5 could win without it. It can still be \
+         committed, because S1 could win with it."
     );
     let ending = |ending| texts(&explanation.future(ending, entry.square).unwrap());
     assert_eq!(ending(Ending::Lost), ["1 3 / 1 3 / 1 3 / 1 3 / 1 3"]);
@@ -201,4 +202,27 @@ fn a_no_says_when_more_nodes_or_a_row_of_indexes_would_make_it_a_yes() {
     assert!(explain("1 1 / 1 2 2 / 1 3").reason().contains("If these are only 3 of 5"));
     assert!(!explain("1 3 / 2 3").reason().contains("larger cluster"));
     assert!(explain("1 2 3\n1 1 2\n1 1\n1").reason().contains("start it with `index:`"));
+}
+
+fn fate(text: &str, node: usize, index: usize) -> Fate {
+    let entries = explain(text).unsafe_entries();
+    entries.iter().find(|entry| entry.square == Square { node, index }).expect(text).fate
+}
+
+#[test]
+fn an_entry_that_can_still_be_committed_differs_from_a_doomed_one() {
+    let logs = "2 6 / 2 2 / 2 7 / 2 7 7 / 2";
+    assert_eq!(fate(logs, 0, 1), Fate::Committable);
+    assert_eq!(fate(logs, 1, 1), Fate::Doomed);
+
+    // n4 can't win now, but it can once n3 has replaced n1's last entry with an older one.
+    assert_eq!(fate("1 2 4 / 1 2 4 / 1 2 2 5 / 1 3 / 1", 3, 1), Fate::Committable);
+}
+
+#[test]
+fn logs_without_a_known_history_never_promise_a_commit() {
+    let logs = "2 / 3 / 5 7 / 5 6 / 2 / -";
+    assert_eq!(explain(logs).is_possible(), None);
+    assert_eq!(fate(logs, 2, 1), Fate::Undecided);
+    assert_eq!(fate(logs, 0, 0), Fate::Doomed);
 }

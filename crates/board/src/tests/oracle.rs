@@ -1,11 +1,11 @@
 //! A brute-force search over whole terms, which shares no code with the solver.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use test_support::sweep;
 
 use super::check_witnesses;
-use crate::{Board, Square};
+use crate::{Board, Explanation, Fate, Square};
 
 /// The logs of a cluster, sorted: the order of the nodes does not count.
 type State = Vec<Vec<u8>>;
@@ -96,6 +96,44 @@ fn can_lose(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
     false
 }
 
+/// Whether a continuation elects a leader that has these entries. That leader can commit them by
+/// replicating a new entry after them, and nobody else can.
+fn can_commit(state: &State, entries: &[u8], last: u8, longest: usize) -> bool {
+    let mut known = BTreeSet::from([state.clone()]);
+    let mut open = VecDeque::from([state.clone()]);
+    while let Some(state) = open.pop_front() {
+        if (0..state.len()).any(|node| state[node].starts_with(entries) && wins(&state, node)) {
+            return true;
+        }
+
+        for next in successors(&state, u8::MAX, longest) {
+            let next = compact(next, last);
+            let has_copy = next.iter().any(|log| log.starts_with(entries));
+            if has_copy && known.insert(next.clone()) {
+                open.push_back(next);
+            }
+        }
+    }
+    false
+}
+
+fn check_fates(explanation: &Explanation, last: u8, longest: usize) {
+    let state = &explanation.board.logs;
+    for entry in explanation.unsafe_entries() {
+        let entries = &state[entry.square.node][..=entry.square.index];
+        let is_committable = can_commit(state, entries, last, longest);
+        let expected = if is_committable { Fate::Committable } else { Fate::Doomed };
+        assert_eq!(entry.fate, expected, "{state:?}: {}", entry.label);
+    }
+}
+
+#[test]
+fn fates_that_depend_on_several_elections() {
+    for text in ["2 6 / 2 2 / 2 7 / 2 7 7 / 2", "2 4 / 2 4 / 2 2 5 / 3 / -"] {
+        check_fates(&Board::parse(text).unwrap().explain(), 7, 3);
+    }
+}
+
 /// Compares all three answers on a sweep over the sets of logs within the bounds. Returns the
 /// numbers of all sets and of possible ones.
 fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
@@ -118,6 +156,7 @@ fn compare(nodes: usize, terms: u8, longest: usize) -> (usize, usize) {
             continue;
         }
         check_witnesses(&explanation);
+        check_fates(&explanation, terms, longest);
         for (node, log) in
             state.iter().enumerate().filter(|(node, log)| !state[..*node].contains(log))
         {

@@ -8,6 +8,7 @@ fn logs_are_read_as_people_write_them() {
     for text in [
         "1 2 / 1 / -",
         "1 2/1/-/",
+        "\u{202a}1 ２\u{202c} / \u{661} / -",
         "logs 1 2 | 1 | –",
         "\"1,2; 1; empty\"",
         "S1: 1 2\r\nS2: 1\r\n\r\nS3:\r\n",
@@ -106,4 +107,21 @@ fn broken_markup_is_a_board_or_a_mistake() {
             assert_eq!(Board::parse(&board.to_text()).unwrap().logs, board.logs, "{text:?}");
         }
     }
+}
+
+#[test]
+fn entries_with_a_dot_are_read_if_only_one_meaning_fits() {
+    for text in [
+        "A: 2.1 6.1\nB: 2.1 2.2\nC: -",
+        "A 2.1 6.1\nB 2.1 2.2\nC -",
+        "A: [2.1, 6.1]\nB: [2.1, 2.2]\nC: []",
+        "Figure 3.7\n2.1 6.1\n2.1 2.2\n-",
+        "2.1 6.1 / 2.1 2.2 / -",
+        "2.1 6.2 / 2.1 2.2 / -",
+        "1.2 2.6 / 1.2 2.2 / -",
+    ] {
+        let logs = Board::parse(text).map(|board| board.to_string());
+        assert_eq!(logs.as_deref(), Ok("2 6 / 2 2 / -"), "{text:?}");
+    }
+    assert_eq!(Board::parse("10.2 11.6 / 10.2").unwrap().naming().index(0), 10);
 }

@@ -1,0 +1,76 @@
+//! Reads entries that are written as two numbers with a dot between them.
+//!
+//! Depending on the course, `2.3` is the third entry of term 2, the entry from term 2 at index 3,
+//! or the entry at index 2 from term 3. We try each notation, and accept the logs if all the
+//! notations that fit give the same result.
+
+use super::vocabulary::{counts_from, is_number};
+
+const UNCLEAR: &str = "It's unclear which number is the term in entries such as `2.1`. Enter only \
+    the terms, such as `1 1 2 / 1 1`.";
+
+#[derive(PartialEq, Eq)]
+pub(super) struct Reading {
+    pub(super) first_index: usize,
+    /// The terms in each log.
+    pub(super) logs: Vec<Vec<String>>,
+}
+
+/// Returns `None` unless every entry has a dot. `first_index` comes from a row of indexes, if the
+/// text has one.
+pub(super) fn read(
+    logs: &[Vec<String>],
+    first_index: Option<usize>,
+) -> Option<Result<Reading, &'static str>> {
+    if logs.iter().all(Vec::is_empty) {
+        return None;
+    }
+
+    let mut left = Vec::new();
+    let mut right = Vec::new();
+    for log in logs {
+        let halves: Option<(Vec<_>, Vec<_>)> = log.iter().map(|entry| split(entry)).collect();
+        let (before_dots, after_dots) = halves?;
+        left.push(before_dots);
+        right.push(after_dots);
+    }
+
+    let mut readings = Vec::new();
+    if left.iter().zip(&right).all(|(terms, numbers)| counts_within_terms(terms, numbers)) {
+        readings.push(Reading { first_index: first_index.unwrap_or(1), logs: left.clone() });
+    }
+    for (terms, indexes) in [(&left, &right), (&right, &left)] {
+        if let Some(start) = common_first_index(indexes)
+            && first_index.is_none_or(|stated| stated == start)
+        {
+            readings.push(Reading { first_index: start, logs: terms.clone() });
+        }
+    }
+
+    readings.dedup();
+    if readings.len() > 1 {
+        return Some(Err(UNCLEAR));
+    }
+    Some(readings.pop().ok_or(UNCLEAR))
+}
+
+fn split(entry: &str) -> Option<(String, String)> {
+    let (left, right) = entry.split_once('.')?;
+    if !is_number(left) || !is_number(right) {
+        return None;
+    }
+    Some((left.to_string(), right.to_string()))
+}
+
+/// Whether the numbers count up from 1 and start over with each term.
+fn counts_within_terms(terms: &[String], numbers: &[String]) -> bool {
+    let expected = terms.chunk_by(|one, next| one == next).flat_map(|entries| 1..=entries.len());
+    expected.zip(numbers).all(|(expected, number)| number.parse() == Ok(expected))
+}
+
+/// The number from which every row counts up, if there is one. Empty rows are ignored.
+pub(super) fn common_first_index(rows: &[Vec<String>]) -> Option<usize> {
+    let mut starts = rows.iter().filter(|row| !row.is_empty()).map(|row| counts_from(row));
+    let first = starts.next()??;
+    starts.all(|start| start == Some(first)).then_some(first)
+}
