@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_raft::{AppendResult, Entry, Message, NodeId, Position, count};
-use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Hop, Status};
+use kvorum_raft::{AppendResult, Entry, Envelope, Message, NodeId, Position, count};
+use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Hop, Server, Status};
 use kvorum_sim::program::ProgramValue;
 
 use crate::director::is_news;
@@ -174,13 +174,25 @@ fn content(playback: &Playback, flight: &Flight) -> MessageContent {
         }
         Message::AppendEntriesResponse {
             result: result @ AppendResult::Matched { .. }, ..
-        } if is_news(result, envelope.from, envelope.to, cluster) => MessageContent::Stored,
+        } if is_news(result, envelope.from, envelope.to, cluster) => {
+            acknowledgment(cluster, envelope)
+        }
         Message::InstallSnapshot { about, .. } => {
             MessageContent::Snapshot { last: position(Some(about.last)) }
         }
-        Message::InstallSnapshotResponse { installed: true, .. } => MessageContent::Stored,
+        Message::InstallSnapshotResponse { installed: true, .. } => {
+            acknowledgment(cluster, envelope)
+        }
         _ => MessageContent::Empty,
     }
+}
+
+fn acknowledgment(cluster: &Cluster, envelope: &Envelope) -> MessageContent {
+    let receiver = cluster.server(envelope.to).and_then(Server::node);
+    if receiver.is_some_and(|node| envelope.term < node.current_term()) {
+        return MessageContent::Outdated;
+    }
+    MessageContent::Stored
 }
 
 fn position(position: Option<Position>) -> LogPosition {

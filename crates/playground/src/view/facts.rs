@@ -76,6 +76,8 @@ pub enum MessageContent {
     },
     /// A follower reports entries that the leader didn't know it had.
     Stored,
+    /// An acknowledgment from an earlier term, which the receiver will ignore.
+    Outdated,
     Rejection(Rejection),
     Request(Operation),
     Reply(Reply),
@@ -168,9 +170,10 @@ impl MessageFacts {
             MessageContent::Request(operation) => request_label(operation),
             MessageContent::Reply(reply) => reply_label(reply),
             MessageContent::Text(text) => text.clone(),
-            MessageContent::Empty | MessageContent::VoteRequest { .. } | MessageContent::Stored => {
-                String::new()
-            }
+            MessageContent::Empty
+            | MessageContent::VoteRequest { .. }
+            | MessageContent::Stored
+            | MessageContent::Outdated => String::new(),
         }
     }
 }

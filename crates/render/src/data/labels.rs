@@ -40,6 +40,7 @@ fn label(message: &MessageFacts) -> String {
         MessageContent::Append { count, .. } => format!("{count} entries"),
         MessageContent::Snapshot { last } => format!("snapshot up to {}", last.index),
         MessageContent::Stored => "stored".to_string(),
+        MessageContent::Outdated => format!("old reply, term {}", message.view.term),
         MessageContent::Rejection(reason) => fitted(&reason.to_string(), MAX_LABEL_CHARS),
         MessageContent::Request(operation) => of_request(operation),
         MessageContent::Reply(reply) => fitted(&reply_label(reply), MAX_DATA_CHARS),

@@ -12,7 +12,7 @@ use Color::{
 };
 use Part::{Area, Fill, Line};
 use kvorum_playground::view::{
-    MarkKind, MessageFacts, MessageView, PRE_VOTE, ROUTINE, RoleView, Shape, Status,
+    MarkKind, MessageContent, MessageFacts, MessageView, PRE_VOTE, ROUTINE, RoleView, Shape, Status,
 };
 
 use crate::format::columns::columns;
@@ -133,6 +133,11 @@ pub fn of(view: &MessageView) -> (Sign, &str) {
 
 /// The sign of a message, with or without room for a label.
 pub fn of_facts(facts: &MessageFacts, has_label: bool) -> Sign {
+    // A green sign would suggest that the leader counts this reply.
+    if matches!(facts.content, MessageContent::Outdated) {
+        return if has_label { &[Area(PILL, Own, Surface)] } else { HARMLESS_REJECTION };
+    }
+
     match facts.view.shape {
         Shape::AppendRefused if facts.is_routine => HARMLESS_REJECTION,
         shape if has_label => pill(shape, facts.is_routine),
