@@ -1,9 +1,10 @@
 //! The buttons that lead from the course to practice mode.
 
-use kvorum_practice::Kinds;
+use kvorum_practice::{Lesson, Link};
 use yew::{Html, html};
 
 use crate::model::keys::Shortcut;
+use crate::model::practice::PracticeEvent;
 use crate::state::session::Session;
 use crate::widgets::dialog::close_then;
 
@@ -23,8 +24,8 @@ pub(super) fn menu_button(session: &Session) -> Html {
 
 /// The button at the end of a lesson, if the lesson prepares for any kind of problem.
 pub(super) fn lesson_button(lesson_id: &str, session: &Session) -> Option<Html> {
-    let kinds = Kinds::for_lesson(lesson_id)?;
-    let onclick = session.on_click(Shortcut::Practice(Some(kinds)));
+    let lesson = Lesson::from_id(lesson_id)?;
+    let onclick = session.on_click(PracticeEvent::Open(Link::Lesson(lesson)));
     Some(html! {
         <button key="practice" type="button" class="button onward" {onclick}>
             <small>{ "Practice " }</small>

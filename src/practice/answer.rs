@@ -1,11 +1,11 @@
 //! The logs and inputs for each of the six kinds of problem.
 
 use kvorum_practice::{
-    AppendQuestion, AppendResponse, Entry, EntryId, Follower, Index, LeaderQuestion,
+    AppendQuestion, AppendResponse, Entry, EntryId, Follower, Index, Input, LeaderQuestion,
     LeaderResponse, LogRow, Logs, NodeState, PossibleResponse, Question, Response, Role,
     SafeResponse, Violation, VoteQuestion, VoteResponse, WinnersResponse,
 };
-use yew::{Html, html};
+use yew::{Callback, Html, html};
 
 use super::fields::{Editor, checkbox, number, radios};
 use super::logs::{self, Cell, Checkbox};
@@ -70,11 +70,11 @@ fn vote(
         <>
             { own_log(node) }
             <div class="practice-fields">
-                { radios("Reply", replies, response.vote_granted, &on_reply) }
-                { number("currentTerm", response.current_term, on_term) }
+                { editor.field(Input::Decision, radios("Reply", replies, response.vote_granted, &on_reply)) }
+                { editor.field(Input::CurrentTerm, number("currentTerm", response.current_term, on_term)) }
             </div>
-            { radios("votedFor", candidates, Some(response.voted_for), &on_vote) }
-            { radios("Role", role_options(&Role::ALL), Some(response.role), &on_role) }
+            { editor.field(Input::VotedFor, radios("votedFor", candidates, Some(response.voted_for), &on_vote)) }
+            { editor.field(Input::Role, radios("Role", role_options(&Role::ALL), Some(response.role), &on_role)) }
         </>
     }
 }
@@ -83,13 +83,14 @@ fn append(question: &AppendQuestion, response: &AppendResponse, editor: &Editor)
     let on_reply = edit!(editor, Append, |append, success| append.success = Some(success));
     let on_term = edit!(editor, Append, |append, term| append.current_term = term);
     let on_commit = edit!(editor, Append, |append, index| append.commit_index = index);
+    let replies = [(true, "Success"), (false, "Reject")];
     html! {
         <>
             { log_editor(question, response, editor) }
             <div class="practice-fields">
-                { radios("Reply", [(true, "Success"), (false, "Reject")], response.success, &on_reply) }
-                { number("currentTerm", response.current_term, on_term) }
-                { number("commitIndex", response.commit_index, on_commit) }
+                { editor.field(Input::Decision, radios("Reply", replies, response.success, &on_reply)) }
+                { editor.field(Input::CurrentTerm, number("currentTerm", response.current_term, on_term)) }
+                { editor.field(Input::CommitIndex, number("commitIndex", response.commit_index, on_commit)) }
             </div>
         </>
     }
@@ -106,9 +107,10 @@ fn log_editor(question: &AppendQuestion, response: &AppendResponse, editor: &Edi
         let is_checked = response.deleted.contains(&index);
         let on_toggle = edit!(editor, Append, |append, ()| append.toggle_deleted(index));
         let label = label("Delete", index, entry);
+        let tag = editor.checkbox_tag(Input::Delete(index), is_checked);
         Some(Cell {
             is_struck_out: is_checked,
-            checkbox: Some(Checkbox { label, is_checked, is_copy: false, on_toggle }),
+            checkbox: Some(Checkbox { label, is_checked, is_copy: false, on_toggle, tag }),
             ..Cell::of(entry, index <= node.commit_index)
         })
     };
@@ -117,7 +119,8 @@ fn log_editor(question: &AppendQuestion, response: &AppendResponse, editor: &Edi
         let is_checked = response.taken.contains(&index);
         let on_toggle = edit!(editor, Append, |append, ()| append.toggle_taken(index));
         let label = label("Take", index, entry);
-        let checkbox = Some(Checkbox { label, is_checked, is_copy: false, on_toggle });
+        let tag = editor.checkbox_tag(Input::Take(index), is_checked);
+        let checkbox = Some(Checkbox { label, is_checked, is_copy: false, on_toggle, tag });
         Some(Cell { checkbox, ..Cell::of(entry, false) })
     };
     let edited = response.log(question);
@@ -145,19 +148,20 @@ fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor)
     let on_match = edit!(editor, Leader, |leader, index| leader.match_index = index);
     let on_next = edit!(editor, Leader, |leader, index| leader.next_index = index);
     let roles = role_options(&[Role::Leader, Role::Follower]);
-    let sender = question.reply.from;
+    let match_label = format!("matchIndex[{}]", question.reply.from);
+    let next_label = format!("nextIndex[{}]", question.reply.from);
     html! {
         <>
             { own_log(&question.node) }
             { followers(&question.followers) }
             <div class="practice-fields">
-                { radios("Role", roles, Some(response.role), &on_role) }
-                { number("currentTerm", response.current_term, on_term) }
-                { number("commitIndex", response.commit_index, on_commit) }
+                { editor.field(Input::Role, radios("Role", roles, Some(response.role), &on_role)) }
+                { editor.field(Input::CurrentTerm, number("currentTerm", response.current_term, on_term)) }
+                { editor.field(Input::CommitIndex, number("commitIndex", response.commit_index, on_commit)) }
                 if response.role == Role::Leader {
-                    { number(&format!("matchIndex[{sender}]"), response.match_index, on_match) }
+                    { editor.field(Input::MatchIndex, number(&match_label, response.match_index, on_match)) }
                     if question.next_index.is_some() {
-                        { number(&format!("nextIndex[{sender}]"), response.next_index, on_next) }
+                        { editor.field(Input::NextIndex, number(&next_label, response.next_index, on_next)) }
                     }
                 }
             </div>
@@ -219,35 +223,36 @@ fn is_none_of_them<T>(marks: Option<&[T]>) -> bool {
     marks.is_some_and(<[T]>::is_empty)
 }
 
+fn none_of_them(is_checked: bool, on_toggle: &Callback<()>, editor: &Editor) -> Html {
+    let tag = editor.checkbox_tag(Input::NoneOfThem, is_checked);
+    checkbox("None of them".into(), is_checked, on_toggle, tag)
+}
+
 fn winners(logs: &Logs, WinnersResponse { nodes }: &WinnersResponse, editor: &Editor) -> Html {
     let heading = |row: &LogRow| {
         let id = row.id;
-        html! {
-            <label class="practice-choice">
-                <input
-                    type="checkbox"
-                    checked={nodes.as_ref().is_some_and(|nodes| nodes.contains(&id))}
-                    onchange={edit!(editor, Winners, |winners, _| winners.toggle(id))}
-                />
-                { node_name(row) }
-            </label>
-        }
+        let is_checked = nodes.as_ref().is_some_and(|nodes| nodes.contains(&id));
+        let on_toggle = edit!(editor, Winners, |winners, ()| winners.toggle(id));
+        let tag = editor.checkbox_tag(Input::Winner(id), is_checked);
+        checkbox(node_name(row), is_checked, &on_toggle, tag)
     };
     let on_none = edit!(editor, Winners, |winners, ()| toggle_none(&mut winners.nodes));
     html! {
         <>
             { cluster_logs(logs, heading, |_, _| None) }
-            { checkbox("None of them", is_none_of_them(nodes.as_deref()), &on_none) }
+            { none_of_them(is_none_of_them(nodes.as_deref()), &on_none, editor) }
         </>
     }
 }
 
 fn safe(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -> Html {
     let entry_checkbox = |row: &LogRow, entry: EntryId| {
+        let is_checked = entries.as_ref().is_some_and(|entries| entries.contains(&entry));
         let first_holder = logs.rows.iter().find(|row| row.entries().any(|other| other == entry));
         Some(Checkbox {
             label: format!("Entry {} from term {} on {}", entry.index, entry.term, row.id),
-            is_checked: entries.as_ref().is_some_and(|entries| entries.contains(&entry)),
+            is_checked,
+            tag: editor.checkbox_tag(Input::SafeEntry(entry), is_checked),
             is_copy: first_holder.is_some_and(|holder| holder.id != row.id),
             on_toggle: edit!(editor, Safe, |safe, ()| safe.toggle(entry)),
         })
@@ -256,7 +261,7 @@ fn safe(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -
     html! {
         <>
             { cluster_logs(logs, node_name, entry_checkbox) }
-            { checkbox("None of them", is_none_of_them(entries.as_deref()), &on_none) }
+            { none_of_them(is_none_of_them(entries.as_deref()), &on_none, editor) }
         </>
     }
 }
@@ -269,10 +274,10 @@ fn possible(logs: &Logs, response: &PossibleResponse, editor: &Editor) -> Html {
     html! {
         <>
             { cluster_logs(logs, node_name, |_, _| None) }
-            { radios("These logs are", verdicts, response.possible, &on_verdict) }
+            { editor.field(Input::Decision, radios("These logs are", verdicts, response.possible, &on_verdict)) }
             if response.possible == Some(false) {
                 <div class="practice-reasons">
-                    { radios("Why?", reasons, response.violation, &on_reason) }
+                    { editor.field(Input::Violation, radios("Why?", reasons, response.violation, &on_reason)) }
                 </div>
             }
         </>

@@ -2,24 +2,46 @@
 
 use std::num::IntErrorKind;
 
-use kvorum_practice::Response;
+use kvorum_board::plain_character;
+use kvorum_practice::{Feedback, Input, Response};
 use yew::{Callback, Html, Properties, component, html, use_state_eq};
 
 use crate::model::practice::PracticeEvent;
 use crate::state::session::Session;
 use crate::widgets::events::field_value;
 
-/// Creates the callbacks that change the current response.
-pub(super) struct Editor(Session);
+/// Creates the callbacks that change the current response, and knows which inputs were wrong.
+pub(super) struct Editor {
+    session: Session,
+    wrong_inputs: Vec<Input>,
+}
 
 impl Editor {
-    pub(super) fn new(session: &Session) -> Self {
-        Self(session.clone())
+    pub(super) fn new(session: &Session, feedback: Option<&Feedback>) -> Self {
+        let wrong_inputs = feedback.map(|feedback| feedback.wrong_inputs.clone());
+        Self { session: session.clone(), wrong_inputs: wrong_inputs.unwrap_or_default() }
+    }
+
+    /// The tag for a checkbox that the student got wrong.
+    pub(super) fn checkbox_tag(&self, input: Input, is_checked: bool) -> Option<Html> {
+        self.tag(input, if is_checked { "wrong" } else { "missed" })
+    }
+
+    /// Wraps a number field or a group of radio buttons, and tags it if the student got it wrong.
+    pub(super) fn field(&self, input: Input, control: Html) -> Html {
+        html! { <div class="practice-field">{ control }{ self.tag(input, "wrong") }</div> }
+    }
+
+    fn tag(&self, input: Input, text: &'static str) -> Option<Html> {
+        if !self.wrong_inputs.contains(&input) {
+            return None;
+        }
+        Some(html! { <strong class="practice-wrong">{ text }</strong> })
     }
 
     /// The callback reads the response when it runs, because the rendered one may be out of date.
     pub(super) fn callback<T>(&self, change: impl Fn(&mut Response, T) + 'static) -> Callback<T> {
-        let session = self.0.clone();
+        let session = self.session.clone();
         Callback::from(move |value| {
             let response =
                 session.page().practice.attempt().map(|attempt| attempt.response.clone());
@@ -54,12 +76,20 @@ pub(super) fn radios<T: Copy + PartialEq + 'static>(
     html! { <fieldset class="practice-radios"><legend>{ legend }</legend>{ for options }</fieldset> }
 }
 
-pub(super) fn checkbox(label: &'static str, checked: bool, on_toggle: &Callback<()>) -> Html {
+pub(super) fn checkbox(
+    label: Html,
+    checked: bool,
+    on_toggle: &Callback<()>,
+    tag: Option<Html>,
+) -> Html {
     html! {
-        <label class="practice-choice">
-            <input type="checkbox" {checked} onchange={on_toggle.reform(|_| ())} />
-            { label }
-        </label>
+        <div class="practice-field">
+            <label class="practice-choice">
+                <input type="checkbox" {checked} onchange={on_toggle.reform(|_| ())} />
+                { label }
+            </label>
+            { tag }
+        </div>
     }
 }
 
@@ -105,6 +135,7 @@ fn NumberField(NumberProps { label, value, on_change }: &NumberProps) -> Html {
 
 /// A number that is too large is still a complete answer, although a wrong one.
 fn parse_number(text: &str) -> Option<u32> {
+    let text: String = text.chars().filter_map(plain_character).collect();
     match text.trim().parse::<u32>() {
         Ok(number) => Some(number),
         Err(error) => (*error.kind() == IntErrorKind::PosOverflow).then_some(u32::MAX),
@@ -121,6 +152,12 @@ mod tests {
             (" 07 ", Some(7)),
             ("0", Some(0)),
             ("99999999999", Some(u32::MAX)),
+            ("3\u{202c}", Some(3)),
+            ("\u{200b} 3\u{200b}", Some(3)),
+            ("\u{3000}１３", Some(13)),
+            ("\u{6f3}", Some(3)),
+            ("\u{200b}", None),
+            ("1 3", None),
             ("", None),
             ("-1", None),
             ("2.5", None),

@@ -25,6 +25,8 @@ pub(super) struct Checkbox {
     /// Whether Tab skips it because an earlier copy of the entry does the same thing.
     pub(super) is_copy: bool,
     pub(super) on_toggle: Callback<()>,
+    /// Says that the student got this checkbox wrong.
+    pub(super) tag: Option<Html>,
 }
 
 impl<'a> Cell<'a> {
@@ -77,15 +79,18 @@ pub(super) fn row<'a>(
 }
 
 fn block(Cell { term, command, is_committed, is_struck_out, checkbox }: Cell<'_>) -> Html {
-    let input = checkbox.map(|Checkbox { label, is_checked, is_copy, on_toggle }| {
+    let input = checkbox.map(|Checkbox { label, is_checked, is_copy, on_toggle, tag }| {
         html! {
-            <input
-                type="checkbox"
-                aria-label={label}
-                tabindex={is_copy.then_some("-1")}
-                checked={is_checked}
-                onchange={on_toggle.reform(|_| ())}
-            />
+            <>
+                <input
+                    type="checkbox"
+                    aria-label={label}
+                    tabindex={is_copy.then_some("-1")}
+                    checked={is_checked}
+                    onchange={on_toggle.reform(|_| ())}
+                />
+                { tag }
+            </>
         }
     });
     html! {

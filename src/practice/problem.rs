@@ -34,7 +34,7 @@ pub(super) fn ProblemView(Props { session, round, can_watch }: &Props) -> Html {
         Some(Outcome::Incomplete(prompt)) => prompt.as_str(),
         Some(Outcome::Checked(_)) | None => "",
     };
-    let editor = Editor::new(session);
+    let editor = Editor::new(session, attempt.feedback());
     html! {
         <div class="practice-problem">
             <form id={FORM_ID} class="practice-card" novalidate=true {onsubmit}>

@@ -6,7 +6,7 @@ use yew::{Html, html};
 
 use super::button;
 use crate::model::practice::PracticeEvent;
-use crate::model::practice::round::Round;
+use crate::model::practice::round::{Round, Source};
 use crate::state::session::Session;
 
 pub(super) fn summary(round: &Round, progress: &Progress, session: &Session) -> Html {
@@ -45,7 +45,11 @@ fn overall_progress(round: &Round, progress: &Progress, session: &Session) -> Ht
     let row = |kind: Kind| {
         html! { <div><dt>{ kind.title() }</dt><dd>{ progress.summary(kind) }</dd></div> }
     };
-    let (again, menu) = (PracticeEvent::Open(Link::Study(kinds)), PracticeEvent::Open(Link::Menu));
+    let again = PracticeEvent::Open(match round.source {
+        Source::Lesson(lesson) => Link::Lesson(lesson),
+        _ => Link::Study(kinds),
+    });
+    let menu = PracticeEvent::Open(Link::Menu);
     html! {
         <>
             <p class="practice-hint">{ "Your progress so far, including earlier sets" }</p>

@@ -1,5 +1,7 @@
 //! The bar below the cluster or the blackboard while it shows a practice problem.
 
+use kvorum_playground::ServedStore;
+use kvorum_practice::Variable;
 use yew::{Html, html};
 
 use super::button;
@@ -13,14 +15,20 @@ pub(crate) fn watch_bar(page: &Page, session: &Session) -> Html {
     let node = page.practice.attempt().and_then(Attempt::node);
     let can_deliver = page.can_deliver_watched_message();
     let text = match node {
-        Some(node) if can_deliver => format!("In this problem, you are {node}."),
-        Some(node) => format!("Compare what {node} did with your answer."),
+        Some(node) => format!("You are {node}."),
         None => "These are the logs from your practice problem.".to_string(),
     };
+
+    let cluster = page.playground.cluster();
+    let variables = page.practice.attempt().and_then(|attempt| attempt.problem.variables(cluster));
+
     let back_class = if can_deliver { "button" } else { "button primary" };
     html! {
         <section class="practice-watch" aria-label="Practice problem">
             <p>{ text }</p>
+            if let Some(variables) = variables {
+                <dl translate="no">{ for variables.iter().map(variable) }</dl>
+            }
             <button
                 type="button"
                 class={if can_deliver { "button primary" } else { "button" }}
@@ -33,4 +41,10 @@ pub(crate) fn watch_bar(page: &Page, session: &Session) -> Html {
             { button("Back to the problem", back_class, PracticeEvent::Continue, session) }
         </section>
     }
+}
+
+fn variable(Variable { name, before, now }: &Variable) -> Html {
+    let has_changed = before != now;
+    let value = if has_changed { format!("{before} → {now}") } else { now.clone() };
+    html! { <div data-changed={has_changed.then_some("")}><dt>{ name }</dt><dd>{ value }</dd></div> }
 }

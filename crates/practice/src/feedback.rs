@@ -1,6 +1,6 @@
 //! What the student sees after submitting an answer.
 
-use crate::Misconception;
+use crate::{EntryId, Index, Misconception, NodeId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
@@ -24,6 +24,29 @@ pub struct Feedback {
     pub steps: Vec<Step>,
     /// The correct answer in words. [`Problem::key`](crate::Problem::key) has it as data.
     pub answer: String,
+    /// The inputs that the student has to change to get the correct answer.
+    pub wrong_inputs: Vec<Input>,
+}
+
+/// One control in the form for an answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Input {
+    /// Whether the vote is granted, the message is accepted, or the logs are possible.
+    Decision,
+    Role,
+    CurrentTerm,
+    VotedFor,
+    CommitIndex,
+    MatchIndex,
+    NextIndex,
+    /// The checkbox that deletes the node's entry at this index.
+    Delete(Index),
+    /// The checkbox that takes the message's entry at this index.
+    Take(Index),
+    Winner(NodeId),
+    SafeEntry(EntryId),
+    NoneOfThem,
+    Violation,
 }
 
 /// One rule, applied to this problem's numbers.

@@ -66,18 +66,6 @@ impl Kind {
             Self::Possible => "Decide whether Raft could have produced a set of logs.",
         }
     }
-
-    /// The IDs of the lessons that prepare a student for this kind, the most useful one first.
-    pub const fn lessons(self) -> &'static [&'static str] {
-        match self {
-            Self::Vote => &["first-election", "split-vote", "leader-lost"],
-            Self::Append => &["log-matching", "log-repair", "one-write", "partition-and-heal"],
-            Self::Leader => &["one-write", "log-repair", "partition-and-heal", "safety"],
-            Self::Winners => &["leader-lost", "safety"],
-            Self::Safe => &["safety"],
-            Self::Possible => &["log-matching", "safety"],
-        }
-    }
 }
 
 /// A selection of at least one kind. It prints as `mixed` or as a list such as `vote,append`.
@@ -92,11 +80,6 @@ impl Kinds {
     /// Returns `None` if there are no kinds.
     pub fn new(kinds: impl IntoIterator<Item = Kind>) -> Option<Self> {
         Self::try_from(kinds.into_iter().fold(0, |bits, kind| bits | Self::from(kind).0)).ok()
-    }
-
-    /// The kinds to offer at the end of a lesson, if there are any.
-    pub fn for_lesson(lesson_id: &str) -> Option<Self> {
-        Self::new(Kind::ALL.into_iter().filter(|kind| kind.lessons().contains(&lesson_id)))
     }
 
     /// Reads `mixed`, `all`, or the IDs of kinds separated by commas.

@@ -10,8 +10,8 @@
 //! `generate/` turns a [`ProblemId`] into a [`Problem`]. Each kind of problem has several
 //! *scenarios*, and each scenario exercises one idea. `check/` compares a [`Response`] with the
 //! answer key and explains the result, using the wrong solvers in `misconception/` to recognize
-//! common mistakes. `set.rs` and `session.rs` choose which problems to ask, and `progress.rs`
-//! remembers the results.
+//! common mistakes. `set.rs` and `session.rs` choose which problems to ask, `syllabus.rs` relates
+//! them to the lessons, and `progress.rs` remembers the results.
 //!
 //! Links and homework submissions store only IDs and seeds, so a released [`VERSION`] must always
 //! generate the same problems. A test pins them. The wording is free to change.
@@ -32,11 +32,13 @@ mod response;
 mod session;
 mod set;
 mod statement;
+mod syllabus;
+mod watch;
 mod words;
 mod worksheet;
 
 pub use error::Error;
-pub use feedback::{Feedback, Mark, Outcome, Step};
+pub use feedback::{Feedback, Input, Mark, Outcome, Step};
 pub use generate::blackboard_exercise;
 pub use kind::{Kind, Kinds};
 pub use kvorum_raft::NodeId;
@@ -55,6 +57,8 @@ pub use response::{
 pub use session::Session;
 pub use set::{DEFAULT_COUNT, Grade, MAX_COUNT, MAX_HOMEWORK_COUNT, ProblemSet, SLUG_PREFIX};
 pub use statement::{MessageCard, Statement};
+pub use syllabus::Lesson;
+pub use watch::Variable;
 
 /// The version of the generator that new links and assignments use.
 pub const VERSION: u32 = 2;

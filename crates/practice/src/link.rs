@@ -2,7 +2,9 @@
 
 use std::str::FromStr;
 
-use crate::{DEFAULT_COUNT, Error, FIRST_VERSION, Kinds, ProblemId, ProblemSet, check_version};
+use crate::{
+    DEFAULT_COUNT, Error, FIRST_VERSION, Kinds, Lesson, ProblemId, ProblemSet, check_version,
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Link {
@@ -10,6 +12,8 @@ pub enum Link {
     Menu,
     /// `?practice=vote,append` starts self-study with new problems.
     Study(Kinds),
+    /// `?practice=first-election` starts self-study with the rules taught up to that lesson.
+    Lesson(Lesson),
     /// `?practice=vote&problem=3-81723&generator=1`
     Problem(ProblemId),
     /// `?practice=mixed&set=7&count=8&generator=1`
@@ -30,6 +34,12 @@ impl Link {
         // People write links by hand too. Those must keep their meaning when `VERSION` changes.
         let version = number(query, "generator")?.unwrap_or(FIRST_VERSION);
         check_version(version)?;
+
+        let is_fixed =
+            ["problem", "set", "count"].iter().any(|name| parameter(query, name).is_some());
+        if !is_fixed && let Some(lesson) = Lesson::from_id(kinds) {
+            return Ok(Self::Lesson(lesson));
+        }
 
         let chosen = if kinds.is_empty() { None } else { Some(Kinds::parse(kinds)?) };
         if let Some(code) = parameter(query, "problem") {
@@ -56,6 +66,7 @@ impl Link {
         match self {
             Self::Menu => "?practice".to_string(),
             Self::Study(kinds) => format!("?practice={kinds}"),
+            Self::Lesson(lesson) => format!("?practice={}", lesson.id()),
             Self::Problem(id) => {
                 format!("?practice={}&problem={}&generator={}", id.kind.id(), id.code(), id.version)
             }

@@ -26,12 +26,12 @@ impl ProblemId {
     }
 
     pub(crate) fn has_same_idea(self, other: Self) -> bool {
-        Self { seed: other.seed, ..self } == other
+        self.kind == other.kind && self.scenario == other.scenario
     }
 
     pub(crate) fn validate(self) -> Result<Self, Error> {
         check_version(self.version)?;
-        let exists = self.scenario < generate::scenario_count(self.kind);
+        let exists = self.scenario < generate::scenario_count(self.version, self.kind);
         exists.then_some(self).ok_or(Error::UnknownProblem)
     }
 

@@ -2,8 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::generate::random::Random;
 use crate::set::WARM_UP_COUNT;
-use crate::{DEFAULT_COUNT, Kinds, ProblemId, ProblemSet, Progress};
+use crate::{
+    DEFAULT_COUNT, Kind, Kinds, Lesson, ProblemId, ProblemSet, Progress, VERSION, syllabus,
+};
 
 /// How many other problems come before a missed idea returns.
 const REVIEW_GAP: usize = 2;
@@ -26,14 +29,31 @@ impl Session {
     /// A short set for self-study. Missed ideas come back as new problems, including those that the
     /// student last got wrong in an earlier session.
     pub fn study(kinds: Kinds, seed: u64, progress: &Progress) -> Self {
-        let mut ids = ProblemSet::of_default_size(kinds, seed).problem_ids();
-        let missed: Vec<ProblemId> = progress.missed(kinds).take(MAX_EARLIER_MISSES).collect();
+        Self::study_where(kinds, seed, progress, |_, _| true)
+    }
+
+    /// Like [`Self::study`], but limited to the rules that the course has taught so far.
+    pub fn after_lesson(lesson: Lesson, seed: u64, progress: &Progress) -> Self {
+        let is_taught = |kind, scenario| lesson.prepares_for(kind, scenario);
+        Self::study_where(lesson.kinds(), seed, progress, is_taught)
+    }
+
+    fn study_where(
+        kinds: Kinds,
+        seed: u64,
+        progress: &Progress,
+        includes: impl Fn(Kind, u32) -> bool,
+    ) -> Self {
+        let mut ids = ProblemSet::of_default_size(kinds, seed).problem_ids_where(&includes);
+
+        let missed = progress.missed(kinds).filter(|id| includes(id.kind, id.scenario));
+        let missed: Vec<ProblemId> = missed.take(MAX_EARLIER_MISSES).collect();
         for idea in &missed {
             let is_spare = |id: &ProblemId| !missed.iter().any(|idea| idea.has_same_idea(*id));
             if !ids.iter().any(|id| id.has_same_idea(*idea))
                 && let Some(id) = ids[WARM_UP_COUNT..].iter_mut().rfind(|id| is_spare(id))
             {
-                *id = ProblemId { seed: id.seed, ..*idea };
+                *id = ProblemId { kind: idea.kind, scenario: idea.scenario, ..*id };
             }
         }
         Self::new(ids, true)
@@ -97,13 +117,24 @@ impl Session {
         self.position = self.position.saturating_add(1).min(self.total());
     }
 
-    /// Moves on to a new problem about the same idea. In self-study, a problem that was already
-    /// waiting to review the idea moves up, so that one mistake doesn't add two problems.
+    /// Moves on to a new problem about the same rule.
     pub fn try_similar(&mut self) {
-        let Some(id) = self.current() else { return };
-        let similar = match self.next_with_idea(id).filter(|_| self.is_adaptive) {
-            Some(place) => self.problems.remove(place),
-            None => (self.unused_similar(id), None),
+        let Some(current) = self.current() else { return };
+
+        // Half of the time, the rule goes the other way. Otherwise, the student could simply repeat
+        // the answer that the feedback has just revealed.
+        let mut id = current;
+        let mut random = Random::new(&[current.seed.into(), self.position.into()]);
+        if random.one_in(2)
+            && let Some(idea) = syllabus::idea(current.kind, current.scenario)
+        {
+            id = ProblemId { version: VERSION, scenario: idea.contrast, ..current };
+        }
+
+        // In self-study, a problem that was already waiting moves up, which keeps the set short.
+        let similar = match self.next_with_idea(id) {
+            Some(place) if self.is_adaptive => self.problems.remove(place),
+            _ => (self.unused_similar(id), None),
         };
         self.position += 1;
         self.problems.insert(self.position as usize, similar);
@@ -115,7 +146,7 @@ impl Session {
     }
 
     fn unused_similar(&self, mut id: ProblemId) -> ProblemId {
-        while self.problems.iter().any(|(used, _)| *used == id) {
+        while self.problems.iter().any(|(used, _)| used.has_same_idea(id) && used.seed == id.seed) {
             id = id.similar();
         }
         id

@@ -148,6 +148,11 @@ impl ProblemSet {
 
     /// The kinds take turns, and each kind goes through all its scenarios before it repeats one.
     pub fn problem_ids(&self) -> Vec<ProblemId> {
+        self.problem_ids_where(|_, _| true)
+    }
+
+    /// Draws only from the scenarios that `includes` accepts. It must accept one of each kind.
+    pub(crate) fn problem_ids_where(&self, includes: impl Fn(Kind, u32) -> bool) -> Vec<ProblemId> {
         let mut random = Random::new(&[u8::from(self.kinds).into(), self.seed]);
         let mut decks: Vec<(Kind, Vec<u32>)> =
             self.kinds.iter().map(|kind| (kind, Vec::new())).collect();
@@ -155,7 +160,8 @@ impl ProblemSet {
         let draw = |position: usize| {
             let (kind, deck) = &mut decks[position % kind_count];
             if deck.is_empty() {
-                deck.extend(0..scenario_count(*kind));
+                let scenarios = 0..scenario_count(self.version, *kind);
+                deck.extend(scenarios.filter(|scenario| includes(*kind, *scenario)));
                 random.shuffle(deck);
             }
             let is_allowed =

@@ -47,7 +47,7 @@ impl Problem {
                 logs,
                 "Which entries can never be lost, no matter what happens next?",
                 "Mark every entry that all future leaders are sure to have. Nodes can crash and \
-                 restart, but they keep their logs.",
+                 restart, but they keep their logs. No messages are in flight.",
             ),
             Question::Possible(logs) => whole_logs(
                 logs,

@@ -2,9 +2,8 @@
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Speed};
-use kvorum_practice::{Link, Progress, Watch};
+use kvorum_practice::{Link, Problem, Progress, Watch};
 
-use super::round::Attempt;
 use super::{PracticeEvent, PracticeView, Request, WatchedRun};
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide_request::GuideRequest;
@@ -197,10 +196,7 @@ impl Page {
         self.emit(Effect::BeginsLesson(None));
         self.change_middle(MiddleMessage::View(ViewMode::Stage));
         self.settle();
-        if let Some(node) = self.practice.attempt().and_then(Attempt::node) {
-            self.playground
-                .say(format!("The cluster is paused just before the message reaches {node}."));
-        }
+        self.show_problem_caption(Problem::arrival_caption);
         let actions = self.playground.recording().actions.len();
         Ok(WatchedRun { id: self.playground.run_id(), actions })
     }
@@ -211,8 +207,17 @@ impl Page {
             return;
         }
         match self.apply(Input::Console(line)) {
-            Ok(()) => self.focus(WATCH_BUTTON),
+            Ok(()) => {
+                self.show_problem_caption(Problem::decision_caption);
+                self.focus(WATCH_BUTTON);
+            }
             Err(why) => self.show_problem(why),
+        }
+    }
+
+    fn show_problem_caption(&mut self, caption: impl Fn(&Problem) -> Option<String>) {
+        if let Some(text) = self.practice.attempt().and_then(|attempt| caption(&attempt.problem)) {
+            self.playground.say(text);
         }
     }
 

@@ -120,6 +120,7 @@ impl Practice {
                 let source = match link {
                     Link::Menu => return self.show(PracticeView::Menu),
                     Link::Study(kinds) => Source::Study(kinds),
+                    Link::Lesson(lesson) => Source::Lesson(lesson),
                     Link::Problem(id) => Source::Problem(id),
                     Link::Set(set) => Source::Set(set),
                 };

@@ -1,8 +1,8 @@
 //! One pass through a set of problems, including the student's answer to the current problem.
 
 use kvorum_practice::{
-    Error, Feedback, Kinds, NodeId, Outcome, Problem, ProblemId, ProblemSet, Progress, Question,
-    Response, Session, Watch,
+    Error, Feedback, Kinds, Lesson, NodeId, Outcome, Problem, ProblemId, ProblemSet, Progress,
+    Question, Response, Session, Watch,
 };
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +13,8 @@ use crate::model::rc_by_pointer::RcByPointer;
 pub(crate) enum Source {
     /// Random problems that adapt to the student's results.
     Study(Kinds),
+    /// Like `Study`, but limited to the rules taught up to this lesson.
+    Lesson(Lesson),
     Problem(ProblemId),
     Set(ProblemSet),
     /// The student's variant of an assigned set.
@@ -23,6 +25,7 @@ impl Source {
     pub(crate) fn kinds(self) -> Kinds {
         match self {
             Self::Study(kinds) => kinds,
+            Self::Lesson(lesson) => lesson.kinds(),
             Self::Problem(id) => id.kind.into(),
             Self::Set(set) | Self::Homework(set) => set.kinds(),
         }
@@ -87,6 +90,7 @@ impl Round {
     pub(super) fn start(source: Source, seed: u64, progress: &Progress) -> Result<Self, Error> {
         let session = match source {
             Source::Study(kinds) => Session::study(kinds, seed, progress),
+            Source::Lesson(lesson) => Session::after_lesson(lesson, seed, progress),
             Source::Problem(id) => Session::single(id),
             Source::Set(set) | Source::Homework(set) => Session::fixed(&set),
         };

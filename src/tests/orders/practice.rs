@@ -1,6 +1,7 @@
 //! Practice mode together with the cluster that it covers, reloads, and homework.
 
-use kvorum_playground::Input;
+use kvorum_playground::view::MessageContent;
+use kvorum_playground::{Exportable, Input};
 use kvorum_practice::{Kind, Kinds, Link, ProblemSet};
 
 use super::world::World;
@@ -77,6 +78,20 @@ fn watching_any_kind_of_problem_returns_to_the_users_run() {
         world.settle();
         assert!(world.page.practice.is_open() && round(&world).feedback().is_some(), "{kind:?}");
         assert_eq!(sight(&world.page), own_run, "{kind:?}");
+    }
+}
+
+#[test]
+fn only_a_reply_from_the_current_term_is_drawn_as_a_new_copy() {
+    for (problem, content) in
+        [("7-4242", MessageContent::Outdated), ("0-1", MessageContent::Stored)]
+    {
+        let mut world = open(&format!("?practice=leader&problem={problem}"));
+        solve(&mut world);
+        world.send(PracticeEvent::Watch);
+
+        let messages = world.page.playground.still_facts().traffic.messages;
+        assert_eq!(messages[0].content, content);
     }
 }
 

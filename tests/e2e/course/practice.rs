@@ -178,6 +178,9 @@ async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Out
 
         answer(page, problem, &Response::Vote(wrong)).await?;
         page.shows("region", "Feedback", "Correct answer:").await?;
+        let marked = "return [...document.querySelectorAll('.practice-wrong')]
+            .map(tag => tag.parentElement.querySelector('legend').textContent).join()";
+        assert_eq!(page.script(marked).await?, "Reply");
         page.sees("0 of 1 problem solved").await?;
         page.click("button", "Try a similar problem").await?;
         page.sees("problem 2 of 3").await?;
@@ -216,6 +219,20 @@ async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Out
         Ok(())
     };
     Window::LAPTOP.open(&format!("{link}&nodes=7&seed=1"), story).await
+}
+
+#[tokio::test]
+async fn watching_an_outdated_reply_shows_that_the_leader_ignores_it() -> Outcome {
+    let story = async |page: &Page| {
+        page.click("button", "Check answer").await?;
+        page.click("button", "Watch it in the cluster").await?;
+        page.sees("reply from term").await?;
+        page.click("button", "Deliver the message").await?;
+        page.sees("so it ignored").await?;
+        page.shows("region", "Practice problem", "matchIndex").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open("?practice=leader&problem=7-4242&generator=1", story).await
 }
 
 #[tokio::test]

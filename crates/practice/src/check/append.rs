@@ -25,8 +25,9 @@ pub(super) fn walk_through(
     }
     if is_accepted {
         let has_later_entries = node.last_index() > request.prev_log_index;
-        walk.add_point_if(has_later_entries, conflict_rule(question, key, given));
-        let is_about_commit = key.taken.is_empty() || request.leader_commit > request.last_index();
+        let limits_commit = request.leader_commit > request.last_index();
+        walk.add_point_if(has_later_entries && !limits_commit, conflict_rule(question, key, given));
+        let is_about_commit = key.taken.is_empty() || limits_commit;
         walk.add_point_if(!is_about_commit, append_rule(key, given));
         walk.add_point(
             commit_rule(question, &commit)
@@ -207,6 +208,15 @@ fn commit_rule(question: &AppendQuestion, commit: &str) -> Rule {
             "Storing an entry doesn't commit it. A follower's commitIndex only moves when the \
              leader reports a higher one, and it never moves backward.",
         )
+    } else if leader_commit > last && request.entries.is_empty() {
+        Rule::new(format!(
+            "The heartbeat only confirms your log up to index {last}, so your {commit}."
+        ))
+        .because(format!(
+            "The leader has committed up to index {leader_commit} of its own log, but yours may be \
+             different after index {last}. If you used min(leaderCommit, log length), you could \
+             apply an entry that the leader is about to overwrite."
+        ))
     } else if leader_commit > last {
         Rule::new(format!(
             "The message only reaches index {last}, so your {commit} rather than {leader_commit}."

@@ -67,7 +67,8 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
         .because(format!(
             "An entry can only be overwritten by a leader that doesn't have it. Only \
                  {electable} could collect a majority of the votes, and each of them has \
-                 {entries}, so every future leader will too."
+                 {entries}. In these logs, nothing that those leaders could send would let a node \
+                 win without {entries}."
         ));
         walk.add_point_if(on_majority.is_empty(), rule);
     }

@@ -5,6 +5,7 @@
 //! of problem each, to find the first rule that the response disagrees with.
 
 mod append;
+mod inputs;
 mod leader;
 mod logs;
 mod normalize;
@@ -115,6 +116,7 @@ impl Problem {
             },
             steps: rules.into_iter().enumerate().map(step).collect(),
             answer,
+            wrong_inputs: inputs::wrong_inputs(self, response, &given),
         }))
     }
 

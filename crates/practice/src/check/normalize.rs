@@ -11,8 +11,8 @@ pub(super) enum Unusable {
     Damaged,
 }
 
-const ENTER_TERM: &str = "Enter your currentTerm.";
-const ENTER_COMMIT_INDEX: &str = "Enter your commitIndex.";
+const ENTER_TERM: &str = "Enter your currentTerm as a number.";
+const ENTER_COMMIT_INDEX: &str = "Enter your commitIndex as a number.";
 
 /// Every correct response is normalized to the problem's key.
 pub(super) fn normalize(problem: &Problem, response: &Response) -> Result<Response, Unusable> {
@@ -73,9 +73,10 @@ fn leader(
     if given.role != Role::Leader {
         return Ok(normal);
     }
-    normal.match_index = Some(require(given.match_index, "Enter the follower's matchIndex.")?);
+    normal.match_index =
+        Some(require(given.match_index, "Enter the follower's matchIndex as a number.")?);
     if let Some(accepted) = question.accepted_next_index() {
-        let next_index = require(given.next_index, "Enter the follower's nextIndex.")?;
+        let next_index = require(given.next_index, "Enter the follower's nextIndex as a number.")?;
         normal.next_index =
             key.next_index.filter(|_| accepted.contains(&next_index)).or(given.next_index);
     }

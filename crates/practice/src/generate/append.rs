@@ -1,7 +1,9 @@
 //! Runs that end with an AppendEntries.
 //!
-//! They avoid the cases that Figure 2 leaves open. If a message passes the consistency check but
-//! has no new entries, its `leaderCommit` never points past the part of the log that it covers.
+//! Figure 2 doesn't say what the "index of last new entry" is if a message has no new entries. So
+//! when such a message's `leaderCommit` points past the part of the log that it covers, the
+//! receiver has already committed exactly that part. Its `commitIndex` then stays the same whether
+//! a student uses `prevLogIndex` or skips the step.
 
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::MessageId;
@@ -19,6 +21,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario::any_size(commit_beyond_the_message),
     Scenario::any_size(heartbeat_commits),
     Scenario::any_size(heartbeat_with_extra_entries),
+    // Version 2 adds the rest.
+    Scenario::any_size(old_leader_has_unverified_entries),
+    Scenario::five_nodes(follower_has_unverified_entries),
+    Scenario::any_size(overlapping_entries),
 ];
 
 fn new_entries(run: &mut Run) -> Option<MessageId> {
@@ -141,6 +147,47 @@ fn heartbeat_with_extra_entries(run: &mut Run) -> Option<MessageId> {
     };
     run.elect(c, b)?;
     run.latest(c, receiver)
+}
+
+fn old_leader_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
+    let [old_leader, voter, new_leader] = run.begin()?;
+    run.write_some(old_leader, 1, 2)?;
+
+    commit_in_new_term(run, new_leader, voter)?;
+    run.latest(new_leader, old_leader)
+}
+
+fn follower_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
+    let [old_leader, voter, new_leader] = run.begin()?;
+    let [_, follower] = run.extra_nodes()?;
+    run.write_some(old_leader, 1, 3)?;
+    run.replicate(old_leader, &[follower])?;
+
+    commit_in_new_term(run, new_leader, voter)?;
+    run.latest(new_leader, follower)
+}
+
+/// Elects a leader that commits new entries, and leaves its next heartbeats in flight.
+///
+/// Nodes that haven't replied yet still get the `prevLogIndex` from the start of the term. If one
+/// of them used `min(leaderCommit, log length)`, it would commit the previous leader's leftovers.
+fn commit_in_new_term(run: &mut Run, leader: NodeId, voter: NodeId) -> Option<()> {
+    run.elect(leader, voter)?;
+    run.write_some(leader, 1, 3)?;
+    commit_with(run, leader, voter)?;
+    run.heartbeat(leader)
+}
+
+/// A delayed message arrives just before the leader's retry, which repeats its entry.
+fn overlapping_entries(run: &mut Run) -> Option<MessageId> {
+    let [leader, follower, _] = run.begin()?;
+    run.write(leader, 1)?;
+    let delayed = run.delay(run.latest(leader, follower)?);
+
+    run.write_some(leader, 1, 2)?;
+    let retry = run.send_entries(leader, follower)?;
+    run.deliver(delayed)?;
+    Some(retry)
 }
 
 /// Commits the leader's entries. `follower` gets them last, so it doesn't learn that yet.

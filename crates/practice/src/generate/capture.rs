@@ -81,16 +81,20 @@ pub(crate) fn node_state(cluster: &Cluster, id: NodeId) -> Option<NodeState> {
     Some(NodeState {
         id,
         cluster_size: cluster.cluster_config().nodes,
-        role: match node.role() {
-            raft::Role::Follower { .. } => Role::Follower,
-            raft::Role::Candidate(_) => Role::Candidate,
-            raft::Role::Leader(_) => Role::Leader,
-        },
+        role: role(node),
         current_term: term(node.current_term()),
         voted_for: node.voted_for(),
         log: entries(node.log().entries())?,
         commit_index: index(node.commit_index()),
     })
+}
+
+pub(crate) fn role(node: &Node) -> Role {
+    match node.role() {
+        raft::Role::Follower { .. } => Role::Follower,
+        raft::Role::Candidate(_) => Role::Candidate,
+        raft::Role::Leader(_) => Role::Leader,
+    }
 }
 
 pub(crate) fn append_entries(envelope: &Envelope) -> Option<AppendEntries> {
@@ -121,7 +125,7 @@ fn append_reply(envelope: &Envelope, result: AppendResult) -> AppendReply {
     AppendReply { from: envelope.from, term: term(envelope.term), success, hint }
 }
 
-fn progress(node: &Node, follower: NodeId) -> Option<&raft::Progress> {
+pub(crate) fn progress(node: &Node, follower: NodeId) -> Option<&raft::Progress> {
     let raft::Role::Leader(leader) = node.role() else { return None };
     leader.followers().get(&follower)
 }

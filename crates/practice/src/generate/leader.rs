@@ -17,6 +17,8 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario::any_size(overtaken_reply),
     Scenario::any_size(log_has_grown),
     Scenario::any_size(follower_has_conflicts),
+    // Version 2 adds the rest.
+    Scenario::five_nodes(majority_despite_down_nodes),
 ];
 
 fn majority_reached(run: &mut Run) -> Option<MessageId> {
@@ -132,6 +134,18 @@ fn follower_has_conflicts(run: &mut Run) -> Option<MessageId> {
     run.replicate(c, &[b])?;
     run.elect(b, c)?;
     run.reply_to(run.latest(b, a)?)
+}
+
+fn majority_despite_down_nodes(run: &mut Run) -> Option<MessageId> {
+    let [leader, sender, other_follower] = run.begin()?;
+    run.drop_messages()?;
+    for node in run.extra_nodes()? {
+        run.kill(node)?;
+    }
+
+    run.write_some(leader, 1, 3)?;
+    run.replicate(leader, &[other_follower])?;
+    acknowledge(run, leader, sender)
 }
 
 /// Sends a follower the entries that it lacks, and returns its reply.

@@ -7,6 +7,7 @@
 use kvorum_board::{Board, Square};
 
 use super::random::Random;
+use super::rivals;
 use crate::analysis::rank;
 use crate::{
     Kind, LogRow, Logs, Misconception, NodeId, PossibleResponse, Response, SafeResponse, Term,
@@ -37,6 +38,8 @@ enum History {
     Corrupted,
     /// Any node can become the leader, whatever its log.
     Unrestricted,
+    /// Two leaders take turns without receiving each other's entries.
+    Rivals,
 }
 
 const fn scenario(
@@ -68,6 +71,14 @@ const WINNERS: &[Scenario] = &[
     scenario(&[3, 5], History::MinorityDown, "1 2 2 / 1 2 / 1 down", |logs| {
         misleads(Misconception::DownNodesVote, logs)
     }),
+    // Version 2 adds the rest.
+    scenario(&[3], History::Raft, "1 2 2 / 1 2 2 / 1 2", needs_lengths),
+    scenario(&[4], History::Rivals, "1 2 2 / 1 2 2 / 1 2 / 1 1 1", needs_terms_and_lengths),
+    scenario(&[5], History::Rivals, "1 2 2 / 1 2 2 / 1 2 2 / 1 2 / 1 1 1", needs_terms_and_lengths),
+    scenario(&[5], History::MinorityDown, "1 2 2 2 / 1 2 2 / 1 2 / 1 / 1 2 2 down", needs_lengths),
+    scenario(&[5], History::Rivals, "1 3 3 / 1 3 3 / 1 3 3 / 1 3 / 1 2 2", |logs| {
+        needs_terms_and_lengths(logs) && is_wrong(Misconception::LongestLogWins, logs)
+    }),
 ];
 
 const SAFE: &[Scenario] = &[
@@ -89,6 +100,18 @@ const SAFE: &[Scenario] = &[
     }),
     scenario(&[3, 5], History::RunnerUpDown, "1 3 4 / 1 3 down / 1 2 2", |logs| {
         counting_works(logs) && misleads(Misconception::DownNodesStayDown, logs)
+    }),
+    // Version 2 adds the rest.
+    scenario(&[3], History::Rivals, "1 2 4 / 1 2 4 / 1 3", has_harmless_rival),
+    scenario(&[5], History::Rivals, "1 1 2 4 / 1 1 2 4 / 1 1 2 4 / 1 / 1 1 3", |logs| {
+        has_harmless_rival(logs) && misleads(Misconception::OnlyTheSameIndexMatters, logs)
+    }),
+    scenario(&[3], History::Rivals, "1 2 4 / 1 2 / 1 1 3", has_hidden_rival),
+    scenario(&[5], History::Rivals, "1 2 4 / 1 2 / 1 2 / 1 / 1 1 3", has_hidden_rival),
+    scenario(&[3, 5], History::Rivals, "1 2 2 / 1 2 2 / 1 1 1 3", |logs| {
+        let on_majority = logs.entries_where(|entry| logs.copies(entry) >= logs.majority());
+        let at_risk = on_majority.iter().filter(|entry| logs.rival(**entry).is_some());
+        at_risk.count() > 1 && has_hidden_rival(logs)
     }),
 ];
 
@@ -128,6 +151,25 @@ fn longest_log_loses(logs: &Logs) -> bool {
     logs.rows.iter().filter(is_longest).all(|row| !winners.contains(&row.id))
 }
 
+/// Whether a node loses only because its log is shorter than others that end in the same term.
+fn needs_lengths(logs: &Logs) -> bool {
+    misleads(Misconception::VotersCompareLastTerms, logs)
+}
+
+fn needs_terms_and_lengths(logs: &Logs) -> bool {
+    needs_lengths(logs) && is_wrong(Misconception::VotersCompareLengths, logs)
+}
+
+/// Whether an entry is safe even though another log has a higher term at the same index.
+fn has_harmless_rival(logs: &Logs) -> bool {
+    !logs.has_figure_8_trap() && is_wrong(Misconception::OnlyTheSameIndexMatters, logs)
+}
+
+/// Whether an entry on a majority can be lost to a log whose higher term is at a later index.
+fn has_hidden_rival(logs: &Logs) -> bool {
+    logs.has_figure_8_trap() && is_wrong(Misconception::OnlyTheSameIndexMatters, logs)
+}
+
 /// Whether exactly the entries on a majority are safe, and that leaves something to decide.
 fn counting_works(logs: &Logs) -> bool {
     let copies: Vec<usize> = logs.entries().into_iter().map(|entry| logs.copies(entry)).collect();
@@ -140,16 +182,20 @@ fn has_harmless_conflict(logs: &Logs) -> bool {
     logs.has_conflict() && logs.apparent_violations().is_empty()
 }
 
-/// Whether the misconception leads to a wrong answer, and is the one reported for that answer.
-fn misleads(misconception: Misconception, logs: &Logs) -> bool {
+fn is_wrong(misconception: Misconception, logs: &Logs) -> bool {
     let expected = match misconception.kind() {
         Kind::Winners => winners_response(logs.winners()),
         _ => obviously_safe(logs),
     };
+    misconception.solve_logs(logs) != Some(expected)
+}
+
+/// Whether the misconception leads to a wrong answer, and is the one reported for that answer.
+fn misleads(misconception: Misconception, logs: &Logs) -> bool {
     let answer = misconception.solve_logs(logs);
     let earlier = Misconception::ALL.iter().take_while(|other| **other != misconception);
     let mut rivals = earlier.filter(|other| other.kind() == misconception.kind());
-    answer != Some(expected) && rivals.all(|other| other.solve_logs(logs) != answer)
+    is_wrong(misconception, logs) && rivals.all(|other| other.solve_logs(logs) != answer)
 }
 
 fn winners_response(nodes: Vec<NodeId>) -> Response {
@@ -180,6 +226,10 @@ impl Scenario {
     }
 
     fn draw(&self, size: u32, random: &mut Random) -> Logs {
+        if self.history == History::Rivals {
+            return rivals::draw(size, random);
+        }
+
         let empty = |id| LogRow { id: NodeId(id), terms: Vec::new(), is_down: false };
         let mut logs = Logs { rows: (1..=size).map(empty).collect() };
         let mut term = 0;

@@ -12,15 +12,17 @@ mod capture;
 mod leader;
 pub(crate) mod logs;
 pub(crate) mod random;
+mod rivals;
 mod run;
 mod vote;
 
 #[cfg(test)]
 pub(crate) use capture::{append_entries, node_state};
+pub(crate) use capture::{progress, role};
 use random::Random;
 use run::{Run, Scenario};
 
-use crate::{Kind, ProblemId, Question, Response, Watch};
+use crate::{FIRST_VERSION, Kind, ProblemId, Question, Response, Watch};
 
 /// The first scenarios of every kind are its easy ones.
 pub(crate) const fn easy_count(kind: Kind) -> u32 {
@@ -30,7 +32,17 @@ pub(crate) const fn easy_count(kind: Kind) -> u32 {
     }
 }
 
-pub(crate) fn scenario_count(kind: Kind) -> u32 {
+/// Version 2 adds scenarios after those of version 1, so a scenario's number and a seed give the
+/// same problem in both.
+pub(crate) fn scenario_count(version: u32, kind: Kind) -> u32 {
+    if version == FIRST_VERSION {
+        return match kind {
+            Kind::Vote | Kind::Append => 10,
+            Kind::Leader => 11,
+            Kind::Winners | Kind::Safe => 7,
+            Kind::Possible => 8,
+        };
+    }
     (run_scenarios(kind).len() + logs::scenarios(kind).len()) as u32
 }
 

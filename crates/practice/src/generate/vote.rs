@@ -1,5 +1,6 @@
 //! Runs that end with a RequestVote. Half of them end with the vote being granted.
 
+use kvorum_raft::NodeId;
 use kvorum_sim::cluster::MessageId;
 
 use super::run::{Run, Scenario};
@@ -15,6 +16,11 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario::any_size(after_a_split_vote),
     Scenario::any_size(same_term_without_a_vote),
     Scenario::any_size(leader_is_challenged),
+    // Version 2 adds the rest.
+    Scenario::any_size(newer_log_of_equal_length),
+    Scenario::any_size(older_log_of_equal_length),
+    Scenario::any_size(leader_grants_its_vote),
+    Scenario::five_nodes(same_term_but_shorter_log),
 ];
 
 fn new_term(run: &mut Run) -> Option<MessageId> {
@@ -124,4 +130,51 @@ fn leader_is_challenged(run: &mut Run) -> Option<MessageId> {
     run.write_some(leader, 1, 3)?;
     run.start_election(c)?;
     run.latest(c, leader)
+}
+
+fn newer_log_of_equal_length(run: &mut Run) -> Option<MessageId> {
+    let [older, newer] = diverge_at_equal_length(run)?;
+    run.start_election(newer)?;
+    run.latest(newer, older)
+}
+
+fn older_log_of_equal_length(run: &mut Run) -> Option<MessageId> {
+    let [older, newer] = diverge_at_equal_length(run)?;
+    run.start_election(older)?;
+    run.latest(older, newer)
+}
+
+/// Returns two followers whose logs are equally long. The second log ends in a later term.
+fn diverge_at_equal_length(run: &mut Run) -> Option<[NodeId; 2]> {
+    let [old_leader, follower, new_leader] = run.begin()?;
+    let stranded = run.write_some(old_leader, 1, 3)?;
+
+    run.elect(new_leader, follower)?;
+    run.pass(new_leader, old_leader)?;
+    run.write(new_leader, stranded)?;
+    run.replicate(new_leader, &[follower])?;
+    Some([old_leader, follower])
+}
+
+fn leader_grants_its_vote(run: &mut Run) -> Option<MessageId> {
+    let [leader, _, candidate] = run.begin()?;
+    run.write_some(leader, 0, 2)?;
+    run.replicate(leader, &[candidate])?;
+
+    run.start_election(candidate)?;
+    run.latest(candidate, leader)
+}
+
+fn same_term_but_shorter_log(run: &mut Run) -> Option<MessageId> {
+    let [leader, voter, first_candidate] = run.begin()?;
+    let [second_candidate, _] = run.extra_nodes()?;
+    run.write_some(leader, 1, 2)?;
+    run.replicate(leader, &[voter])?;
+
+    // The voter denies the first request, so it enters the new term with its vote unused.
+    run.time_out(first_candidate)?;
+    run.pass(first_candidate, voter)?;
+
+    run.time_out(second_candidate)?;
+    run.latest(second_candidate, voter)
 }

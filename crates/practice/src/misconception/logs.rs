@@ -34,6 +34,10 @@ impl Misconception {
                 running.all(|row| rank(&row.terms) <= rank(&candidate.terms))
             }
             Self::LongestLogWins => running.all(is_no_longer),
+            Self::VotersCompareLastTerms => {
+                let voters = running.filter(|row| row.terms.last() <= candidate.terms.last());
+                voters.count() >= logs.majority()
+            }
             _ => running.filter(|row| is_no_longer(row)).count() >= logs.majority(),
         }
     }
@@ -45,6 +49,15 @@ impl Misconception {
                 logs.rows.iter().all(|row| row.is_down || !is_rival(row))
             }
             Self::MajorityIsSafe => logs.copies(entry) >= logs.majority(),
+            Self::OnlyTheSameIndexMatters => {
+                let entries = logs.entries();
+                let has_higher_term = |own: &EntryId| {
+                    entries.iter().any(|other| other.index == own.index && other.term > own.term)
+                };
+
+                let on_majority = logs.entries_where(|own| logs.copies(own) >= logs.majority());
+                on_majority.iter().take_while(|own| !has_higher_term(own)).any(|own| *own == entry)
+            }
             _ => logs.copies(entry) == logs.rows.len(),
         }
     }

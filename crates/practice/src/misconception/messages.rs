@@ -22,6 +22,7 @@ impl Misconception {
         });
         let is_up_to_date = match self {
             Self::LongerLogWins => request.last_log_index >= node.last_index(),
+            Self::LastTermIsEnough => request.last_log_term >= node.last_term(),
             Self::HigherTermGetsTheVote if is_new_term => true,
             _ => {
                 (request.last_log_term, request.last_log_index)
@@ -62,7 +63,11 @@ impl Misconception {
             log.resize(log.len().max(position + 1), None);
             log[position] = Some(entry);
         }
-        let limit = if self == Self::CopyLeaderCommit { Index::MAX } else { request.last_index() };
+        let limit = match self {
+            Self::CopyLeaderCommit => Index::MAX,
+            Self::CommitUpToLogLength => log.len() as Index,
+            _ => request.last_index(),
+        };
         answer.commit_index = Some(node.commit_index.max(request.leader_commit.min(limit)));
         answer.success = Some(true);
         answer.with_log(question, &log)

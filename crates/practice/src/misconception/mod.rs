@@ -58,6 +58,8 @@ misconceptions! {
     VoteCarriesOver, Vote, "vote-carries-over", "your vote carries over into a new term";
     RepeatedRequestIsDenied, Vote, "repeated-request-is-denied",
         "once you've voted, you deny every request, even one from the same candidate";
+    LastTermIsEnough, Vote, "last-term-is-enough",
+        "two logs that end in the same term are equally up to date";
 
     HeartbeatsSkipTheCheck, Append, "heartbeats-skip-the-check",
         "heartbeats skip the consistency check";
@@ -67,6 +69,8 @@ misconceptions! {
         "a follower always deletes everything after prevLogIndex";
     DeleteOnlyTheConflict, Append, "delete-only-the-conflict",
         "a follower deletes only the entries that the message replaces";
+    CommitUpToLogLength, Append, "commit-up-to-log-length",
+        "a follower can commit any entry in its log up to leaderCommit";
     CopyLeaderCommit, Append, "copy-leader-commit",
         "a follower simply copies leaderCommit into its commitIndex";
 
@@ -90,11 +94,15 @@ misconceptions! {
     LongestLogWins, Winners, "longest-log-wins", "the node with the longest log wins";
     VotersCompareLengths, Winners, "voters-compare-lengths",
         "voters only compare the lengths of the logs";
+    VotersCompareLastTerms, Winners, "voters-compare-last-terms",
+        "voters only compare the terms of the last entries";
 
     MajorityIsSafe, Safe, "majority-is-safe", "an entry is safe as soon as a majority stores it";
     DownNodesStayDown, Safe, "down-nodes-stay-down", "a node that is down will never come back";
     SafeOnlyOnAllNodes, Safe, "safe-only-on-all-nodes",
         "an entry isn't safe until every node stores it";
+    OnlyTheSameIndexMatters, Safe, "only-the-same-index-matters",
+        "an entry is at risk whenever another log has a higher term at the same index";
 
     MatchingLogsArePossible, Possible, "matching-logs-are-possible",
         "any logs that satisfy Log Matching can occur";

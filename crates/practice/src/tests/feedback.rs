@@ -4,9 +4,9 @@ use test_support::sweep;
 
 use super::{all_problems, feedback, generate, problem, problems, set};
 use crate::{
-    AppendResponse, EntryId, Error, Kind, LeaderResponse, Mark, Misconception, NodeId, Outcome,
-    PossibleResponse, Problem, Question, Response, Role, SafeResponse, Violation, VoteResponse,
-    WinnersResponse,
+    AppendResponse, EntryId, Error, Input, Kind, LeaderResponse, Mark, Misconception, NodeId,
+    Outcome, PossibleResponse, Problem, Question, Response, Role, SafeResponse, Violation,
+    VoteResponse, WinnersResponse,
 };
 
 /// The key, and every response that differs from it in one choice.
@@ -96,6 +96,7 @@ fn exactly_the_wrong_answers_miss_a_rule() {
             let context = || format!("{:?}\n{response:?}\n{feedback:#?}", problem.id());
             assert_eq!(missed.next(), expected, "{}", context());
             assert!(missed.all(|mark| mark == Mark::Missed), "{}", context());
+            assert_eq!(feedback.wrong_inputs.is_empty(), feedback.is_correct, "{}", context());
             assert_eq!(feedback.headline.starts_with("Not quite"), !feedback.is_correct);
             assert!(
                 !feedback.explanation.is_empty() && !feedback.answer.is_empty(),
@@ -210,6 +211,47 @@ fn no_fixed_strategy_scores_above_60_percent() {
 
         assert!(percentages.iter().all(|percent| *percent <= 60), "{kind:?}: {percentages:?}");
     }
+}
+
+#[test]
+fn half_of_a_rule_scores_at_most_70_percent() {
+    let sets = sweep::size(25, 200);
+    for half_rule in [
+        Misconception::VotersCompareLastTerms,
+        Misconception::VotersCompareLengths,
+        Misconception::OnlyTheNewestLogWins,
+        Misconception::LongestLogWins,
+        Misconception::OnlyTheSameIndexMatters,
+    ] {
+        let ids = (0..sets).flat_map(|seed| set(half_rule.kind(), 8, seed).problem_ids());
+        let solved = ids
+            .map(generate)
+            .filter(|problem| half_rule.solve(problem.question()).as_ref() == Some(problem.key()));
+        let percent = 100 * solved.count() as u64 / (8 * sets);
+        println!("{half_rule:?}: {percent}%");
+        assert!(percent <= 70, "{half_rule:?}: {percent}%");
+    }
+}
+
+#[test]
+fn only_the_input_that_was_changed_is_marked() {
+    for problem in all_problems(2) {
+        for response in responses(&problem) {
+            let mut wrong = feedback(&problem, &response).wrong_inputs;
+            // These two change along with another input.
+            wrong.retain(|input| !matches!(input, Input::NoneOfThem | Input::Violation));
+            assert!(wrong.len() <= 1, "{:?}: {wrong:?}", problem.id());
+        }
+    }
+}
+
+#[test]
+fn an_unsafe_entry_is_marked_among_the_safe_ones() {
+    let problem = problem(Kind::Safe, 3, 4242);
+    let Question::Safe(logs) = problem.question() else { panic!("wrong kind") };
+    let entries: Vec<EntryId> = logs.rows[1].entries().take(3).collect();
+    let response = Response::Safe(SafeResponse { entries: Some(entries.clone()) });
+    assert_eq!(feedback(&problem, &response).wrong_inputs, [Input::SafeEntry(entries[2])]);
 }
 
 #[test]

@@ -447,7 +447,6 @@ fn check_key(kind: Kind, solve: Solver, expected: &[&'static str]) {
 
 #[test]
 fn vote_keys_follow_figure_2() {
-    // Plain "granted: later last term" is absent because such candidates always get a shorter log.
     let branches = [
         "denied: already voted",
         "denied: earlier last term",
@@ -455,6 +454,7 @@ fn vote_keys_follow_figure_2() {
         "denied: shorter log",
         "granted: equal logs",
         "granted: longer log",
+        "granted: later last term",
         "granted: later last term, shorter log",
         "granted: same candidate again",
     ];
@@ -463,7 +463,6 @@ fn vote_keys_follow_figure_2() {
 
 #[test]
 fn append_keys_follow_figure_2() {
-    // "commit: stops before unverified entries" is absent because no scenario leads to it.
     let branches = [
         "rejected: no entry",
         "rejected: different term",
@@ -476,6 +475,7 @@ fn append_keys_follow_figure_2() {
         "commit: unchanged",
         "commit: up to leaderCommit",
         "commit: up to the last new entry",
+        "commit: stops before unverified entries",
     ];
     check_key(Kind::Append, solve_append, &branches);
 }

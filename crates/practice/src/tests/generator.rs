@@ -9,10 +9,13 @@ use kvorum_sim::cluster::{Body, Cluster};
 use serde_json::Value;
 use test_support::sweep;
 
-use super::{all_problems, generate, problems, version_1_set};
+use super::{all_problems, generate, problems};
 use crate::generate::random::Random;
-use crate::generate::{append_entries, logs, node_state};
-use crate::{Kind, Kinds, NodeState, Problem, Question, Response, Watch, blackboard_exercise};
+use crate::generate::{append_entries, logs, node_state, scenario_count};
+use crate::{
+    Kind, Kinds, NodeState, Problem, ProblemId, ProblemSet, Question, Response, Watch,
+    blackboard_exercise,
+};
 
 const RUN_KINDS: [Kind; 3] = [Kind::Vote, Kind::Append, Kind::Leader];
 
@@ -29,17 +32,31 @@ fn node(problem: &Problem) -> Option<&NodeState> {
 /// Add a new generator version instead, and keep the old one working.
 #[test]
 fn version_1_never_changes() {
-    let sets = [
-        version_1_set(Kinds::MIXED, 60, 7),
-        version_1_set(Kind::Vote, 8, 1).variant_for("Ada Lovelace"),
-    ];
-    let from_sets = sets.iter().flat_map(|set| set.problem_ids()).map(generate);
-    let digest = all_problems(6).chain(from_sets).fold(Digest(0), |digest, problem| {
+    assert_eq!(digest_of_version(1).to_string(), "274c63a6c75aff9d");
+}
+
+#[test]
+fn version_2_never_changes() {
+    assert_eq!(digest_of_version(2).to_string(), "2d1a96006dc63679");
+}
+
+fn digest_of_version(version: u32) -> Digest {
+    let mut ids = Vec::new();
+    for kind in Kind::ALL {
+        for scenario in 0..scenario_count(version, kind) {
+            ids.extend((0..6).map(|seed| ProblemId { version, kind, scenario, seed }));
+        }
+    }
+    let mixed = ProblemSet::with_version(version, Kinds::MIXED, 60, 7).unwrap();
+    let assigned = ProblemSet::with_version(version, Kind::Vote.into(), 8, 1).unwrap();
+    ids.extend(mixed.problem_ids());
+    ids.extend(assigned.variant_for_attempt("Ada Lovelace", 12_345).problem_ids());
+
+    ids.into_iter().map(generate).fold(Digest(0), |digest, problem| {
         let line: Value = serde_json::from_str(&problem.to_json()).unwrap();
         let facts = ["kind", "id", "problem", "answer"].map(|name| sorted(&line[name])).concat();
         digest.then(facts.as_bytes()).then(&postcard::to_allocvec(problem.key()).unwrap())
-    });
-    assert_eq!(digest.to_string(), "274c63a6c75aff9d");
+    })
 }
 
 /// Prints JSON with sorted keys, whichever features of serde_json are enabled.
@@ -91,7 +108,9 @@ fn append_problems_avoid_what_figure_2_leaves_open() {
         let (node, request) = (&question.node, &question.request);
         if key.success == Some(true) && request.leader_commit > node.commit_index {
             assert!(request.last_index() >= node.commit_index, "{:?}", problem.id());
-            let is_clear = !key.taken.is_empty() || request.leader_commit <= request.last_index();
+            let is_clear = !key.taken.is_empty()
+                || request.leader_commit <= request.last_index()
+                || request.last_index() == node.commit_index;
             assert!(is_clear, "{:?}", problem.id());
         }
     }
@@ -106,6 +125,9 @@ fn the_script_leads_to_the_problem_and_its_last_line_to_the_key() {
         runner.run_script(script).unwrap_or_else(|failure| panic!("{id:?}: {failure}\n{script}"));
         assert_eq!(node_state(runner.run().cluster(), before.id).as_ref(), Some(before), "{id:?}");
         assert_only_message(runner.run().cluster(), &problem);
+        for variable in problem.variables(runner.run().cluster()).unwrap() {
+            assert_eq!(variable.before, variable.now, "{id:?}: {}", variable.name);
+        }
 
         runner.run_script(&format!("{deliver}\nwait 50ms\nexpect holds")).unwrap();
         let after = node_state(runner.run().cluster(), before.id).unwrap();
@@ -127,6 +149,22 @@ fn the_script_leads_to_the_problem_and_its_last_line_to_the_key() {
             }
             _ => panic!("wrong kind"),
         }
+    }
+}
+
+#[test]
+fn watching_a_reply_shows_whether_the_leader_counted_it() {
+    for (scenario, decision, changes) in [(7, "so it ignored", false), (0, "so it committed", true)]
+    {
+        let problem = generate(ProblemId { version: 1, kind: Kind::Leader, scenario, seed: 4242 });
+        let Watch::Run { script, deliver } = problem.watch() else { panic!("no script") };
+        let mut runner = Runner::default();
+        runner.run_script(&format!("{script}{deliver}\nwait 50ms")).unwrap();
+
+        let variables = problem.variables(runner.run().cluster()).unwrap();
+        let match_index = variables.iter().find(|it| it.name.starts_with("matchIndex")).unwrap();
+        assert_eq!(match_index.before != match_index.now, changes);
+        assert!(problem.decision_caption().unwrap().contains(decision));
     }
 }
 

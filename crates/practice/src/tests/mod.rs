@@ -5,13 +5,16 @@ mod figure2;
 mod generator;
 mod saved;
 mod sets;
+mod syllabus;
 
 use crate::generate::scenario_count;
-use crate::{Feedback, Kind, Kinds, Outcome, Problem, ProblemId, ProblemSet, Response, VERSION};
+use crate::{
+    Feedback, Kind, Kinds, Outcome, Problem, ProblemId, ProblemSet, Response, Session, VERSION,
+};
 
 /// The first `seeds` problems of every scenario of a kind.
 fn problems(kind: Kind, seeds: u32) -> impl Iterator<Item = Problem> {
-    (0..scenario_count(kind))
+    (0..scenario_count(VERSION, kind))
         .flat_map(move |scenario| (0..seeds).map(move |seed| problem(kind, scenario, seed)))
 }
 
@@ -40,4 +43,14 @@ fn feedback(problem: &Problem, response: &Response) -> Feedback {
         Ok(Outcome::Checked(feedback)) => feedback,
         other => panic!("{:?} with {response:?}: {other:?}", problem.id()),
     }
+}
+
+/// The current problem and all that follow it.
+fn remaining(mut session: Session) -> Vec<ProblemId> {
+    let mut ids = Vec::new();
+    while let Some(id) = session.current() {
+        ids.push(id);
+        session.advance();
+    }
+    ids
 }

@@ -1,9 +1,11 @@
 //! The formats that outlive a page: links, homework IDs, and progress.
 
-use super::{set, version_1_set};
+use serde_json::Value;
+
+use super::{generate, remaining, set, version_1_set};
 use crate::{
-    Error, Kind, Kinds, Link, MAX_HOMEWORK_COUNT, MAX_PROGRESS_BYTES, ProblemId, ProblemSet,
-    Progress, Tally,
+    Error, Kind, Kinds, Lesson, Link, MAX_HOMEWORK_COUNT, MAX_PROGRESS_BYTES, ProblemId,
+    ProblemSet, Progress, Session, Tally,
 };
 
 fn id(kind: Kind, seed: u32) -> ProblemId {
@@ -15,6 +17,7 @@ fn links_keep_their_spelling() {
     let two_kinds = Kinds::new([Kind::Append, Kind::Vote]).unwrap();
     for (query, link) in [
         ("?practice", Link::Menu),
+        ("?practice=split-vote", Link::Lesson(Lesson::SplitVote)),
         ("?practice=vote,append", Link::Study(two_kinds)),
         ("?practice=safe&problem=3-81723&generator=1", Link::Problem(id(Kind::Safe, 81_723))),
         (
@@ -39,6 +42,8 @@ fn a_damaged_link_says_what_is_wrong() {
         ("?practice=vote&problem=3", Error::DamagedLink("problem")),
         ("?practice=vote&problem=3-99999999999", Error::DamagedLink("problem")),
         ("?practice=vote&problem=99-1", Error::UnknownProblem),
+        ("?practice=vote&problem=10-1", Error::UnknownProblem),
+        ("?practice=split-vote&set=1", Error::UnknownKind),
         ("?practice=mixed&problem=1-1", Error::DamagedLink("practice")),
         ("?practice=vote&set=", Error::DamagedLink("set")),
         ("?practice=vote&count=5", Error::DamagedLink("set")),
@@ -147,4 +152,38 @@ fn an_older_copy_does_not_bring_deleted_results_back() {
     other_tab.merge(&saved);
     assert_eq!((&saved, &other_tab), (&cleared, &cleared));
     assert_eq!([Kind::Vote, Kind::Append].map(|kind| saved.tally(kind).attempted), [0, 1]);
+}
+
+#[test]
+fn links_from_version_1_open_the_problems_that_it_printed() {
+    let printed = include_str!("../../../../tests/recorded/practice-23269a36.jsonl");
+    let Some(Ok(Link::Set(set))) = Link::from_query("?practice=mixed&set=7&count=6") else {
+        panic!("the link doesn't open a set");
+    };
+    assert_eq!(printed.lines().count(), 6);
+
+    for (line, id) in printed.lines().zip(set.problem_ids()) {
+        let old: Value = serde_json::from_str(line).unwrap();
+        let new: Value = serde_json::from_str(&generate(id).to_json()).unwrap();
+        for key in ["kind", "generator", "id", "link", "problem", "answer"] {
+            assert_eq!(old[key], new[key], "{id:?}");
+        }
+        assert_eq!(Link::from_query(old["link"].as_str().unwrap()), Some(Ok(Link::Problem(id))));
+    }
+}
+
+#[test]
+fn progress_from_version_1_is_kept_and_its_mistakes_are_reviewed() {
+    let saved = "kvorum-practice 1\n1 vote 1 0-103193 right\n2 append 1 1-468354 wrong\n\
+        3 leader 1 1-202223 right\n4 winners 1 2-828340 right\n5 vote 1 0-681179 right\n\
+        6 vote 1 1-259385 right\n7 vote 1 4-507951 wrong\n";
+    let mut progress = Progress::parse(saved).unwrap();
+    assert_eq!(progress.to_text(), saved);
+    assert_eq!(progress.tally(Kind::Vote), Tally { solved: 3, attempted: 4 });
+
+    for id in remaining(Session::study(Kinds::MIXED, 1, &progress)) {
+        assert_eq!(id.version, 2);
+        progress.record(id, true);
+    }
+    assert_eq!(progress.missed(Kinds::MIXED).count(), 0);
 }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use super::{feedback, generate, set, version_1_set};
+use super::{feedback, generate, remaining, set, version_1_set};
 use crate::generate::{easy_count, scenario_count};
-use crate::{Error, Kind, Kinds, MAX_COUNT, ProblemSet, Progress, Session};
+use crate::{Error, Kind, Kinds, MAX_COUNT, ProblemSet, Progress, Session, VERSION};
 
 #[test]
 fn a_set_starts_easy_and_covers_every_scenario_before_repeating_one() {
     for (kind, seed) in Kind::ALL.into_iter().flat_map(|kind| (0..20).map(move |seed| (kind, seed)))
     {
-        let ids = set(kind, scenario_count(kind), seed).problem_ids();
+        let ids = set(kind, scenario_count(VERSION, kind), seed).problem_ids();
         assert!(ids[..2].iter().all(|id| id.scenario < easy_count(kind)));
         assert_eq!(ids.iter().map(|id| id.scenario).collect::<BTreeSet<_>>().len(), ids.len());
     }
@@ -85,14 +85,18 @@ fn a_missed_idea_comes_back_as_a_new_problem() {
 }
 
 #[test]
-fn a_similar_problem_takes_the_place_of_the_review() {
-    let mut session = Session::study(Kind::Vote.into(), 1, &Progress::default());
-    let missed = session.current().unwrap();
-    session.record(false);
-    session.try_similar();
-    let similar = session.current().unwrap();
-    assert!(similar.has_same_idea(missed) && similar != missed);
-    assert_eq!((session.number(), session.total(), session.result()), (2, 9, None));
+fn a_missed_idea_is_reviewed_exactly_once_after_asking_for_a_similar_problem() {
+    for seed in 0..20 {
+        let mut session = Session::study(Kind::Vote.into(), seed, &Progress::default());
+        let missed = session.current().unwrap();
+        session.record(false);
+        session.try_similar();
+        assert_eq!((session.number(), session.result()), (2, None));
+
+        let mut reviews = remaining(session);
+        reviews.retain(|id| id.has_same_idea(missed));
+        assert!(reviews.len() == 1 && reviews[0] != missed, "seed {seed}: {reviews:?}");
+    }
 }
 
 #[test]
@@ -137,17 +141,4 @@ fn a_worksheet_has_every_problem_and_then_the_answers() {
         assert!(problems.contains(&start), "{start}");
         assert!(key.contains(&format!("\n{number}. **{answer}**")));
     }
-}
-
-#[test]
-fn related_lessons_exist() {
-    let content = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../content/lessons");
-    let read =
-        |file: std::io::Result<std::fs::DirEntry>| std::fs::read_to_string(file.unwrap().path());
-    let lessons: String = content.read_dir().unwrap().filter_map(|file| read(file).ok()).collect();
-    for id in Kind::ALL.iter().flat_map(|kind| kind.lessons()) {
-        assert!(lessons.lines().any(|line| line == format!("#id {id}")), "{id}");
-    }
-    assert_eq!(Kinds::for_lesson("split-vote"), Some(Kind::Vote.into()));
-    assert_eq!(Kinds::for_lesson("stale-read"), None);
 }
