@@ -212,7 +212,7 @@ async fn a_link_with_a_program_waits_for_consent_and_a_cut_one_is_explained() ->
             page.click("button", "Run it").await?;
             at_step(page, 1, "An election.").await?;
             page.script(&format!("location.hash = '{}'", &link[..40])).await?;
-            page.sees("The link to this talk is damaged").await?;
+            page.sees("This walkthrough link is damaged").await?;
             Ok(())
         })
         .await

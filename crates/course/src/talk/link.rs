@@ -17,9 +17,11 @@ pub fn talk_in(text: &str) -> Option<Result<String, &'static str>> {
     Some(match unpack(TALK_MARK, VERSION, text) {
         Ok(lesson) => Ok(lesson),
         Err(UnpackError::NoMark) => return None,
-        Err(UnpackError::Version(_)) => Err("This talk was shared by a newer version of Kvorum."),
+        Err(UnpackError::Version(_)) => {
+            Err("You need a newer version of Kvorum to open this walkthrough.")
+        }
         Err(UnpackError::TooLong | UnpackError::Damaged) => {
-            Err("The link to this talk is damaged: some of it is missing or was changed.")
+            Err("This walkthrough link is damaged. Check that you copied all of it.")
         }
     })
 }

@@ -88,7 +88,9 @@ impl Recorder {
         let is_same = recorder.talk.cluster_config == run.cluster_config
             && run.actions.starts_with(&recorder.earlier);
         let recorder = is_same.then(|| Self { run: playground.run_id(), ..recorder });
-        recorder.ok_or_else(|| "The recording has ended, because its run is gone.".to_string())
+        recorder.ok_or_else(|| {
+            "Recording stopped because the run you were recording is gone.".to_string()
+        })
     }
 
     /// Whether the playground still shows the run that is being recorded.
@@ -114,13 +116,15 @@ impl Recorder {
         let end = playground.spot().position;
         if end < self.start || !playground.recording().actions.starts_with(&self.earlier) {
             return Err(
-                "You have gone back to before the recording. Go forward, or cancel it.".into()
+                "You've gone back to a point before the recording started. Move forward on the \
+                 timeline, or cancel the recording."
+                    .into(),
             );
         }
         if end.instant.events > MAX_EVENTS || end.instant.at > Time::ZERO + MAX_WAITING {
             return Err(format!(
-                "This run is too long for a talk, which has at most {MAX_WAITING} of cluster time \
-                 and {MAX_EVENTS} events. Go back in it, or record on a new cluster."
+                "This run is too long for a walkthrough. The limit is {MAX_WAITING} of cluster \
+                 time and {MAX_EVENTS} events. Rewind the run, or record on a new cluster."
             ));
         }
         let (mut talk, mut now) = (self.talk.clone(), self.start.instant.at);
@@ -139,9 +143,14 @@ impl Recorder {
             now = episode.end();
         }
         if talk.steps.is_empty() {
-            return Err("Nothing has happened yet. Let the cluster play, or do something.".into());
+            return Err(
+                "Nothing has been recorded yet. Let the cluster run, or try an action such \
+                as setting a key."
+                    .into(),
+            );
         }
-        talk.to_lesson().map_err(|why| format!("This can't be a talk, because {why}."))?;
+        talk.to_lesson()
+            .map_err(|why| format!("Couldn't create the walkthrough because {why}."))?;
         Ok(talk)
     }
 
