@@ -111,3 +111,17 @@ fn each_nodes_knowledge_is_told_and_a_known_log_needs_no_patterns() {
     );
     assert!(!said.contains("--patterns"), "{said}");
 }
+
+#[test]
+fn a_period_is_listed_once_when_etcd_reports_its_new_leader_in_two_lines() {
+    for (name, period) in [
+        ("../etcd-text-2.log", "n1 followed n2 in term 7.\n"),
+        ("../etcd-json-2.log", "n1 followed n3 in term 6.\n"),
+    ] {
+        let report = kvorum(&["import", &excerpt(name), "--save", "periods.trace"], 0);
+        assert_eq!(report.matches(period).count(), 1, "{report}");
+
+        let (_, evidence) = report.split_once(period).unwrap();
+        assert_has(evidence.lines().next().unwrap(), &["changed leader from"]);
+    }
+}

@@ -60,6 +60,25 @@ impl Phase {
     }
 }
 
+/// Joins consecutive phases in which a node followed the same leader in the same term.
+///
+/// etcd can log the loss of the old leader after the line that reveals the new one, which would
+/// otherwise split the new leader's phase in two.
+pub(crate) fn merge_repeated_phases(phases: &mut Vec<Phase>) {
+    phases.dedup_by(|later, earlier| {
+        let has_same_leader = matches!(later.belief, Belief::Follows(_))
+            && later.belief == earlier.belief
+            && later.term == earlier.term;
+        let has_restarted = earlier.clues.iter().any(|clue| clue.symptom.kind == SymptomKind::Stop);
+        if !has_same_leader || has_restarted {
+            return false;
+        }
+
+        earlier.clues.append(&mut later.clues);
+        true
+    });
+}
+
 /// A sentence without its subject, the node.
 impl fmt::Display for Phase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -13,7 +13,7 @@ use kvorum_sim::cluster::{FactKind, Fault};
 pub use self::change::LeaderChange;
 use self::change::{ChangeKind, OpenElections, Outage};
 use crate::clue::Clue;
-use crate::knowledge::{CANDIDATE_SILENCE, Knowledge, Phases};
+use crate::knowledge::{CANDIDATE_SILENCE, Knowledge, Phases, merge_repeated_phases};
 use crate::symptom::{Symptom, SymptomKind, announced_name};
 use crate::{Report, Resolution, Role, TraceEvent, TraceEventKind};
 
@@ -41,6 +41,7 @@ pub(crate) fn history<'a>(
         knowledge.end();
         phases.entry(node).or_default().extend(knowledge.ended);
     }
+    phases.values_mut().for_each(merge_repeated_phases);
     for phase in phases.values_mut().flatten() {
         phase.leaderless = phase.leaderless.and_then(|span| leadership.resolution.measured(span));
         phase.is_rough = leadership.resolution == Resolution::Seconds;
