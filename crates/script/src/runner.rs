@@ -3,7 +3,7 @@
 use std::fmt;
 
 use kvorum_determinism::time::Time;
-use kvorum_sim::check::Run;
+use kvorum_sim::check::{Run, Violation};
 use kvorum_sim::cluster::{Action, ActionError, Answer, ClusterConfig, Fact, RequestId};
 use kvorum_sim::counts::shortened;
 use kvorum_sim::program::Source;
@@ -63,6 +63,8 @@ impl std::error::Error for Failure {}
 #[derive(Debug)]
 pub struct Runner {
     run: Run,
+    /// The violations in runs that a later `cluster` command has replaced.
+    earlier_violations: Vec<(Time, Violation)>,
     done: Vec<PerformedAction>,
     answers: Answers,
     transcript: Vec<String>,
@@ -102,7 +104,15 @@ impl Runner {
     pub fn new(verbosity: Verbosity) -> Self {
         let run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
         let (done, transcript) = (Vec::new(), Vec::new());
-        Self { run, done, answers: Answers::default(), transcript, verbosity, program: None }
+        Self {
+            run,
+            earlier_violations: Vec::new(),
+            done,
+            answers: Answers::default(),
+            transcript,
+            verbosity,
+            program: None,
+        }
     }
 
     /// A runner whose nodes run this program instead of Raft, from the beginning of each cluster.
@@ -129,6 +139,11 @@ impl Runner {
 
     pub fn run(&self) -> &Run {
         &self.run
+    }
+
+    /// The violations in every cluster that the script has created, each with its time.
+    pub fn violations(&self) -> impl Iterator<Item = &(Time, Violation)> {
+        self.earlier_violations.iter().chain(self.run.violations())
     }
 
     /// All actions performed in the run.
@@ -161,6 +176,7 @@ impl Runner {
                 Verbosity::Summary | Verbosity::Details => format!("> {text}"),
             }),
             Step::NewCluster(cluster_config, behavior) => {
+                self.earlier_violations.extend_from_slice(self.run.violations());
                 self.run = Run::with_behavior(cluster_config, behavior.unwrap_or_default());
                 self.done.clear();
                 self.start_program(line)?;

@@ -45,6 +45,11 @@ impl Cluster {
         self.about.system
     }
 
+    /// Whether the nodes already had data when the trace began.
+    pub fn has_old_data(&self) -> bool {
+        self.about.has_old_data
+    }
+
     /// Whether it has roles and terms. A program has them once one of its messages was understood.
     pub fn speaks_raft(&self) -> bool {
         self.system() != System::Program || self.has_roles
