@@ -19,7 +19,16 @@ fn kvorum(arguments: &[&str], input: impl Into<Stdio>) -> Result<String, String>
 }
 
 fn dump(source: &str) -> Result<String, String> {
-    kvorum(&["dump", source], Stdio::null())
+    kvorum(&["dump", source], Stdio::null()).map(unescaped)
+}
+
+/// Undoes the `\u` escapes that a dump uses on Windows.
+fn unescaped(dump: String) -> String {
+    if !cfg!(windows) {
+        return dump;
+    }
+    let parse = |line| serde_json::from_str::<serde_json::Value>(line).expect("JSON");
+    dump.lines().map(|line| format!("{}\n", parse(line))).collect()
 }
 
 #[test]
@@ -79,13 +88,14 @@ fn the_intact_keys_of_a_damaged_folder_are_salvaged() {
     let journal = include_str!("../recorded/journals/2b48f407-small.journal");
     fs::write(&file, journal).unwrap();
     let whole = dump(name).unwrap();
-    assert_eq!(kvorum(&salvage, Stdio::null()).as_ref(), Ok(&whole));
+    assert_eq!(kvorum(&salvage, Stdio::null()).map(unescaped).as_ref(), Ok(&whole));
 
     fs::write(&file, journal.replace('❤', "❥")).unwrap();
     assert!(dump(name).unwrap_err().contains("kvorum dump --salvage"));
     let output = Command::new(env!("CARGO_BIN_EXE_kvorum")).args(salvage).output().unwrap();
     let intact: String =
         whole.split_inclusive('\n').filter(|line| !line.contains("love")).collect();
-    assert_eq!((output.status.code(), output.stdout), (Some(1), intact.into_bytes()));
+    let salvaged = unescaped(String::from_utf8(output.stdout).unwrap());
+    assert_eq!((output.status.code(), salvaged), (Some(1), intact));
     assert!(String::from_utf8_lossy(&output.stderr).contains("include: love"));
 }

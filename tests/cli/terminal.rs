@@ -88,7 +88,7 @@ fn what_cannot_be_done_is_explained() {
     let below = format!("{script}/below");
     for (arguments, words) in [
         (&["--no-open", "--page", page(), "--port", &port][..], "in use by another program"),
-        (&["class", "--page", page(), "--listen", &address], "kvorum class --listen"),
+        (&["class", "--page", page(), "--listen", &address], "--listen 127.0.0.1:8090"),
         (&["--no-open", "--port", "0", "--page", &nothing], "the app's index.html"),
         (&["--no-open", "--port", "0", "--page", &nothing], "or leave out --page."),
         (&["etcd", "--no-open", "--port", "0", "--page", page()], "/nowhere/etcd"),

@@ -1,16 +1,15 @@
 //! The CLI's commands, with their `--help` texts.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
-use kvorum_process::platform;
+use kvorum_process::{interrupt, platform};
 
 use super::isolation::isolate;
 use super::output::print;
-use super::real::nodes;
+use super::redirect::OutputArgs;
 use super::{
     BinaryName, CommandResult, bench, exit_code, explain, export, grade, help, import, practice,
     replay, run, search, serve, store, swarm, test,
@@ -91,16 +90,8 @@ Exit status: 0 if the test passed, 1 if it failed, and 2 if it was inconclusive 
     #[command(after_help = "Examples:
   kvorum class
   kvorum class --data week-3
-  kvorum class --listen 0.0.0.0:9000")]
-    Class {
-        /// The address to listen on
-        #[arg(long, value_name = "ADDRESS", default_value = "0.0.0.0:8080")]
-        listen: SocketAddr,
-        #[command(flatten)]
-        options: serve::Options,
-        #[command(flatten)]
-        data: serve::DataArgs,
-    },
+  kvorum class --port 9000")]
+    Class(serve::ClassCommand),
     /// Explain whether Raft logs are possible, who can win, and which entries are safe
     #[command(after_help = "Examples:
   kvorum explain \"5 6 7 / 5 8 / 5 8\"
@@ -125,10 +116,15 @@ Exit status: 0 if the test passed, 1 if it failed, and 2 if it was inconclusive 
     /// The same seed, count, and kinds always produce the same problems, so you can print a
     /// worksheet again later or give each student a different one.
     #[command(after_help = "Examples:
-  kvorum practice --seed 7 --count 20 > worksheet.md
+  kvorum practice --seed 7 --count 20 --output worksheet.md
   kvorum practice --kinds vote,append
-  kvorum practice --seed 7 --count 1000 --json > problems.jsonl")]
-    Practice(practice::PracticeArgs),
+  kvorum practice --seed 7 --count 1000 --json --output problems.jsonl")]
+    Practice {
+        #[command(flatten)]
+        args: practice::PracticeArgs,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
     /// Run a real etcd cluster and watch its nodes and messages in the app
     #[command(after_help = "Examples:
   kvorum etcd
@@ -160,9 +156,9 @@ Kvorum looks for etcd on your PATH. To use a different binary, set the ETCD envi
     Headless(HeadlessCommand),
     /// Print all keys and values as JSON, one object per line
     #[command(after_help = "Examples:
-  kvorum dump http://localhost:8080 > data.jsonl
+  kvorum dump http://localhost:8080 --output data.jsonl
   kvorum dump my-cluster
-  kvorum dump --salvage my-cluster > intact.jsonl
+  kvorum dump --salvage my-cluster --output intact.jsonl
   kvorum dump my-cluster/replaced-1.kvorum")]
     Dump {
         /// The URL of a running server, a folder created with --data, a saved run, or a link
@@ -171,6 +167,8 @@ Kvorum looks for etcd on your PATH. To use a different binary, set the ETCD envi
         /// Recover the intact keys from a damaged data folder and report what's missing
         #[arg(long)]
         salvage: bool,
+        #[command(flatten)]
+        output: OutputArgs,
         #[command(flatten)]
         token: store::TokenArgs,
     },
@@ -194,9 +192,13 @@ Kvorum looks for etcd on your PATH. To use a different binary, set the ETCD envi
     },
     /// Generate a completion script for your shell
     #[command(after_help = "Examples:
-  kvorum completions bash > ~/.local/share/bash-completion/completions/kvorum
-  kvorum completions fish > ~/.config/fish/completions/kvorum.fish")]
-    Completions { shell: Shell },
+  kvorum completions bash --output ~/.local/share/bash-completion/completions/kvorum
+  kvorum completions fish --output ~/.config/fish/completions/kvorum.fish")]
+    Completions {
+        shell: Shell,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
 }
 
 /// The commands that need neither a browser nor a server.
@@ -238,11 +240,11 @@ enum HeadlessCommand {
     ///
     /// By default, a run is exported up to the point where it was saved.
     #[command(after_help = "Examples:
-  kvorum export csv run.kvorum > events.csv
+  kvorum export csv run.kvorum --output events.csv
   kvorum export jepsen run.kvorum --into histories
-  kvorum export space-time run.kvorum > picture.svg
-  kvorum export page > kvorum.html
-  kvorum export page assignment.txt > week-3.html")]
+  kvorum export space-time run.kvorum --output picture.svg
+  kvorum export page --output kvorum.html
+  kvorum export page assignment.txt --output week-3.html")]
     Export(export::ExportArgs),
     /// Import logs from a real cluster and check them against Raft's guarantees
     ///
@@ -259,20 +261,30 @@ enum HeadlessCommand {
     /// Grade homework by replaying each submission
     #[command(after_help = "Examples:
   kvorum grade answers/
-  kvorum grade --assignment assignment.txt --students --csv moodle.zip > grades.csv
-  kvorum grade --assignment assignment.txt --gradescope submission/ > results.json
+  kvorum grade --assignment assignment.txt --students --csv moodle.zip --output grades.csv
+  kvorum grade --assignment assignment.txt --sheet gradebook.csv canvas.zip --output filled.csv
+  kvorum grade --assignment assignment.txt --gradescope submission/ --output results.json
 
 Exit status: 0 if every submission passed, 1 if any failed or is missing, and 2 if grading couldn't
 run. With --gradescope, the status is 0 whenever there are results.")]
-    Grade(grade::GradeArgs),
+    Grade {
+        #[command(flatten)]
+        args: grade::GradeArgs,
+        #[command(flatten)]
+        output: OutputArgs,
+    },
     /// Run a script and print each event as a JSON object on its own line
     #[command(after_help = "Examples:
-  kvorum trace story.kvorum > events.ndjson")]
+  kvorum trace story.kvorum --output events.ndjson")]
     Trace {
         /// The script to run
         file: PathBuf,
+        #[command(flatten)]
+        output: OutputArgs,
     },
     /// Search for bugs in thousands of simulated runs with random faults
+    ///
+    /// Press Ctrl-C to stop early and see the result so far.
     #[command(after_help = "Examples:
   kvorum swarm --seeds 0..10000
   kvorum swarm --rule-off step-down --shrink --link
@@ -295,19 +307,6 @@ run. With --gradescope, the status is 0 whenever there are results.")]
 }
 
 impl Kvorum {
-    /// Parses the command line. The flags of `kvorum nodes` and `kvorum test` may follow the
-    /// program's own arguments.
-    pub(super) fn from_command_line() -> Self {
-        let mut words: Vec<_> = std::env::args_os().collect();
-        if let Some(name) = words.get(1).filter(|word| *word == "nodes" || *word == "test")
-            && let Some(command) = Self::command().find_subcommand(name)
-        {
-            let rest = words.split_off(2);
-            words.extend(nodes::flags_first(command, rest));
-        }
-        Self::parse_from(words)
-    }
-
     pub(super) fn carry_out(self, inside: &'static [u8]) -> ExitCode {
         match self.command {
             None => self.page.options.run(serve::own(&self.page, &self.data, &self.listen, inside)),
@@ -316,28 +315,36 @@ impl Kvorum {
                 let show = serve::saved_run(&run, program.as_deref(), &page, inside);
                 exit_code(isolate(1, || page.options.run(show)))
             }
-            Some(Command::Class { listen, options, data }) => {
-                options.run(serve::class(listen, &options, &data, inside))
+            Some(Command::Class(args)) => args.options.run(serve::class(&args, inside)),
+            Some(Command::Dump { source, salvage: true, output, .. }) => {
+                exit_code(store::salvage(&source, &output))
             }
-            Some(Command::Dump { source, salvage: true, .. }) => exit_code(store::salvage(&source)),
-            Some(Command::Dump { source, token, .. }) => exit_code(store::dump(&source, &token)),
+            Some(Command::Dump { source, token, output, .. }) => {
+                exit_code(store::dump(&source, &token, &output))
+            }
             Some(Command::Load { url, file, token }) => {
                 exit_code(store::load(&url, file.as_deref(), &token))
             }
             Some(Command::Explain { logs, json }) => exit_code(explain::explain(logs, json)),
-            Some(Command::Practice(args)) => exit_code(practice::practice(&args)),
+            Some(Command::Practice { args, output }) => {
+                exit_code(output.redirect(|| practice::practice(&args)))
+            }
             Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
             Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),
-            Some(Command::Completions { shell }) => {
-                // The generator panics if its reader has left.
-                let mut script = Vec::new();
-                clap_complete::generate(shell, &mut Self::command(), "kvorum", &mut script);
-                print(format_args!("{}", String::from_utf8_lossy(&script)));
-                ExitCode::SUCCESS
+            Some(Command::Completions { shell, output }) => {
+                exit_code(output.redirect(|| Ok(print_completions(shell))))
             }
             Some(Command::Headless(command)) => command.carry_out(BinaryName::Kvorum, inside),
         }
     }
+}
+
+fn print_completions(shell: Shell) -> ExitCode {
+    // The generator would panic if it wrote directly to a closed pipe.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Kvorum::command(), "kvorum", &mut script);
+    print(format_args!("{}", String::from_utf8_lossy(&script)));
+    ExitCode::SUCCESS
 }
 
 impl Headless {
@@ -363,11 +370,18 @@ impl HeadlessCommand {
             _ if self.starts_processes() => None,
             Self::Run(_) | Self::Replay { .. } | Self::Export(_) | Self::Trace { .. } => Some(1),
             Self::Swarm { args, .. } if args.program.is_some() => Some(search::threads()),
-            Self::Swarm { .. } | Self::Import(_) | Self::Grade(_) | Self::Bench { .. } => None,
+            Self::Swarm { .. } | Self::Import(_) | Self::Grade { .. } | Self::Bench { .. } => None,
         }
     }
 
     fn carry_out(self, name: BinaryName, inside: &[u8]) -> ExitCode {
+        // This has to precede `isolate`, so that both the worker and its parent survive Ctrl-C.
+        if matches!(self, Self::Swarm { .. })
+            && let Err(error) = interrupt::catch()
+        {
+            return exit_code(Err(format!("Couldn't set up Ctrl-C: {error}")));
+        }
+
         exit_code(match self.javascript_threads() {
             Some(threads) => isolate(threads, || exit_code(self.carry_out_here(name, inside))),
             None => self.carry_out_here(name, inside),
@@ -376,17 +390,17 @@ impl HeadlessCommand {
 
     fn carry_out_here(self, name: BinaryName, inside: &[u8]) -> CommandResult {
         if self.starts_processes() {
-            platform::check_processes().map_err(|error| format!("error: {error}"))?;
+            platform::check_processes().map_err(|error| error.to_string())?;
         }
         match self {
             Self::Run(args) => run::run(&args),
             Self::Replay { run, program, end, json } => {
                 replay::replay(&run, program.as_deref(), end, json)
             }
-            Self::Export(args) => export::export(&args, inside),
+            Self::Export(args) => args.output.redirect(|| export::export(&args, inside)),
             Self::Import(args) => import::import(&args),
-            Self::Grade(arguments) => grade::grade(&arguments),
-            Self::Trace { file } => run::trace(&file),
+            Self::Grade { args, output } => output.redirect(|| grade::grade(&args)),
+            Self::Trace { file, output } => output.redirect(|| run::trace(&file)),
             Self::Swarm { args, output } => swarm::swarm(&args, output, name),
             Self::Bench { json } => Ok(bench::bench(json)),
         }

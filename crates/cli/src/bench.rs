@@ -10,33 +10,62 @@ use kvorum_raft::Rule;
 use kvorum_script::{Failure, Runner, spin};
 use kvorum_search::{Finding, Search};
 use kvorum_sim::check::Run;
-use serde_json::json;
+use kvorum_sim::counts::grouped;
+use serde_json::{Value, json};
 
-use super::output::say;
+use super::output::{note, report_error, say};
 
-/// Measures, and prints the results as one JSON object or as lines.
+/// Runs the benchmarks and prints their results.
 pub(super) fn bench(json: bool) -> ExitCode {
-    let measured = events_per_second().and_then(|events| {
-        Ok(json!({
-            "events_per_second_native": events.round(),
-            "swarm_cluster_seconds_per_second": swarm()?.round(),
-            "search_events_longest": searches(),
-            "link_chars_10min": link()?,
-        }))
-    });
-    match measured {
-        Ok(numbers) if json => say!("{numbers}"),
-        Ok(numbers) => {
-            for (name, number) in numbers.as_object().into_iter().flatten() {
-                say!("{name}: {number}");
-            }
-        }
-        Err(why) => {
-            eprintln!("{why}");
+    match Measurements::take() {
+        Ok(measurements) if json => say!("{}", measurements.to_json()),
+        Ok(measurements) => say!("{}", measurements.to_text()),
+        Err(error) => {
+            report_error(error);
             return ExitCode::FAILURE;
         }
     }
     ExitCode::SUCCESS
+}
+
+struct Measurements {
+    events_per_second: f64,
+    cluster_seconds_per_second: f64,
+    longest_search_events: u64,
+    link_length: usize,
+}
+
+impl Measurements {
+    fn take() -> Result<Self, String> {
+        Ok(Self {
+            events_per_second: events_per_second()?.round(),
+            cluster_seconds_per_second: swarm()?.round(),
+            longest_search_events: searches(),
+            link_length: link()?,
+        })
+    }
+
+    fn to_json(&self) -> Value {
+        json!({
+            "events_per_second_native": self.events_per_second,
+            "swarm_cluster_seconds_per_second": self.cluster_seconds_per_second,
+            "search_events_longest": self.longest_search_events,
+            "link_chars_10min": self.link_length,
+        })
+    }
+
+    fn to_text(&self) -> String {
+        format!(
+            "This machine simulates a busy cluster at {} events per second.\n\
+             On one core, a search covers {} seconds of cluster time per second.\n\
+             Finding a counterexample for the hardest rule takes a median of {} events.\n\
+             A link to a ten-minute run is {} characters long.",
+            grouped(self.events_per_second as u64),
+            grouped(self.cluster_seconds_per_second as u64),
+            grouped(self.longest_search_events),
+            grouped(self.link_length as u64)
+        )
+    }
 }
 
 /// Events per second of a busy cluster, with the judges checking each event.
@@ -83,8 +112,10 @@ fn searches() -> u64 {
         let mut events: Vec<u64> =
             (0..5).map(|round| events_until_found(rule, round * 100_000)).collect();
         events.sort_unstable();
-        eprintln!("without {rule}: found counterexamples after {events:?} events");
-        events.get(2).copied().unwrap_or_default()
+
+        let median = events[events.len() / 2];
+        note!("Finding a counterexample for {rule} took a median of {} events.", grouped(median));
+        median
     };
     Rule::TABLE.iter().map(|about| median(about.rule)).max().unwrap_or_default()
 }
@@ -132,4 +163,33 @@ fn link() -> Result<usize, String> {
         playground.apply(input).map_err(|problem| problem.to_string())?;
     }
     Ok(playground.bookmark().to_fragment().len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_names_each_unit_and_the_json_keeps_its_keys() {
+        let measurements = Measurements {
+            events_per_second: 2_500_000.0,
+            cluster_seconds_per_second: 4_000.0,
+            longest_search_events: 90_000,
+            link_length: 700,
+        };
+
+        let text = measurements.to_text();
+        for amount in ["2,500,000 events per", "4,000 seconds", "90,000 events.", "700 characters"]
+        {
+            assert!(text.contains(amount), "{text}");
+        }
+
+        let released_json = json!({
+            "events_per_second_native": 2_500_000.0,
+            "swarm_cluster_seconds_per_second": 4_000.0,
+            "search_events_longest": 90_000,
+            "link_chars_10min": 700,
+        });
+        assert_eq!(measurements.to_json(), released_json);
+    }
 }

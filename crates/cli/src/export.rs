@@ -11,8 +11,9 @@ use kvorum_process::platform;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::storyboard::storyboard;
 
-use super::output::print;
+use super::output::{note, print};
 use super::output_file::OutputOption;
+use super::redirect::OutputArgs;
 use super::replay::{OpenedRun, difference, open};
 use super::{CommandResult, handout};
 
@@ -56,8 +57,10 @@ pub(super) struct ExportArgs {
     /// Write the output to this folder instead of printing it
     ///
     /// The `jepsen` format creates one file per key.
-    #[arg(long, value_name = "FOLDER")]
+    #[arg(long, value_name = "FOLDER", conflicts_with = "output")]
     into: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) output: OutputArgs,
     /// Export the release build of the app in this folder instead of the built-in copy
     ///
     /// This option applies only to the `page` format.
@@ -82,10 +85,11 @@ fn read_format(name: &str) -> Result<ExportFormat, String> {
 
 /// Prints the export, or writes it into a folder.
 pub(super) fn export(args: &ExportArgs, inside: &[u8]) -> CommandResult {
+    let is_printed = args.into.is_none() && args.output.file().is_none();
     let text = match (args.format, args.run.as_deref()) {
-        (Output::Page, _) if args.into.is_none() && io::stdout().is_terminal() => {
+        (Output::Page, _) if is_printed && io::stdout().is_terminal() => {
             return Err(
-                "The app is too large to print. Add `> kvorum.html` to save it.".to_string()
+                "The app is too large to print. Add `--output kvorum.html` to save it.".to_string()
             );
         }
         (Output::Page, source) => handout::write(source, args.end, args.page.as_deref(), inside)?,
@@ -95,7 +99,7 @@ pub(super) fn export(args: &ExportArgs, inside: &[u8]) -> CommandResult {
         (Output::Run(form), Some(run)) => match open(run, args.end)? {
             OpenedRun::Run(playground) => {
                 if let Some(warning) = difference(&playground) {
-                    eprintln!("{warning}");
+                    note!("{warning}");
                 }
                 write(form, &*playground)?
             }

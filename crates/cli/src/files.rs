@@ -1,6 +1,7 @@
 //! Reads the files named on the command line, and chooses those for recordings.
 
 use std::borrow::Cow;
+use std::env;
 use std::fmt::Display;
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -13,6 +14,7 @@ use kvorum_script::text::{Encoding, decode};
 use kvorum_sim::program::{Source, engine};
 use kvorum_trace::trace::{self, MAX_TRACE_BYTES};
 
+use super::output::note;
 use super::slips::FileKind;
 
 /// The limit of every text except a log. The longest is a run with its trace.
@@ -77,7 +79,7 @@ pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String, Strin
     let (text, encoding) = decode(&bytes);
     if encoding == Encoding::Windows {
         let name = file.display();
-        eprintln!(
+        note!(
             "{name}: this file is not UTF-8, so it was read as Windows-1252. If any characters \
              look wrong, save the file as UTF-8."
         );
@@ -136,4 +138,10 @@ pub(super) fn name_for(text: &str, stem: &str, extension: &str) -> PathBuf {
     let mut names = [format!("{stem}.{extension}")].into_iter().chain(later).map(PathBuf::from);
     let has_text = |file: &Path| fs::read(file).is_ok_and(|bytes| bytes == text.as_bytes());
     names.find(|file| !file.exists() || has_text(file)).unwrap_or_default()
+}
+
+/// Looks for a program in the folders of the `PATH` environment variable.
+pub(super) fn find_on_path(name: impl AsRef<Path>) -> Option<PathBuf> {
+    let folders = env::var_os("PATH")?;
+    env::split_paths(&folders).map(|folder| folder.join(&name)).find(|program| program.is_file())
 }

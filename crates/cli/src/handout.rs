@@ -26,7 +26,7 @@ pub(super) fn write(
     };
     let packed =
         serve::site(folder, inside).and_then(|site| pack(|name| site.file(name), &content));
-    packed.map_err(|error| format!("error: {error:#}"))
+    packed.map_err(|error| format!("{error:#}"))
 }
 
 fn content(source: &str, end: bool) -> Result<Content, String> {

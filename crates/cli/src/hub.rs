@@ -10,6 +10,7 @@ use kvorum_process::platform;
 use kvorum_server::Audience;
 
 use super::output::inform;
+use super::ports::{PortFlag, listen};
 use super::real::{SaveTarget, etcd};
 use super::serve;
 
@@ -91,8 +92,7 @@ impl Arguments {
             None => (Ipv4Addr::LOCALHOST, 8081).into(),
             Some(_) => (Ipv4Addr::UNSPECIFIED, 8080).into(),
         });
-        let other = SocketAddr::new(address.ip(), serve::other_than(address.port()));
-        let listener = serve::listen(address, &format!("--listen {other}")).await?;
+        let listener = listen(address, PortFlag::Listen).await?;
         if let Some(config) = &config {
             let site = serve::site(self.of_etcd.page.as_deref(), inside)?;
             let cluster = etcd::started(config, &listener).await?;

@@ -3,14 +3,13 @@
 //! must be stopped.
 
 use std::env;
-use std::io::{self, Write};
 use std::process::ExitCode;
 
 use kvorum_process::interrupt;
 use kvorum_process::supervisor::Process;
 use kvorum_process::worker::{self, Breach, Limits, watchdog};
 
-use super::output::Progress;
+use super::output::{Progress, report_error};
 use super::{CommandResult, EXIT_ERROR};
 
 /// Starts a worker and waits for it; in that worker, calls `command`, which may use so many
@@ -38,6 +37,5 @@ pub(super) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> Com
 fn report_breach(breach: Breach) {
     // Erases the progress line.
     drop(Progress::begin());
-    // The worker must exit even if stderr is closed.
-    let _ = writeln!(io::stderr(), "{breach}");
+    report_error(breach);
 }

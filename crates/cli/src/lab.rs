@@ -9,7 +9,7 @@ use kvorum_go::{MAX_MODULE_BYTES, Module};
 use kvorum_lab::{BuiltModule, Lab, Survey};
 use kvorum_sim::program::module::{ModuleRef, Part};
 
-use crate::output::Progress;
+use crate::output::{Progress, note};
 
 const NO_HOOKS: &str = "Kvorum can't instrument this code, so failures may be reported without \
     line numbers";
@@ -83,7 +83,7 @@ impl LoadedLab {
             progress.say(format_args!("building {}", lab.package().display()));
             let BuiltModule { module, has_hooks } = kvorum_lab::build(&lab)?;
             if !has_hooks {
-                eprintln!("note: {NO_HOOKS}");
+                note!("note: {NO_HOOKS}");
             }
             module
         } else {

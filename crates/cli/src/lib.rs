@@ -25,6 +25,7 @@
 
 mod arguments;
 mod bench;
+mod command_line;
 mod explain;
 mod export;
 mod files;
@@ -40,16 +41,20 @@ mod leader_changes;
 mod other_program;
 mod output;
 mod output_file;
+mod ports;
 mod practice;
 mod real;
+mod redirect;
 mod replay;
 mod run;
 mod saved_modules;
 mod search;
 mod serve;
+mod shutdown;
 mod slips;
 mod store;
 mod storm;
+mod suggestion;
 mod swarm;
 mod test;
 mod watch;
@@ -65,7 +70,7 @@ use kvorum_process::platform;
 use kvorum_process::worker::watchdog::WatchedEngine;
 use kvorum_sim::program::install;
 
-use self::arguments::{Headless, Kvorum};
+use self::arguments::Headless;
 
 /// The exit status of a command that could not be carried out.
 const EXIT_ERROR: u8 = 2;
@@ -76,7 +81,7 @@ type CommandResult = Result<ExitCode, String>;
 /// Prints the message of a command that could not be carried out.
 fn exit_code(result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|why| {
-        output::try_print_error(format_args!("{why}"));
+        output::report_error(why);
         ExitCode::from(EXIT_ERROR)
     })
 }
@@ -116,11 +121,12 @@ impl BinaryName {
 /// none.
 pub fn main(name: BinaryName, inside: &'static [u8]) -> ExitCode {
     install(&WatchedEngine(JavaScript));
-    platform::run_main(|| match name {
-        BinaryName::Kvorum => Kvorum::from_command_line().carry_out(inside),
+    let status = platform::run_main(|| match name {
+        BinaryName::Kvorum => command_line::parse().carry_out(inside),
         BinaryName::Headless => Headless::parse().carry_out(inside),
         BinaryName::Hub => hub::Arguments::parse().carry_out(inside),
-    })
+    });
+    exit_code(output::finish().map(|()| status))
 }
 
 #[cfg(test)]
@@ -128,6 +134,7 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
+    use crate::arguments::Kvorum;
 
     #[test]
     fn a_link_to_the_program_has_the_earlier_arguments() {

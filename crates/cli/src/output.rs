@@ -1,15 +1,26 @@
-//! Terminal output. When the reader closes the pipe (`| head`), most commands exit quietly, but a
-//! server keeps running.
+//! Prints to standard output and standard error.
+//!
+//! Printing never stops a command. If the reader closes the pipe, as `head` does, the command still
+//! finishes its work, saves its files, and exits with its real status.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
 use std::fmt::{Arguments, Display};
 use std::io::{self, ErrorKind, IsTerminal, Write};
-use std::{env, process};
+use std::sync::OnceLock;
 
 use anstream::{AutoStream, ColorChoice};
 use clap::builder::styling::{AnsiColor, Style};
 
-/// Like `println!`, but exits instead of panicking when stdout is closed.
+/// The first error from writing to standard output. Nothing more is written after it.
+static STDOUT_ERROR: OnceLock<io::Error> = OnceLock::new();
+
+thread_local! {
+    /// The text printed so far, while [`capture`] is running.
+    static CAPTURED: RefCell<Option<String>> = const { RefCell::new(None) };
+}
+
+/// Like `println!`, but leaves it to [`finish`] to report a failed write.
 macro_rules! say {
     ($($words:tt)*) => { $crate::output::print(format_args!("{}\n", format_args!($($words)*))) };
 }
@@ -21,6 +32,12 @@ macro_rules! inform {
 }
 pub(super) use inform;
 
+/// Like `eprintln!`, but doesn't panic when standard error is closed.
+macro_rules! note {
+    ($($words:tt)*) => { $crate::output::try_print_error(format_args!($($words)*)) };
+}
+pub(super) use note;
+
 pub(super) fn try_print_line(line: Arguments<'_>) {
     let _ = writeln!(AutoStream::auto(io::stdout()), "{line}");
 }
@@ -30,15 +47,48 @@ pub(super) fn try_print_error(line: Arguments<'_>) {
     let _ = writeln!(io::stderr(), "{line}");
 }
 
-/// Like `print!`, but exits instead of panicking when stdout is closed.
+/// Prints an error in the form that all commands share with the argument parser.
+pub(super) fn report_error(error: impl Display) {
+    // With `#`, an `anyhow::Error` includes its causes.
+    note!("error: {error:#}");
+}
+
+/// Like `print!`, but leaves it to [`finish`] to report a failed write.
 pub(super) fn print(text: Arguments<'_>) {
-    match io::stdout().write_fmt(text) {
-        Err(error) if error.kind() == ErrorKind::BrokenPipe => process::exit(0),
-        Err(error) => {
-            try_print_error(format_args!("Couldn't write the output: {error}"));
-            process::exit(super::EXIT_ERROR.into())
+    let text = text.to_string();
+    CAPTURED.with_borrow_mut(|captured| match captured {
+        Some(captured) => captured.push_str(&text),
+        None => write_to_stdout(&text),
+    });
+}
+
+fn write_to_stdout(text: &str) {
+    if STDOUT_ERROR.get().is_some() {
+        return;
+    }
+
+    let mut stdout = io::stdout().lock();
+    if let Err(error) = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
+        STDOUT_ERROR.get_or_init(|| error);
+    }
+}
+
+/// Runs `work` and returns its result, along with the text that it would have printed to standard
+/// output from this thread.
+pub(super) fn capture<T>(work: impl FnOnce() -> T) -> (T, String) {
+    CAPTURED.set(Some(String::new()));
+    let result = work();
+    (result, CAPTURED.take().unwrap_or_default())
+}
+
+/// Fails if any output was lost, for example because the disk is full. A closed pipe doesn't count,
+/// because it means that the reader has seen enough.
+pub(super) fn finish() -> Result<(), String> {
+    match STDOUT_ERROR.get() {
+        Some(error) if error.kind() != ErrorKind::BrokenPipe => {
+            Err(format!("Couldn't write the output: {error}"))
         }
-        Ok(()) => {}
+        _ => Ok(()),
     }
 }
 
@@ -54,7 +104,8 @@ pub(super) fn bad(word: &str) -> impl Display {
 
 /// Colors a word, unless the output is no terminal or `NO_COLOR` is set.
 fn colored(word: &str, color: AnsiColor) -> impl Display {
-    let is_plain = AutoStream::choice(&io::stdout()) == ColorChoice::Never;
+    let is_captured = CAPTURED.with_borrow(Option::is_some);
+    let is_plain = is_captured || AutoStream::choice(&io::stdout()) == ColorChoice::Never;
     let style = if is_plain { Style::new() } else { color.on_default().bold() };
     format!("{style}{word}{style:#}")
 }
@@ -63,28 +114,6 @@ fn colored(word: &str, color: AnsiColor) -> impl Display {
 pub(super) fn quoted(text: &str) -> Cow<'_, str> {
     // Only a NUL can't be quoted, and no argument contains one.
     shlex::try_quote(text).unwrap_or(text.into())
-}
-
-/// The command line of this process, with these flags set to other values, or left out.
-pub(super) fn command_with(flags: &[(&str, Option<u64>)]) -> String {
-    let mut words: Vec<_> =
-        env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
-    for (flag, value) in flags {
-        // After `--`, a flag would go to the nodes' program.
-        let mut end = words.iter().position(|word| word == "--").unwrap_or(words.len());
-        let mut place = end;
-        while let Some(at) =
-            words[..end].iter().rposition(|word| word.split('=').next() == Some(flag))
-        {
-            end -= words.drain(at..end.min(at + if words[at] == *flag { 2 } else { 1 })).len();
-            place = at;
-        }
-        words.splice(
-            place..place,
-            value.iter().flat_map(|number| [(*flag).to_owned(), number.to_string()]),
-        );
-    }
-    words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
 }
 
 /// A progress line on stderr. It is shown only on a terminal, and erased when dropped.
@@ -104,7 +133,7 @@ impl Progress {
 
     pub(super) fn say(&self, line: Arguments<'_>) {
         if self.is_shown {
-            eprint!("\r{:70}\r{line}", "");
+            let _ = write!(io::stderr(), "\r{:70}\r{line}", "");
         }
     }
 }

@@ -22,6 +22,7 @@ pub(super) enum OutputOption {
     Save,
     Junit,
     Into,
+    Output,
 }
 
 impl OutputOption {
@@ -38,23 +39,35 @@ impl OutputOption {
         }
         let failed = |error| self.failure(file, &error);
         let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
-        if let Some(why) = self.foreign_contents(&target).map_err(failed)? {
-            return Err(self.refusal(file, &format!("won't be overwritten because {why}")));
-        }
+        self.check_contents(file, |text| match self {
+            Self::Save if !files::is_recording(text) => Err("it isn't a saved run or trace"),
+            Self::Junit if !is_junit_report(text) => Err("it isn't a JUnit report"),
+            _ => Ok(()),
+        })?;
         draft_for(&target).map(drop).map_err(failed)
     }
 
-    /// Returns the reason to keep a file that isn't an earlier result. Comparing it with the inputs
-    /// isn't enough, because a program can read files that its command doesn't name, and in
-    /// `--junit *.js`, the shell passes the first source file to the option.
-    fn foreign_contents(self, file: &Path) -> io::Result<Option<&'static str>> {
-        let (is_result, why): (fn(&str) -> bool, _) = match self {
-            Self::Save if file.exists() => (files::is_recording, "it isn't a saved run or trace"),
-            Self::Junit if file.exists() => (is_junit_report, "it isn't a JUnit report"),
-            _ => return Ok(None),
-        };
-        let text = files::beginning(file)?;
-        Ok((!text.trim().is_empty() && !is_result(&text)).then_some(why))
+    /// Passes the beginning of a nonempty file to `inspect`, which can return a reason to keep it.
+    ///
+    /// Comparing the file with the inputs isn't enough. A program can read files that its command
+    /// doesn't name, and in `--junit *.js`, the shell passes the first source file to the option.
+    pub(super) fn check_contents(
+        self,
+        file: &Path,
+        inspect: impl FnOnce(&str) -> Result<(), &'static str>,
+    ) -> Result<(), String> {
+        let failed = |error| self.failure(file, &error);
+        let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
+        if !target.exists() {
+            return Ok(());
+        }
+
+        let text = files::beginning(&target).map_err(failed)?;
+        if text.trim().is_empty() {
+            return Ok(());
+        }
+        inspect(&text)
+            .map_err(|why| self.refusal(file, &format!("won't be overwritten because {why}")))
     }
 
     /// Refuses the file of another option, although neither may exist yet.
@@ -93,6 +106,7 @@ impl OutputOption {
             Self::Save => "file for --save",
             Self::Junit => "file for --junit",
             Self::Into => "folder for --into",
+            Self::Output => "file for --output",
         };
         format!("{} {why}. Choose another {other}.", file.display())
     }

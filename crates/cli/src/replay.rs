@@ -21,7 +21,7 @@ use kvorum_trace::readers::is_trace;
 use kvorum_trace::simulated::embedded_trace;
 use serde_json::{Value, json};
 
-use super::output::{print, say};
+use super::output::{note, print, say};
 use super::wrong_step::{ExplainedStep, lines_in_words, with_explanation};
 use super::{CommandResult, files, judgments, leader_changes, other_program, saved_modules};
 
@@ -85,7 +85,7 @@ pub(super) fn open(run: &str, end: bool) -> Result<OpenedRun, String> {
     let archive = read(run, &text)?;
     if let Err(why) = saved_modules::load(&archive) {
         let trace = embedded_trace(&text).ok_or_else(|| failed(&why))?;
-        eprintln!("{}. Opening the run as a trace instead.", failed(&why));
+        note!("{}. Opening the run as a trace instead.", failed(&why));
         let trace = Observation::of_file(&trace).map_err(|why| failed(&why))?;
         return Ok(of_trace(trace.at_end()));
     }
@@ -114,7 +114,7 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
             let why = format!("this is not a link, a saved run, or a valid script: {why}");
             return Err(failed(&why));
         }
-        Err(why) => eprintln!("{run}: {why}"),
+        Err(why) => note!("{run}: {why}"),
     }
     Ok(Bookmark::of(&runner).into())
 }

@@ -12,11 +12,11 @@ use kvorum_process::nodes::NodeCommand;
 use kvorum_process::ticks::{self, ProcessEngine};
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_script::{Runner, Verbosity, has_program};
-use kvorum_sim::check::Property;
+use kvorum_sim::check::{Property, Violation};
 use serde_json::{Value, json};
 
 use super::files::{self, program};
-use super::output::{bad, good, say};
+use super::output::{bad, good, note, report_error, say};
 use super::output_file::{OutputOption, inputs_of_command};
 use super::real::{SaveTarget, etcd, nodes};
 use super::serve::run_blocking;
@@ -123,7 +123,12 @@ fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
                  script, or leave out `--on`."
             ));
         }
-        unread += usize::from(text.is_err());
+        let is_readable = text.is_ok();
+        if let Err(why) = &text {
+            report_error(format_args!("{}: {why}", file.display()));
+            unread += 1;
+        }
+
         let result =
             text.and_then(|text| execute(&text, &mut runner, verbosity, program.is_some()));
         let check_protocol = || {
@@ -136,13 +141,10 @@ fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
         let link = args.link.then(|| link(&runner));
         if args.json {
             say!("{}", report(file, &runner, &story, result.as_ref().err(), link));
-        } else {
+        } else if is_readable {
             say!("{}", file.display());
             print_story(&runner, &story);
-            match result {
-                Ok(()) => say!("  {}: ended at {}", good("ok"), runner.now()),
-                Err(why) => say!("  {}: {}: {why}", bad("FAILED"), file.display()),
-            }
+            print_outcome(file, &runner, &result);
             if let Some(link) = &link {
                 say!("  {link}");
             }
@@ -168,10 +170,26 @@ fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
     Ok(judgments::scripts_status(failed, unread))
 }
 
-/// Prints the story of a run, then its wrong step and its undecided judgment, if any.
+fn print_outcome(file: &Path, runner: &Runner, result: &Result<(), String>) {
+    if let Err(why) = result {
+        say!("  {}: {}: {why}", bad("FAILED"), file.display());
+        return;
+    }
+
+    say!("  {}: ended at {}", good("ok"), runner.now());
+    // Many scripts cause a violation on purpose, so only their expectations decide the outcome.
+    if runner.violations().next().is_some() {
+        say!("  note: A violation fails a script only if you check for it with `expect holds`.");
+    }
+}
+
+/// Prints the story of a run, followed by everything that the checkers found.
 fn print_story(runner: &Runner, story: &[String]) {
     for line in story {
         say!("  {line}");
+    }
+    for (at, violation) in runner.violations() {
+        say!("  {} at {at}: {violation}", bad("violation"));
     }
     if let Some(step) = wrong_step(runner) {
         for line in step.to_text().lines() {
@@ -260,6 +278,7 @@ fn report(
         "events": cluster.events(),
         "digest": cluster.digest().to_string(),
         "violation": runner.run().violation().map(|(_, violation)| violation.to_string()),
+        "violations": Vec::from_iter(runner.violations().map(violation_to_json)),
         "wrong_step": wrong_step(runner).as_ref().map(ExplainedStep::to_json),
         "judgments": judgments::to_json(&runner.run().judgments()),
         "story": story,
@@ -268,6 +287,14 @@ fn report(
         report["link"] = json!(link);
     }
     report
+}
+
+fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
+    json!({
+        "property": violation.property.name(),
+        "at_us": at.as_micros(),
+        "how": violation.to_string(),
+    })
 }
 
 /// Prints every event of a script.
@@ -279,7 +306,7 @@ pub(super) fn trace(file: &Path) -> CommandResult {
         say!("{line}");
     }
     if let Err(why) = &result {
-        eprintln!("{}: {why}", file.display());
+        note!("{}: {why}", file.display());
     }
     Ok(judgments::exit_status(result.is_err(), false))
 }

@@ -160,7 +160,7 @@ impl Plan {
     }
 }
 
-/// A shrunk run keeps the engine alive, and printing may exit without dropping it.
+/// A shrunk run keeps the engine alive, so its processes have to be stopped explicitly.
 impl Drop for Plan {
     fn drop(&mut self) {
         if let Some(engine) = &self.engine {

@@ -3,7 +3,6 @@
 #![warn(clippy::print_stdout, clippy::print_stderr)]
 
 use std::env;
-use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -11,6 +10,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
 use clap::Args;
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use kvorum_playground::{Chain, Input, ViewSource};
 use kvorum_process::etcd::Endpoints;
 use kvorum_process::live::LiveStore;
@@ -21,15 +21,15 @@ use kvorum_server::{Audience, ClassOptions, DataFolder, Listeners, Site, Token, 
 use kvorum_sim::program::module::Part;
 use kvorum_trace::Observation;
 use kvorum_trace::trace::System;
-use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 
-use super::output::{inform, quoted, try_print_error};
+use super::output::{inform, note};
+use super::ports::{PortFlag, listen};
 use super::real::{etcd, nodes};
 use super::replay::{self, OpenedRun};
 use super::store::ListenArgs;
 use super::watch::{self, WatchedLab};
-use super::{exit_code, lab, other_program, saved_modules, storm};
+use super::{exit_code, lab, other_program, saved_modules, shutdown, storm};
 
 /// The options that all serving commands share.
 #[derive(Args)]
@@ -56,8 +56,18 @@ impl Options {
 #[derive(Args)]
 pub(super) struct DataArgs {
     /// Store the cluster's data in this folder so that it survives a restart
-    #[arg(long, value_name = "FOLDER")]
+    #[arg(long, value_name = "FOLDER", value_parser = data_folder_parser())]
     pub(super) data: Option<PathBuf>,
+}
+
+fn data_folder_parser() -> impl TypedValueParser<Value = PathBuf> {
+    PathBufValueParser::new().try_map(|path| {
+        if path.is_file() {
+            return Err("this is a file, but Kvorum keeps its data in a folder. Name a new or \
+                existing folder, as in `--data my-store`.");
+        }
+        Ok(path)
+    })
 }
 
 impl DataArgs {
@@ -69,7 +79,7 @@ impl DataArgs {
                 // Only now can the replay be compared with its digest.
                 Ok(()) => drop(DataFolder::read(path)?),
                 Err(why) => {
-                    try_print_error(format_args!("The cluster can't serve requests: {why}."))
+                    note!("The cluster can't serve requests: {why}.")
                 }
             }
         }
@@ -97,6 +107,20 @@ pub(super) struct PageArgs {
 }
 
 #[derive(Args)]
+pub(super) struct ClassCommand {
+    /// The address to listen on
+    #[arg(long, value_name = "ADDRESS", default_value = "0.0.0.0:8080")]
+    listen: SocketAddr,
+    /// The port to listen on, which overrides the one in `--listen`
+    #[arg(long)]
+    port: Option<u16>,
+    #[command(flatten)]
+    pub(super) options: Options,
+    #[command(flatten)]
+    data: DataArgs,
+}
+
+#[derive(Args)]
 pub(super) struct EtcdCommand {
     /// The number of nodes in a new cluster
     #[arg(default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=9))]
@@ -107,7 +131,7 @@ pub(super) struct EtcdCommand {
     ///
     /// The default is ~/.local/share/kvorum/etcd, or $XDG_DATA_HOME/kvorum/etcd if that environment
     /// variable is set.
-    #[arg(long, value_name = "FOLDER")]
+    #[arg(long, value_name = "FOLDER", value_parser = data_folder_parser())]
     data: Option<PathBuf>,
     #[command(flatten)]
     pub(super) page: PageArgs,
@@ -134,7 +158,7 @@ pub(super) struct NodesCommand {
     /// Store the nodes' data in this folder so that it's still there the next time you start Kvorum
     ///
     /// By default, the nodes use temporary folders.
-    #[arg(long, value_name = "FOLDER")]
+    #[arg(long, value_name = "FOLDER", value_parser = data_folder_parser())]
     data: Option<PathBuf>,
     #[command(flatten)]
     pub(super) page: PageArgs,
@@ -150,7 +174,7 @@ pub(super) fn runtime() -> Result<Runtime> {
 /// Runs `work` on a new runtime, and prints its error, if any.
 pub(super) fn run_blocking(work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
     let result = runtime().and_then(|runtime| runtime.block_on(work));
-    exit_code(result.map_err(|error| format!("error: {error:#}")))
+    exit_code(result.map_err(|error| format!("{error:#}")))
 }
 
 /// Like [`run_blocking`]. With `with_parent`, stops early when the parent process exits.
@@ -188,23 +212,6 @@ pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
     }
 }
 
-/// Binds to an address. `another` is the command that the error suggests instead.
-pub(super) async fn listen(address: SocketAddr, another: &str) -> Result<TcpListener> {
-    kvorum_server::bind(address).await.map_err(|error| match error.kind() {
-        ErrorKind::AddrInUse => anyhow!(
-            "Port {} is in use by another program, possibly another instance of Kvorum. Try a \
-             different port: {another}",
-            address.port()
-        ),
-        _ => anyhow!("Couldn't listen on {address}: {error}. Try another address: {another}"),
-    })
-}
-
-/// A port to suggest when this one is taken.
-pub(super) const fn other_than(port: u16) -> u16 {
-    if port == 8090 { 8080 } else { 8090 }
-}
-
 /// Opens an address in the user's browser, where there is one.
 fn open(address: &str, options: &Options) {
     if options.no_open {
@@ -226,7 +233,7 @@ pub(super) async fn own(
     inside: &[u8],
 ) -> Result<ExitCode> {
     let folder = data.open()?;
-    let server = PageServer::bind_store("kvorum", args, listen, inside).await?;
+    let server = PageServer::bind_store(args, listen, inside).await?;
     inform!("Kvorum runs at {}", server.address);
     inform!("To set a key, run: curl \"{}/set?key=myKey&value=myValue\"", server.address);
     data.announce(folder.as_ref());
@@ -235,16 +242,15 @@ pub(super) async fn own(
 }
 
 /// `kvorum class`: one cluster that a class shares.
-pub(super) async fn class(
-    address: SocketAddr,
-    options: &Options,
-    data: &DataArgs,
-    inside: &[u8],
-) -> Result<ExitCode> {
+pub(super) async fn class(args: &ClassCommand, inside: &[u8]) -> Result<ExitCode> {
+    let ClassCommand { options, data, .. } = args;
     let folder = data.open()?;
     let site = site(options.page.as_deref(), inside)?;
-    let other = SocketAddr::new(address.ip(), other_than(address.port()));
-    let listener = listen(address, &format!("kvorum class --listen {other}")).await?;
+    let listener = match args.port {
+        Some(port) => listen((args.listen.ip(), port).into(), PortFlag::Port).await?,
+        None => listen(args.listen, PortFlag::Listen).await?,
+    };
+
     let listens = listener.local_addr()?;
     let token = token(folder.as_ref())?;
     data.announce(folder.as_ref());
@@ -301,35 +307,23 @@ struct PageServer<'a> {
 }
 
 impl<'a> PageServer<'a> {
-    /// `command` is what the user has typed, without the port.
-    async fn bind(command: &str, args: &'a PageArgs, inside: &[u8]) -> Result<Self> {
-        Self::bind_port(command, args.port, &args.options, inside).await
+    async fn bind(args: &'a PageArgs, inside: &[u8]) -> Result<Self> {
+        Self::bind_port(args.port, &args.options, inside).await
     }
 
     /// A server of a store, which other machines may use, and which ends gracefully.
-    async fn bind_store(
-        command: &str,
-        args: &'a PageArgs,
-        listen: &ListenArgs,
-        inside: &[u8],
-    ) -> Result<Self> {
+    async fn bind_store(args: &'a PageArgs, listen: &ListenArgs, inside: &[u8]) -> Result<Self> {
         let store = listen.bind().await?;
         let port = listen.page_port(args.port);
-        let mut server = Self::bind_port(command, port, &args.options, inside).await?;
+        let mut server = Self::bind_port(port, &args.options, inside).await?;
         server.listeners.store = store;
-        server.listeners.stop = Box::pin(platform::termination()?);
+        server.listeners.stop = Box::pin(shutdown::requested()?);
         Ok(server)
     }
 
-    async fn bind_port(
-        command: &str,
-        port: u16,
-        options: &'a Options,
-        inside: &[u8],
-    ) -> Result<Self> {
+    async fn bind_port(port: u16, options: &'a Options, inside: &[u8]) -> Result<Self> {
         let site = site(options.page.as_deref(), inside)?;
-        let another = format!("{command} --port {}", other_than(port));
-        let listener = listen((Ipv4Addr::LOCALHOST, port).into(), &another).await?;
+        let listener = listen((Ipv4Addr::LOCALHOST, port).into(), PortFlag::Port).await?;
         let address = format!("http://localhost:{}", listener.local_addr()?.port());
         Ok(Self { site, listeners: listener.into(), address, options })
     }
@@ -381,8 +375,7 @@ pub(super) async fn saved_run(
         OpenedRun::Run(playground) => ("run", Some(playground.bookmark().to_fragment())),
         OpenedRun::Trace(trace) => ("trace", at_first_violation(*trace).to_fragment()),
     };
-    let mut server =
-        PageServer::bind(&format!("kvorum open {}", quoted(run)), args, inside).await?;
+    let mut server = PageServer::bind(args, inside).await?;
     let address = &mut server.address;
     if let Some(fragment) = fragment {
         server.site = server.site.with_link(RUN_PATH, &fragment);
@@ -414,7 +407,7 @@ pub(super) async fn etcd(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> 
     let (members, settings) = (args.members, args.settings.for_storm(&args.storm));
     let config = etcd::EtcdConfig { program: etcd::program()?, data, members, settings };
     let plan = args.storm.plan(System::Etcd, !settings.new)?;
-    let server = PageServer::bind_store("kvorum etcd", &args.page, &args.listen, inside).await?;
+    let server = PageServer::bind_store(&args.page, &args.listen, inside).await?;
     let cluster = etcd::started(&config, &server.listeners.page).await?;
     storm::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
 }
@@ -422,8 +415,7 @@ pub(super) async fn etcd(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> 
 /// `kvorum etcd --endpoints`: a cluster that exists.
 async fn endpoints(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
     let etcd::EndpointArgs { endpoints, write, credentials } = &args.existing;
-    let command = format!("kvorum etcd --endpoints {}", endpoints.join(","));
-    let server = PageServer::bind_store(&command, &args.page, &args.listen, inside).await?;
+    let server = PageServer::bind_store(&args.page, &args.listen, inside).await?;
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
     inform!("Kvorum shows the cluster at {}", server.address);
     for line in cluster.introduction() {
@@ -447,7 +439,7 @@ pub(super) async fn nodes(args: &NodesCommand, inside: &[u8]) -> Result<ExitCode
     platform::check_processes()?;
     let program = NodeCommand::new(&args.command)?;
     let plan = args.storm.plan(System::Program, args.data.is_some())?;
-    let server = PageServer::bind(&format!("kvorum nodes {program}"), &args.page, inside).await?;
+    let server = PageServer::bind(&args.page, inside).await?;
     let scratch = Scratch::new()?;
     let data = args.data.as_deref().unwrap_or(scratch.path());
     let cluster = nodes::started(&program, &args.setup, data).await?;
@@ -464,8 +456,7 @@ pub(super) async fn nodes(args: &NodesCommand, inside: &[u8]) -> Result<ExitCode
 async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Result<ExitCode> {
     watch::check_flags(&args.setup, args.data.is_some(), &args.storm)?;
     let name = target.to_string_lossy();
-    let command = format!("kvorum nodes {}", quoted(&name));
-    let mut server = PageServer::bind(&command, &args.page, inside).await?;
+    let mut server = PageServer::bind(&args.page, inside).await?;
     let lab = WatchedLab::open(target, args.part, &args.setup)?;
     inform!("{name} runs in simulated time, as {}, at {}", lab.program.part, server.address);
     if lab.program.part.serves_clients() {

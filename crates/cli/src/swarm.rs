@@ -10,8 +10,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use clap::Args;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Archive;
-use kvorum_process::lock;
 use kvorum_process::ticks::ProcessEngine;
+use kvorum_process::{interrupt, lock};
 use kvorum_raft::{Behavior, Rule};
 use kvorum_script::recording::VERSION;
 use kvorum_search::{
@@ -221,7 +221,13 @@ struct SwarmResult {
 impl SwarmResult {
     /// Why the search has no result, if it has none.
     fn inconclusive(&self) -> Option<MissingEvidence> {
-        self.total.judged.inconclusive().filter(|_| self.total.findings.is_empty())
+        if !self.total.findings.is_empty() {
+            return None;
+        }
+        if self.total.remaining_seeds.is_some() {
+            return Some(interrupt::missing_evidence());
+        }
+        self.total.judged.inconclusive()
     }
 }
 
@@ -233,8 +239,6 @@ pub(super) fn swarm(args: &SearchArgs, output: FindingArgs, name: BinaryName) ->
     }
     let (plan, seeds) = args.read()?;
     let result = search(&plan, &seeds, args, output, name)?;
-    // Ends the processes now, since printing may exit without dropping the plan.
-    drop(plan);
     if output.json {
         say!("{}", to_json(&result, |seed| args.line(name, seed)));
     } else {
@@ -248,6 +252,9 @@ pub(super) fn swarm(args: &SearchArgs, output: FindingArgs, name: BinaryName) ->
                 )
             }
             None => {}
+        }
+        if let Some(seeds) = &result.total.remaining_seeds {
+            say!("To continue the interrupted search, run it again with `--seeds {seeds:?}`.");
         }
     }
     Ok(judgments::exit_status(!result.total.findings.is_empty(), result.inconclusive().is_some()))
@@ -330,6 +337,7 @@ fn to_json(result: &SwarmResult, replay: impl Fn(u64) -> String) -> Value {
     });
     json!({
         "runs": total.done,
+        "interrupted": total.remaining_seeds.is_some(),
         "events": total.events,
         "cluster_seconds": whole_seconds(total.lasted),
         "findings": findings.iter().map(report).collect::<Vec<_>>(),
@@ -433,6 +441,8 @@ struct Total {
     first: Option<Report>,
     /// The seed at which a process violated the protocol, and the error.
     protocol_error: Option<(u64, String)>,
+    /// The seeds that weren't tried because the user pressed Ctrl-C.
+    remaining_seeds: Option<Range<u64>>,
 }
 
 fn run_all(plan: &Plan, seeds: &Range<u64>, is_first_enough: bool) -> Total {
@@ -457,10 +467,19 @@ fn run_all(plan: &Plan, seeds: &Range<u64>, is_first_enough: bool) -> Total {
             }
             total.judged.add(&run, own.search.wanted);
             total.add(report, seeds, &progress);
+            if interrupt::is_requested() {
+                break;
+            }
         }
     });
     let mut total = total.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     total.findings.sort_by_key(|report| report.seed);
+
+    // Threads take the seeds in order and finish each one, so there are no gaps before this seed.
+    let next_seed = next.into_inner();
+    if next_seed < seeds.end {
+        total.remaining_seeds = Some(next_seed..seeds.end);
+    }
     total
 }
 

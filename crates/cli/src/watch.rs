@@ -15,7 +15,7 @@ use kvorum_server::{MAX_MODULE_NODES, ServedLab, Site};
 use kvorum_sim::program::module::{ModuleRef, Part};
 
 use crate::lab::{LoadedLab, program_of};
-use crate::output::{inform, try_print_error};
+use crate::output::{inform, note, report_error};
 use crate::real::nodes::ProcessArgs;
 use crate::saved_modules;
 use crate::storm::StormArgs;
@@ -71,7 +71,7 @@ impl WatchedLab {
         let LoadedLab { module, survey, .. } = LoadedLab::open(target)?;
         let program = program_of(&survey, part, setup.node_count)?;
         if let Some((next, why)) = survey.missing.filter(|_| part.is_none()) {
-            try_print_error(format_args!("note: {next} hasn't been started: {why}"));
+            note!("note: {next} hasn't been started: {why}");
         }
         let last_build = Arc::new(Mutex::new(keep(&module, program)));
         let served = ServedLab::new(program, setup.count())?;
@@ -110,8 +110,8 @@ impl WatchedLab {
             built.clone_from(&last_read);
             self.served.set_building();
             if let Err(why) = lab.and_then(|lab| self.build(&lab)) {
-                try_print_error(format_args!(
-                    "error: {why:#}\nThe cluster is still running the last successful build."
+                report_error(format_args!(
+                    "{why:#}\nThe cluster is still running the last successful build."
                 ));
                 self.served.set_failed(format!("{why:#}"));
             }

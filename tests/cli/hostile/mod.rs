@@ -110,7 +110,7 @@ fn a_search_ends_with_a_sentence() {
     assert!(said.contains("more than 200 MB") && said.contains("KVORUM_MEMORY_MB"), "{said}");
     let program = overflows();
     let said = swarm("overflows.js", &program, &[]);
-    assert!(said.starts_with("The simulation crashed"), "{said}");
+    assert!(said.starts_with("error: The simulation crashed"), "{said}");
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn the_built_in_raft_has_no_limit() {
 fn a_wrong_limit_fails_no_student() {
     let answer = answer("unlimited.txt", &EXERCISES[0].solution());
     let said = refusal(&["grade", &answer], &[("KVORUM_MEMORY_MB", "2GB")]);
-    assert_eq!(said, "KVORUM_MEMORY_MB must be a whole number above 0, not `2GB`.");
+    assert_eq!(said, "error: KVORUM_MEMORY_MB must be a whole number above 0, not `2GB`.");
 }
 
 #[test]

@@ -14,10 +14,16 @@ const TRACE: &str = include_str!("../../observed/two_leaders.trace");
 
 /// The options with a path that is only read, and `--data`, whose folder has its own tests.
 const OTHER_PATHS: &str = "cacert cert challenge class data key mapping page patterns program run \
-    token-file";
+    sheet token-file";
 
 /// A command that ends with an option that writes, its inputs, and for a folder the file in it.
-const WRITERS: [(&str, &str, &str); 13] = [
+const WRITERS: [(&str, &str, &str); 19] = [
+    ("completions bash --output", "bash", ""),
+    ("dump a --token-file=b --output", "a b", ""),
+    ("export csv a --output", "a", ""),
+    ("grade a b --assignment c --output", "a b c", ""),
+    ("practice --seed 7 --output", "7", ""),
+    ("trace a --output", "a", ""),
     ("export csv a --into", "a", "run.csv"),
     ("hub --etcd ./nowhere --run a b --save", "a b", "b.trace"),
     ("import a b --patterns c --save", "a b c", ""),
@@ -99,7 +105,10 @@ fn every_option_that_writes_a_file_refuses_to_destroy_one() {
 #[test]
 fn a_report_spares_the_first_program_of_a_pattern() {
     let folder = Folder::with(&[("a.js", RAFT), ("b.js", RAFT)]);
-    assert_has(&folder.output("test --runs 1 --junit a.js b.js", 2).1, &["isn't a JUnit report"]);
+    assert_has(
+        &folder.output("test --runs 1 --junit a.js b.js", 2).1,
+        &["needs a file name", "`a.js`"],
+    );
     assert_eq!(folder.read("a.js"), RAFT);
 }
 

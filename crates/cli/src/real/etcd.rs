@@ -10,13 +10,13 @@ use anyhow::{Context, Result};
 use clap::Args;
 use kvorum_process::etcd::{Cluster, Credentials, EtcdExecutable, Options, Pace};
 use kvorum_process::live::Live;
-use kvorum_trace::trace::{System, TraceEventKind};
+use kvorum_trace::trace::System;
 use tokio::net::TcpListener;
 
 use super::SaveTarget;
 use super::nodes::ProcessArgs;
 use crate::output::inform;
-use crate::storm;
+use crate::{files, storm};
 
 /// The etcd cluster that the command line requests.
 pub(crate) struct EtcdConfig {
@@ -103,8 +103,7 @@ impl EtcdConfig {
 pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(config.options().await?).await?;
     inform!("a real etcd cluster, at http://{}", listener.local_addr()?);
-    let summary = cluster.journal().look(kvorum_trace::Cluster::retell);
-    if matches!(summary.first(), Some(TraceEventKind::Begun(info)) if info.has_old_data) {
+    if cluster.journal().look(kvorum_trace::Cluster::has_old_data) {
         inform!(
             "Resuming the stored cluster with its existing members. To delete its data and start \
              a new cluster, add --new."
@@ -148,9 +147,7 @@ pub(crate) fn program() -> Result<PathBuf> {
     if let Some(etcd) = env::var_os("ETCD") {
         return Ok(etcd.into());
     }
-    let folders = env::var_os("PATH").unwrap_or_default();
-    let mut programs = env::split_paths(&folders).map(|folder| folder.join("etcd"));
-    programs.find(|program| program.exists()).context(
+    files::find_on_path("etcd").context(
         "Couldn't find etcd on your PATH. Install it, or set $ETCD to the path of the binary. To \
          install it on Debian, run: sudo apt-get install etcd-server",
     )

@@ -15,7 +15,7 @@ use kvorum_process::scratch::Scratch;
 use kvorum_script::Command;
 use kvorum_trace::trace::System;
 
-use super::output::{bad, good, say};
+use super::output::{bad, good, report_error, say};
 use super::output_file::OutputOption;
 use super::{files, judgments};
 
@@ -39,13 +39,20 @@ pub(super) async fn run_scripts<L: Live>(
 ) -> Result<ExitCode> {
     let (mut failed, mut unread) = (0, 0);
     for file in files {
+        let text = match files::script(file) {
+            Ok(text) => text,
+            Err(why) => {
+                report_error(format_args!("{}: {why}", file.display()));
+                unread += 1;
+                failed += 1;
+                continue;
+            }
+        };
+
         say!("{}", file.display());
-        let text = files::script(file).map_err(Error::msg);
-        unread += usize::from(text.is_err());
-        let script = text.and_then(|text| read_script(&text, system).map(|script| (text, script)));
-        let done = match script {
+        let done = match read_script(&text, system) {
             Err(why) => Err(why),
-            Ok((text, script)) => {
+            Ok(script) => {
                 let nodes = match script.commands().front() {
                     Some((_, Command::Cluster(config, _))) => Some(config.nodes),
                     _ => None,

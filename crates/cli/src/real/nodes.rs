@@ -1,6 +1,5 @@
 //! Processes of any program from the command line: for a page, or for scripts.
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -8,7 +7,6 @@ use std::time::Duration;
 
 use anyhow::{Error, Result};
 use clap::{Args, value_parser};
-use kvorum_lab::Lab;
 use kvorum_process::live::{Journal, Live};
 use kvorum_process::nodes::{
     Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, MessageLog, NodeCommand, Options,
@@ -18,7 +16,7 @@ use kvorum_trace::{Dialect, TraceEventKind, trace};
 
 use super::{SaveTarget, run_scripts};
 use crate::files;
-use crate::output::try_print_error;
+use crate::output::note;
 
 /// The delay of messages on the page: long enough to be seen, and short enough for usual election
 /// timeouts.
@@ -122,7 +120,7 @@ pub(crate) async fn started(
     options.latency = setup.latency.map_or(PAGE_LATENCY, Duration::from_millis);
     let cluster = Cluster::start(options).await?;
     if let Some(note) = cluster.options().names().note() {
-        try_print_error(format_args!("{note}"));
+        note!("{note}");
     }
     tokio::spawn(print_problems(Arc::clone(cluster.journal())));
     Ok(cluster)
@@ -138,10 +136,10 @@ async fn print_problems(journal: Arc<Journal>) {
         for event in lines.filter_map(|line| trace::read(line).ok()).flatten() {
             match event.what {
                 TraceEventKind::Problem { node, sentence } => {
-                    try_print_error(format_args!("n{node}: {sentence}"))
+                    note!("n{node}: {sentence}")
                 }
                 TraceEventKind::Ended { node, said } => {
-                    try_print_error(format_args!("n{node} exited: {said}."))
+                    note!("n{node} exited: {said}.")
                 }
                 _ => {}
             }
@@ -163,37 +161,4 @@ pub(crate) async fn run(
         Cluster::start(setup.options(&program, &data)?).await
     };
     run_scripts(files, save, System::Program, &std::env::temp_dir(), start).await
-}
-
-/// Reorders the arguments after `kvorum nodes` or `kvorum test`: the flags of `command` first, then
-/// `--` and the program with its own. Users mix both kinds:
-/// `kvorum nodes python3 -u raft.py --nodes 3`. A short flag is ours only before the program's
-/// first word, so that `ruby -w` stays whole, or after a folder of Go.
-pub(crate) fn flags_first(command: &clap::Command, words: Vec<OsString>) -> Vec<OsString> {
-    let (mut ours, mut theirs) = (Vec::new(), Vec::<OsString>::new());
-    let mut words = words.into_iter();
-    while let Some(word) = words.next() {
-        let text = word.to_string_lossy().into_owned();
-        let name = text.strip_prefix("--").and_then(|flag| flag.split('=').next());
-        let follows_lab = || matches!(&theirs[..], [only] if Lab::find(only.as_ref()).is_ok());
-        let is_short =
-            |letter: char| text == format!("-{letter}") && (theirs.is_empty() || follows_lab());
-        let flag = command.get_arguments().find(|argument| {
-            (name.is_some() && argument.get_long() == name)
-                || argument.get_short().is_some_and(is_short)
-        });
-        match flag {
-            _ if text == "--" => theirs.extend(words.by_ref()),
-            Some(flag) => {
-                ours.push(word);
-                if flag.get_action().takes_values() && !text.contains('=') {
-                    ours.extend(words.next());
-                }
-            }
-            // `--help`, or an unknown flag for clap to report.
-            None if theirs.is_empty() && text.starts_with('-') => ours.push(word),
-            None => theirs.push(word),
-        }
-    }
-    ours.into_iter().chain(["--".into()]).chain(theirs).collect()
 }

@@ -1,5 +1,6 @@
 //! `kvorum dump`.
 
+use std::io::ErrorKind;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -10,64 +11,98 @@ use kvorum_server::{DataFolder, ReplayError, Salvage};
 
 use super::TokenArgs;
 use super::client::{StoreClient, block_on};
+use super::code_pages::escape_non_ascii;
 use crate::isolation::isolate;
-use crate::output::{print, say};
+use crate::output::{note, say};
+use crate::redirect::OutputArgs;
 use crate::replay::{self, OpenedRun};
 use crate::{CommandResult, exit_code, saved_modules};
 
-pub(crate) fn dump(source: &str, token: &TokenArgs) -> CommandResult {
+const JOURNAL: &str = "run.journal";
+const LOCK: &str = "lock";
+
+pub(crate) fn dump(source: &str, token: &TokenArgs, output: &OutputArgs) -> CommandResult {
     if StoreClient::is_address(source) && !source.contains(RUN_MARK) && !Path::new(source).exists()
     {
-        let lines =
-            block_on(StoreClient::new(source, token)?.ask(Method::GET, "/dump", String::new()))?;
-        print(format_args!("{}", String::from_utf8_lossy(&lines)));
-        return Ok(ExitCode::SUCCESS);
+        return output.redirect(|| dump_server(source, token, output));
     }
+
     // A run can contain a program.
-    isolate(1, || exit_code(dump_run(source)))
+    isolate(1, || exit_code(output.redirect(|| dump_run(source, output))))
 }
 
-fn dump_run(source: &str) -> CommandResult {
+fn dump_server(url: &str, token: &TokenArgs, output: &OutputArgs) -> CommandResult {
+    let client = StoreClient::new(url, token)?;
+    let lines = block_on(client.ask(Method::GET, "/dump", String::new()))?;
+    print_lines(&String::from_utf8_lossy(&lines), output);
+    Ok(ExitCode::SUCCESS)
+}
+
+fn print_lines(lines: &str, output: &OutputArgs) {
+    let lines = lines.trim_end();
+    if lines.is_empty() {
+        return;
+    }
+
+    if cfg!(windows) && output.file().is_none() {
+        say!("{}", escape_non_ascii(lines));
+    } else {
+        say!("{lines}");
+    }
+}
+
+fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
+    if is_unused_store(Path::new(source)) {
+        return Ok(ExitCode::SUCCESS);
+    }
+
     let playground = open(source)?;
     if let Some(warning) = replay::difference(&playground) {
-        eprintln!("{warning}");
+        note!("{warning}");
     }
     let answer = playground.list(&Listing::Dump);
     if answer.status != 200 {
         return Err(format!("{source}: {}.", answer.body));
     }
-    if !answer.body.is_empty() {
-        say!("{}", answer.body);
-    }
+    print_lines(&answer.body, output);
     Ok(ExitCode::SUCCESS)
 }
 
 /// Prints the intact keys of a folder. The exit status is 1 if anything may be missing.
-pub(crate) fn salvage(source: &str) -> CommandResult {
-    isolate(1, || exit_code(salvage_folder(source)))
+pub(crate) fn salvage(source: &str, output: &OutputArgs) -> CommandResult {
+    isolate(1, || exit_code(output.redirect(|| salvage_folder(source, output))))
 }
 
-fn salvage_folder(source: &str) -> CommandResult {
+fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
     let salvage = folder_of(source).map_or(Ok(None), Salvage::read);
     let salvage = salvage.map_err(|why| why.to_string())?.ok_or_else(|| no_cluster(source))?;
     if let Some(run) = salvage.run() {
         saved_modules::load(&run.archive)?;
     }
     let (entries, losses) = salvage.finish();
-    if !entries.is_empty() {
-        let entries = entries.iter().map(|(key, value)| (key.as_str(), value.as_str()));
-        say!("{}", Listing::Dump.of(entries).body);
-    }
+    let entries = entries.iter().map(|(key, value)| (key.as_str(), value.as_str()));
+    print_lines(&Listing::Dump.of(entries).body, output);
     for loss in &losses {
-        eprintln!("{loss}");
+        note!("{loss}");
     }
     Ok(if losses.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+pub(crate) fn is_data_folder(folder: &Path) -> bool {
+    folder.join(JOURNAL).is_file() || is_unused_store(folder)
+}
+
+/// A server creates its lock when it starts, but doesn't write a journal until its first request.
+fn is_unused_store(folder: &Path) -> bool {
+    // If the journal is a dangling link, the data is missing rather than empty.
+    let journal = folder.join(JOURNAL).symlink_metadata();
+    folder.join(LOCK).is_file() && journal.is_err_and(|error| error.kind() == ErrorKind::NotFound)
 }
 
 /// The data folder that is named, also by its journal.
 fn folder_of(source: &str) -> Option<&Path> {
     let path = Path::new(source);
-    if path.ends_with("run.journal") { path.parent() } else { path.is_dir().then_some(path) }
+    if path.ends_with(JOURNAL) { path.parent() } else { path.is_dir().then_some(path) }
 }
 
 fn no_cluster(source: &str) -> String {

@@ -7,7 +7,7 @@ use clap::Args;
 use kvorum_server::StoreListener;
 
 use super::TokenArgs;
-use crate::serve::{listen, other_than};
+use crate::ports::{PortFlag, listen};
 
 #[derive(Args)]
 pub(crate) struct ListenArgs {
@@ -36,8 +36,7 @@ impl ListenArgs {
              environment variable, or use --token-file to read the token from a file. You can \
              generate a token with `openssl rand -hex 16`."
         );
-        let other = SocketAddr::new(address.ip(), other_than(address.port()));
-        let listener = listen(address, &format!("--listen {other}")).await?;
+        let listener = listen(address, PortFlag::Listen).await?;
         Ok(Some(StoreListener { listener, token }))
     }
 
@@ -49,6 +48,11 @@ impl ListenArgs {
         });
         if is_taken { other_than(wanted) } else { wanted }
     }
+}
+
+/// The port that the app moves to when the store takes this one.
+const fn other_than(port: u16) -> u16 {
+    if port == 8090 { 8080 } else { 8090 }
 }
 
 /// Reads a host and a port. As in Go, `:8080` means all addresses of this machine.

@@ -16,10 +16,11 @@ use kvorum_trace::trace::System;
 use kvorum_trace::{Observation, TraceEventKind, trace};
 use serde_json::{Value, json};
 
-use super::output::{bad, command_with, good, print, say};
+use super::output::{bad, good, print, report_error, say};
 use super::output_file::OutputOption;
 use super::real::etcd::{DEFAULT_MEMBERS, EtcdConfig};
 use super::real::nodes::ProcessArgs;
+use super::suggestion::command_with;
 use super::{files, judgments, replay};
 
 pub(super) use self::arguments::{StormArgs, WorkloadParser, seed_or_new};
@@ -104,7 +105,7 @@ pub(super) async fn run_beside_page(
         announce(&plan);
         // Not fatal: the page still has the recording.
         if let Err(why) = print_result(&plan, &storm::play(target, &plan).await?, None) {
-            eprintln!("error: {why:#}");
+            report_error(why);
         }
         say!(
             "Fault injection has finished, but the cluster is still running. Press Ctrl-C to stop \

@@ -19,6 +19,7 @@ use super::report::{Failure, KeyEvent, TestReport};
 use super::simulated::{self, Budget};
 use super::{TestArgs, earliest_part};
 use crate::lab::{LoadedLab, program_of};
+use crate::output::note;
 use crate::search::Plan;
 
 /// How many of the last prints before a violation are shown, and as many before the wrong step.
@@ -138,7 +139,7 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
                 let verdict = too_few_runs(args, &report).unwrap_or_else(|| {
                     format!("{}: no violation in {}", tested.part, report.extent.0)
                 });
-                eprintln!("{verdict}");
+                note!("{verdict}");
                 notes.push(verdict);
                 notes.extend(report.notes.iter().map(|note| format!("{}: {note}", tested.part)));
             }

@@ -26,7 +26,7 @@ use kvorum_process::{interrupt, platform};
 
 use self::report::TestReport;
 use super::isolation::isolate;
-use super::output::{Progress, print, say};
+use super::output::{Progress, note, print, report_error, say};
 use super::output_file::OutputOption;
 use super::real::nodes;
 use super::slips::{FileKind, tested_folders, wrong_files};
@@ -48,7 +48,7 @@ pub(super) fn test(args: &TestArgs) -> ExitCode {
     // A test that is killed must not leave the result of an earlier one behind.
     let unfinished = "The test didn't finish.";
     if let Err(why) = checked.and_then(|()| junit::write_error(args, unfinished)) {
-        eprintln!("error: {why:#}");
+        report_error(why);
         return ExitCode::from(EXIT_ERROR);
     }
     let check_save = |file| OutputOption::Save.check(file, &inputs).map_err(Error::msg);
@@ -132,7 +132,7 @@ fn probe(program: &NodeCommand) -> Result<TickSupport> {
 /// Says on stderr which test begins. `extent` is how long it lasts: `for 60s`.
 fn announce(args: &TestArgs, clock: report::Clock, extent: &str) {
     let target = args.target_name();
-    eprintln!(
+    note!(
         "Testing {target} in {clock} time {extent}. Press Ctrl-C to stop early and see the result \
          so far."
     );
@@ -141,7 +141,6 @@ fn announce(args: &TestArgs, clock: report::Clock, extent: &str) {
 /// Writes the result in all forms that were asked for, and returns the exit status.
 fn conclude(args: &TestArgs, result: Result<TestReport>) -> ExitCode {
     let result = result.map_err(|why| text::printable(&format!("{why:#}")));
-    // The file comes first, because printing exits when nobody reads.
     let written = match &result {
         Ok(report) => junit::write_report(args, report),
         Err(why) => junit::write_error(args, why),
@@ -149,7 +148,7 @@ fn conclude(args: &TestArgs, result: Result<TestReport>) -> ExitCode {
     match &result {
         Ok(report) if args.json => say!("{}", json::of_report(report)),
         Ok(report) => print(format_args!("{}", text::colored(report))),
-        Err(why) => eprintln!("error: {why}"),
+        Err(why) => report_error(why),
     }
     if args.json
         && let Err(why) = &result
@@ -157,7 +156,7 @@ fn conclude(args: &TestArgs, result: Result<TestReport>) -> ExitCode {
         say!("{}", json::of_error(&args.target_name(), why));
     }
     if let Err(why) = written {
-        eprintln!("error: {why:#}");
+        report_error(why);
         return ExitCode::from(EXIT_ERROR);
     }
     result.map_or(ExitCode::from(EXIT_ERROR), |report| report.exit_status())

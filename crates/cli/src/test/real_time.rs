@@ -16,9 +16,10 @@ use tokio::time::Instant;
 
 use super::report::{Clock, Failure, KeyEvent, TestReport};
 use super::{TestArgs, announce};
-use crate::output::{Progress, command_with};
+use crate::output::{Progress, note};
 use crate::serve::runtime;
 use crate::storm::{StormTarget, all_judgments, judge_recording, requests_to_json, seed_or_new};
+use crate::suggestion::command_with;
 
 /// The commands of the faults that a report lists. Faults of single messages are too many.
 const LISTED_FAULTS: [&str; 8] =
@@ -125,7 +126,7 @@ fn print_stderr(journal: &Journal, names: NodeNames, offset: &mut usize, progres
     for event in storm::events(&journal.read_from(offset), "printed") {
         if let TraceEventKind::Printed { node, line } = event.what {
             progress.say(format_args!(""));
-            eprintln!("{} | {line}", names.name(node));
+            note!("{} | {line}", names.name(node));
         }
     }
 }

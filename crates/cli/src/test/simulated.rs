@@ -29,10 +29,10 @@ use super::narration::{self, Narration};
 use super::report::{Clock, Failure, TestReport};
 use super::steering::{self, FoundRun, SearchResult};
 use super::{TestArgs, announce, lab};
-use crate::output::command_with;
 use crate::search::{
     Plan, end_of_run, end_of_shrunk, extent_in_words, on_all_nodes, undecided_note, whole_seconds,
 };
+use crate::suggestion::command_with;
 use crate::wrong_step::{ExplainedStep, SourceLine};
 use crate::{replay, swarm};
 

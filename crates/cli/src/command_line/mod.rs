@@ -1,0 +1,145 @@
+//! Parses the command line of `kvorum`, and explains what to type after a common mistake.
+
+mod program_arguments;
+
+use std::env;
+use std::ffi::OsString;
+use std::path::Path;
+
+use clap::error::{ContextKind, ErrorKind};
+use clap::{CommandFactory, Parser};
+
+use super::arguments::Kvorum;
+use super::output::quoted;
+use super::slips::FileKind;
+use super::store;
+use super::suggestion::Suggestion;
+
+/// Parses the arguments of this process. It exits if they're invalid or if they ask for help.
+pub(super) fn parse() -> Kvorum {
+    let error = match try_parse(env::args_os().collect()) {
+        Ok(arguments) => return arguments,
+        Err(error) => error,
+    };
+
+    let words: Vec<_> = env::args_os().skip(1).map(|word| word.display().to_string()).collect();
+    match advice(&error, &words) {
+        Some(advice) => usage_error(&advice).exit(),
+        None => error.exit(),
+    }
+}
+
+fn try_parse(mut words: Vec<OsString>) -> Result<Kvorum, clap::Error> {
+    if let Some(name) = words.get(1).filter(|word| *word == "nodes" || *word == "test")
+        && let Some(command) = Kvorum::command().find_subcommand(name)
+    {
+        let reordered = program_arguments::flags_first(command, words.split_off(2));
+        words.extend(reordered.map_err(|message| usage_error(&message))?);
+    }
+    Kvorum::try_parse_from(words)
+}
+
+fn usage_error(message: &str) -> clap::Error {
+    clap::Error::raw(ErrorKind::InvalidValue, format!("{message}\n"))
+}
+
+/// Works out what the user meant. This only runs after parsing has failed, so a wrong guess can't
+/// change the meaning of a valid command.
+fn advice(error: &clap::Error, words: &[String]) -> Option<String> {
+    let rejected = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg));
+    let rejected = rejected?.to_string();
+    if rejected.starts_with("--") {
+        return None;
+    }
+
+    let commands = Kvorum::command();
+    let first = words.first()?;
+    if first == "explain" {
+        return Some(unquoted_logs(&words[1..]));
+    }
+    if commands.find_subcommand(first).is_some() {
+        return None;
+    }
+
+    let position = words.iter().position(|word| *word == rejected)?;
+    let options = &words[..position];
+    let arguments = &words[position + 1..];
+    match rejected.as_str() {
+        "serve" | "server" | "start" => Some(format!(
+            "You don't need a command to start the server. Run `{}` instead.",
+            kvorum_command(&[options, arguments].concat())
+        )),
+        "set" | "put" | "get" | "delete" | "del" | "cas" | "keys" => {
+            Some(store_request(&rejected, arguments))
+        }
+        name if commands.find_subcommand(name).is_some() => {
+            Some(misplaced_options(name, options, arguments))
+        }
+        path => path_without_command(path, &[options, arguments].concat()),
+    }
+}
+
+fn kvorum_command(arguments: &[String]) -> Suggestion {
+    Suggestion::new([&["kvorum".to_owned()], arguments].concat())
+}
+
+/// Advises on `kvorum explain 1 2 / 1 / 1`.
+fn unquoted_logs(words: &[String]) -> String {
+    let (flags, terms): (Vec<_>, Vec<_>) =
+        words.iter().cloned().partition(|word| word.starts_with("--"));
+
+    // In `kvorum explain "1 2" "1"`, each argument is a whole log.
+    let has_slash = terms.iter().any(|word| word.contains('/'));
+    let has_quoted_log = terms.iter().any(|word| word.contains(' '));
+    let logs = terms.join(if has_quoted_log && !has_slash { " / " } else { " " });
+
+    let command = kvorum_command(&[vec!["explain".to_owned(), logs], flags].concat());
+    format!("The logs must be a single quoted argument. Run `{command}` instead.")
+}
+
+/// Advises on `kvorum set a 1`.
+fn store_request(verb: &str, arguments: &[String]) -> String {
+    let encode = |text: &str| String::from_iter(form_urlencoded::byte_serialize(text.as_bytes()));
+    let route = match (verb, arguments) {
+        ("set" | "put", [key, value]) => format!("set?key={}&value={}", encode(key), encode(value)),
+        ("get", [key]) => format!("get?key={}", encode(key)),
+        _ => "keys".to_owned(),
+    };
+
+    format!(
+        "`{verb}` isn't a command, because you read and write keys over HTTP. While Kvorum is \
+         running, send a request such as `curl \"http://localhost:8080/{route}\"`. For all the \
+         routes, see docs/reference/http.md."
+    )
+}
+
+/// Advises on `kvorum --port 9000 open FILE`.
+fn misplaced_options(name: &str, options: &[String], arguments: &[String]) -> String {
+    let words = [&["kvorum".to_owned(), name.to_owned()], options, arguments].concat();
+    if try_parse(words.iter().map(OsString::from).collect()).is_err() {
+        return format!(
+            "Options go after the command. Run `kvorum {name} --help` to see which ones it accepts."
+        );
+    }
+
+    let mut command = Suggestion::new(words);
+    command.hide_password();
+    format!("Options go after the command. Run `{command}` instead.")
+}
+
+/// Advises on `kvorum story.kvorum` and `kvorum my-store`.
+fn path_without_command(name: &str, options: &[String]) -> Option<String> {
+    let path = Path::new(name);
+    if store::is_data_folder(path) {
+        let mut command = kvorum_command(options);
+        command.set("--data", name);
+        return Some(format!("{name} is a data folder. To serve it, run `{command}`."));
+    }
+
+    let kind = FileKind::of(path)?;
+    let mut advice = format!("{name}: {}.", kind.advice([path]));
+    if matches!(kind, FileKind::Script | FileKind::Recording) {
+        advice += &format!(" To watch it in the app, run `kvorum open {}`.", quoted(name));
+    }
+    Some(advice)
+}

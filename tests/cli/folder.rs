@@ -1,0 +1,75 @@
+//! Runs `kvorum` in a temporary folder and checks its exit status.
+
+use std::fs;
+use std::process::{Command, Output, Stdio};
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+/// A user's folder, in which the commands run.
+pub(crate) struct Folder(pub(crate) TempDir);
+
+impl Folder {
+    pub(crate) fn with(files: &[(&str, &str)]) -> Self {
+        let folder = TempDir::new().expect("a folder");
+        for (name, text) in files {
+            let file = folder.path().join(name);
+            fs::create_dir_all(file.parent().expect("a parent")).expect("a subfolder");
+            fs::write(file, text).expect("the folder takes files");
+        }
+        Self(folder)
+    }
+
+    /// A shell writes the file: a child that another test forks while we have it open would make it
+    /// "busy".
+    #[cfg(unix)]
+    pub(crate) fn add_executable(&self, name: &str, text: &str) {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", r#"printf %s "$1" > "$0" && chmod +x "$0""#, name, text]);
+        assert!(shell.current_dir(self.0.path()).status().expect("a shell").success());
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.0.path().join(name)).expect(name)
+    }
+
+    pub(crate) fn names(&self) -> Vec<String> {
+        let entries = fs::read_dir(self.0.path()).expect("a folder").flatten();
+        let mut names: Vec<_> = entries.map(|it| it.file_name().display().to_string()).collect();
+        names.sort();
+        names
+    }
+
+    /// The command with these arguments, which are separated by single spaces.
+    pub(crate) fn command(&self, arguments: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+        command.args(arguments.split(' ')).current_dir(self.0.path()).stdin(Stdio::null());
+        command.env("KVORUM_STEP_SECONDS", "60").env("PYTHONDONTWRITEBYTECODE", "1");
+        command
+    }
+
+    /// Runs a command that must end with this status, and returns its stdout and stderr.
+    pub(crate) fn output(&self, arguments: &str, status: i32) -> (String, String) {
+        expect_status(self.command(arguments).output().expect("it starts"), status)
+    }
+
+    pub(crate) fn text(&self, arguments: &str, status: i32) -> String {
+        self.output(arguments, status).0
+    }
+
+    pub(crate) fn json(&self, arguments: &str, status: i32) -> Value {
+        let text = self.text(&format!("{arguments} --json"), status);
+        serde_json::from_str(&text).expect(&text)
+    }
+}
+
+pub(crate) fn expect_status(output: Output, status: i32) -> (String, String) {
+    let [stdout, stderr] =
+        [output.stdout, output.stderr].map(|it| String::from_utf8(it).expect("text"));
+    assert_eq!(output.status.code(), Some(status), "{stdout}{stderr}");
+    (stdout, stderr)
+}
+
+pub(crate) fn assert_has(text: &str, parts: &[&str]) {
+    parts.iter().for_each(|part| assert!(text.contains(part), "no `{part}` in:\n{text}"));
+}

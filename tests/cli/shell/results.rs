@@ -1,0 +1,76 @@
+//! A failure is never hidden, even if nobody reads the output.
+
+use std::io;
+use std::process::Stdio;
+
+use super::{SCRIPT, SUBMISSIONS};
+use crate::folder::{Folder, assert_has};
+
+const LOST_ENTRY: &str = "logs 1 / 1 / -
+rule election-restriction off
+timeout n3
+wait until leader n3
+set x y via n3
+";
+
+fn closed_pipe() -> Stdio {
+    io::pipe().expect("a pipe").1.into()
+}
+
+#[test]
+fn a_closed_pipe_changes_neither_the_status_nor_the_saved_file() {
+    let failing = format!("{}expect leader n9", "wait 1ms\n".repeat(600));
+    let journal = include_str!("../../recorded/journals/2b48f407-small.journal").replace('❤', "❥");
+
+    for (arguments, status) in [
+        ("run passing --save saved", 0),
+        ("run failing --save saved", 1),
+        ("swarm --seeds 0..40 --first --rule-off consistency-check --save saved", 1),
+        ("test throws.js --runs 1 --save saved", 1),
+        ("dump --salvage damaged", 1),
+        ("trace failing", 1),
+        ("run missing", 2),
+        ("grade class.csv", 1),
+    ] {
+        let folder = Folder::with(&[
+            ("passing", SCRIPT),
+            ("failing", &failing),
+            ("throws.js", "({ start() { throw new Error('oops'); } })"),
+            ("damaged/run.journal", &journal),
+            SUBMISSIONS,
+        ]);
+        let mut command = folder.command(arguments);
+        command.stdout(closed_pipe()).stderr(closed_pipe());
+
+        assert_eq!(command.status().unwrap().code(), Some(status), "{arguments}");
+        if arguments.contains("--save") {
+            assert_has(&folder.read("saved"), &["# Kvorum recording"]);
+        }
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn output_lost_to_a_full_disk_is_an_error_but_the_run_is_still_saved() {
+    let folder = Folder::with(&[("story", SCRIPT)]);
+    let full_disk = std::fs::File::options().write(true).open("/dev/full").unwrap();
+    let output = folder.command("run story --save saved").stdout(full_disk).output().unwrap();
+
+    let (_, error) = crate::folder::expect_status(output, 2);
+    assert!(error.starts_with("error: Couldn't write the output"), "{error}");
+    assert_has(&folder.read("saved"), &["Zürich"]);
+}
+
+#[test]
+fn run_reports_violations_but_only_expectations_decide_its_status() {
+    for (ending, status) in [("", 0), ("cluster 3\nwait leader", 0), ("expect holds", 1)] {
+        let folder = Folder::with(&[("story", &format!("{LOST_ENTRY}{ending}"))]);
+        assert_has(&folder.text("run story", status), &["violation at ", "leader-completeness: "]);
+
+        let report = folder.json("run story", status);
+        assert_eq!(report["violations"][0]["property"], "leader-completeness");
+    }
+
+    let report = Folder::with(&[("story", SCRIPT)]).text("run story", 0);
+    assert!(!report.contains("violation"), "{report}");
+}
