@@ -11,6 +11,8 @@ use crate::model::visit::{StorageKey, Visit};
 pub(crate) enum Arrival {
     /// The link of an assignment or of an answer.
     Link(String),
+    /// The links of several submissions that were pasted together.
+    Links(Vec<String>),
     /// Answers, and the link of the assignment if its file came with them.
     Class(Submissions, Option<String>),
     /// The teacher has put the answers away.
@@ -52,6 +54,11 @@ impl Page {
             Arrival::Link(link) if link.contains(ASSIGNMENT_MARK) => return self.assign(link),
             Arrival::Link(link) if class.is_none() && !needs_gradebook(&link) => answer = link,
             Arrival::Link(link) => class.get_or_insert_default().paste(&link),
+            Arrival::Links(links) => {
+                for link in links {
+                    class.get_or_insert_default().paste(&link);
+                }
+            }
             Arrival::Class(later, assignment) => {
                 class.get_or_insert_default().merge(later);
                 if let Some(link) = assignment {
@@ -101,7 +108,7 @@ impl Homework {
         (
             Self::Answer,
             "Hand in a solution",
-            "Submit a challenge you've solved as a link or a file.",
+            "Get a file or a link with your work to give to your teacher.",
         ),
         (
             Self::Give,

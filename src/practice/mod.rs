@@ -11,6 +11,7 @@ mod logs;
 mod menu;
 mod problem;
 mod progress;
+mod review;
 mod summary;
 pub(crate) mod watch_bar;
 
@@ -71,7 +72,11 @@ fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -
 pub(crate) fn heading(page: &Page) -> String {
     let round = page.practice.round.as_ref().filter(|_| page.practice.view == PracticeView::Round);
     let Some(round) = round else { return "Practice".to_string() };
-    let mode = if round.source.is_homework() { "Homework" } else { "Practice" };
+    let mode = match &round.review {
+        Some(review) => review::title(review),
+        None if round.source.is_homework() => "Homework".to_string(),
+        None => "Practice".to_string(),
+    };
     let Some(attempt) = &round.attempt else {
         return format!("{mode} · {}", round.source.kinds().title());
     };

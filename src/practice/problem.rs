@@ -6,7 +6,7 @@ use yew::{Callback, Html, MouseEvent, Properties, SubmitEvent, component, html, 
 
 use super::fields::Editor;
 use super::link_dialog::LinkDialog;
-use super::{answer, button, feedback};
+use super::{answer, button, feedback, review};
 use crate::model::practice::PracticeEvent;
 use crate::model::practice::round::Round;
 use crate::state::session::Session;
@@ -52,8 +52,12 @@ pub(super) fn ProblemView(Props { session, round, can_watch }: &Props) -> Html {
             { feedback::panel(attempt.feedback(), round.watch().filter(|_| *can_watch), session) }
             <div class="practice-card practice-actions">
                 <p class="practice-prompt" role="alert">{ prompt }</p>
-                <div class="row">{ main_buttons(round, session) }</div>
-                { side_buttons(round, toggle(&shows_link), session) }
+                if let Some(review) = &round.review {
+                    { review::navigation(review, round.position(), session) }
+                } else {
+                    <div class="row">{ main_buttons(round, session) }</div>
+                    { side_buttons(round, toggle(&shows_link), session) }
+                }
             </div>
             if *shows_link {
                 <LinkDialog

@@ -31,7 +31,8 @@ fn homework(session: &Session) -> Html {
     html! {
         <>
             <p>
-                { "You've answered every problem in this set. Go back to the assignment to hand it in." }
+                { "You've answered every problem in this set. Go back to the assignment to review \
+                   your answers and hand them in." }
             </p>
             <div class="row">
                 { button("Back to the assignment", "button primary", back, session) }

@@ -25,8 +25,8 @@ pub(crate) fn collect(session: Session, files: Vec<File>) {
                 continue;
             };
             let text = (!Submissions::is_archive(&bytes)).then(|| decode(&bytes).0);
-            match text.filter(|text| is_handout(text)) {
-                Some(html) => handouts.add(&name, &html, &mut collected),
+            match text.filter(|text| is_handout(text) || Handouts::is_assignment_link(text)) {
+                Some(text) => handouts.add(&name, &text, &mut collected),
                 None => collected.add(&name, &bytes),
             }
         }

@@ -27,7 +27,7 @@ pub(crate) fn save(
 }
 
 /// The first checked response to each problem. The key is the student's variant of the set, which
-/// is derived from the assigned set and the student's name.
+/// is derived from the assigned set, the student's name, and the attempt number.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PracticeResponses(Vec<(ProblemSet, Vec<Option<Response>>)>);
 

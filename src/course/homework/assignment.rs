@@ -1,30 +1,28 @@
 //! A student's assignment: its parts, which of them are done, and a link to each.
 
-use std::rc::Rc;
-
-use kvorum_course::{
-    AssignedSet, Assignment, BestResult, CourseFile, Effort, LessonProgress, Part,
-    PracticeSubmission, Progress, Slug,
-};
-use kvorum_practice::{Kind, Kinds};
+use kvorum_course::{AssignedSet, Assignment, PracticeSubmission, Slug};
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::is_sandboxed;
 use crate::browser::page;
 use crate::course::homework::StudentProps;
-use crate::course::homework::practice_work::{
-    PracticeWork, focus_name_field, name_field, progress_text,
-};
+use crate::course::homework::part_row::{PartAction, PartKind, PartRow};
+use crate::course::homework::review::open_review;
+use crate::course::homework::student_name::{focus_name_field, use_name_field};
+use crate::course::homework::student_work::StudentWork;
 use crate::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
 use crate::model::guide_request::GuideRequest;
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
+use crate::model::practice::PracticeEvent;
+use crate::model::practice::review::Reviewer;
 use crate::state::homework::assignment_links;
 use crate::state::practice_responses::{RESPONSES, StoredResponses};
 use crate::state::session::Session;
-use crate::widgets::dialog::{Dialog, close_then, closer};
-use crate::widgets::events::set_state;
+use crate::widgets::dialog::{Dialog, close_now, close_then, closer};
+use crate::widgets::events::callback;
+use crate::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -56,15 +54,6 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
                     </p>
                 }
                 <PartList {assignment} student={props.student.clone()} />
-                <div class="row">
-                    <button
-                        type="button"
-                        class="button"
-                        onclick={session.on_click(GuideRequest::HandIn)}
-                    >
-                        { "Hand in a solution" }
-                    </button>
-                </div>
                 <p class="quiet">
                     { "Stuck on a challenge? You can hand in your attempt while the challenge is \
                        open. Kvorum doesn't send anything for you." }
@@ -86,31 +75,97 @@ struct PartListProps {
     student: StudentProps,
 }
 
-/// The parts of the assignment, with the name field that a practice set needs.
 #[component]
 fn PartList(PartListProps { assignment, student }: &PartListProps) -> Html {
-    let (work, progress) = (student.practice(), student.progress.get());
-    let sets: Vec<AssignedSet> = assignment.parts.iter().filter_map(AssignedSet::of).collect();
-    let (name, has_tried) = (use_state_eq(|| work.last_name(&sets)), use_state_eq(|| false));
-    let has_name = !name.trim().is_empty();
-    let on_begin = {
-        let (session, work) = (student.session.clone(), work.clone());
-        let (name, has_tried) = (String::clone(&name), has_tried.setter());
-        Callback::from(move |begin| match begin {
-            Begin::Guide(request) => close_then(&session).emit(request),
-            Begin::Practice(set) if has_name => work.open(&session, &set, &name),
-            Begin::Practice(_) => {
-                has_tried.set(true);
-                focus_name_field();
-            }
-        })
-    };
-    let name_field = (!sets.is_empty()).then(|| {
-        let started: Vec<_> = sets.iter().filter_map(|set| work.started(set)).collect();
-        name_field(&name, &started, *has_tried && !has_name, &set_state(&name))
+    let name_field = use_name_field(student);
+    let was_name_required = use_state_eq(|| false);
+
+    let work = name_field.work();
+    let rows = part_rows(assignment, &work);
+    let has_tasks = rows.iter().any(|row| row.kind != PartKind::Lesson);
+    let is_ready = has_tasks && rows.iter().all(PartRow::is_done);
+    let lacks_name = *was_name_required && work.name().is_empty();
+
+    let name = work.name().to_string();
+    let on_action = callback(student.clone(), move |student, action| match action {
+        PartAction::Guide(request) => close_then(&student.session).emit(request),
+        PartAction::StartAttempt(_) if name.is_empty() => {
+            was_name_required.set(true);
+            focus_name_field();
+        }
+        PartAction::StartAttempt(set) => start_attempt(student, set, &name),
+        PartAction::ContinueAttempt(attempt) => open_attempt(student, attempt),
+        PartAction::Review(attempt) => open_review(&student.session, attempt, Reviewer::Student, 0),
     });
-    let row = |part| PartRow::of(part, &progress, |set| work.under_name(set, &name));
-    body(assignment, assignment.parts.iter().filter_map(row).collect(), name_field, &on_begin)
+
+    html! {
+        <>
+            { introduction(assignment, &rows) }
+            if has_tasks { { name_field.view(&work) } }
+            { problem_alert(lacks_name.then_some("Enter your name before you start the practice set.")) }
+            <ol role="list" class="homework-parts">
+                { for rows.iter().map(|row| row.view(&on_action)) }
+            </ol>
+            <div class="row">
+                <button
+                    type="button"
+                    class={if is_ready { "button primary" } else { "button" }}
+                    onclick={student.session.on_click(GuideRequest::HandIn)}
+                >
+                    { "Hand in a solution" }
+                </button>
+            </div>
+        </>
+    }
+}
+
+fn part_rows(assignment: &Assignment, work: &StudentWork) -> Vec<PartRow> {
+    assignment.parts.iter().filter_map(|part| PartRow::of(part, work)).collect()
+}
+
+fn start_attempt(student: &StudentProps, set: AssignedSet, name: &str) {
+    // If attempts were numbered in order, a private window would get the same problems again.
+    let attempt_number = page::random() as u32;
+    let attempt = PracticeSubmission::for_attempt(set, name, attempt_number, Vec::new());
+
+    student.solutions.change(|solutions| solutions.add_attempt(&attempt.to_answer()));
+    open_attempt(student, attempt);
+}
+
+fn open_attempt(student: &StudentProps, attempt: PracticeSubmission) {
+    // Another tab may have saved more responses since the dialog was rendered.
+    let attempt = student.work().with_responses(attempt);
+
+    close_now(&student.session);
+    student.session.send(PracticeEvent::OpenHomework(attempt.variant(), attempt.responses));
+}
+
+fn introduction(assignment: &Assignment, rows: &[PartRow]) -> Html {
+    html! {
+        <>
+            if !assignment.note.is_empty() { <p class="homework-note">{ &assignment.note }</p> }
+            <p role="status">{ progress_summary(rows) }</p>
+            if assignment.locks_solutions {
+                <p class="quiet">
+                    { "Your teacher has locked each solution until you've solved the task \
+                       yourself. You can still use hints." }
+                </p>
+            }
+        </>
+    }
+}
+
+/// For example, `1 of 3 parts done, about 20 minutes to go`.
+fn progress_summary(rows: &[PartRow]) -> String {
+    let done = rows.iter().filter(|row| row.is_done()).count();
+    let mut summary = format!("{done} of {} done", counted(rows.len() as u64, "part", "parts"));
+
+    let remaining = rows.iter().filter(|row| !row.is_done());
+    let minutes: u64 = remaining.map(|row| row.effort.minutes as u64).sum();
+    if minutes > 0 {
+        summary += &format!(", about {} to go", counted(minutes, "minute", "minutes"));
+    }
+    summary
 }
 
 #[derive(Properties, PartialEq)]
@@ -125,213 +180,57 @@ pub(crate) struct NextProps {
 /// in, if there is a task to hand in.
 #[component]
 pub(crate) fn NextPart(props: &NextProps) -> Html {
-    let next = use_memo(props.after.clone(), |after| {
-        let assignment = assignment_links().iter().find_map(|link| Assignment::parse(link).ok())?;
-        let progress = StoredProgress::new(&PROGRESS, props.session.clone()).get();
-        let (earlier, later) = assignment.parts.split_at(assignment.place_of(after)?);
-        let work = PracticeWork {
-            solutions: StoredSolutions::new(&SOLUTIONS, props.session.clone()),
-            responses: StoredResponses::new(&RESPONSES, props.session.clone()),
-        };
-        let practice =
-            |set: &AssignedSet| work.started(set).unwrap_or_else(|| work.under_name(set, ""));
-        let mut others = later[1..]
-            .iter()
-            .chain(earlier)
-            .filter_map(|part| PartRow::of(part, &progress, practice));
-        let is_lesson = |part: &Part| matches!(part.file(), Ok(CourseFile::Lesson(_)));
-        Some(match others.find(|item| !item.is_done) {
-            Some(item) => ("Next part ", item.title, item.begin),
-            None if assignment.parts.iter().all(is_lesson) => return None,
-            None => (
-                "All parts are done ",
-                "Hand them in".to_string(),
-                Begin::Guide(GuideRequest::HandIn),
-            ),
-        })
-    });
-    let Some((kind, title, begin)) = Option::clone(&next) else {
+    let next = use_memo(props.after.clone(), |after| next_step(after, &props.session));
+    let Some(NextStep { caption, title, action }) = Option::clone(&next) else {
         return html! { <span hidden=true /> };
     };
-    let onclick = match begin {
-        Begin::Guide(ask) => props.on_ask.reform(move |_: web_sys::MouseEvent| ask.clone()),
-        // The student enters their name in the assignment's dialog.
-        Begin::Practice(_) => props.session.on_click(Shortcut::Homework(Homework::Assignment)),
+
+    let onclick = match action {
+        PartAction::Guide(request) => props.on_ask.reform(move |_| request.clone()),
+        // A practice set needs the student's name, which the assignment's dialog asks for.
+        _ => props.session.on_click(Shortcut::Homework(Homework::Assignment)),
     };
     html! {
         <button type="button" class="button onward primary" {onclick}>
-            <small>{ kind }</small>
+            <small>{ caption }</small>
             { title }
         </button>
     }
 }
 
-/// What a part's button opens.
 #[derive(Clone)]
-enum Begin {
-    Guide(GuideRequest),
-    Practice(AssignedSet),
-}
-
-/// A part as the list shows it.
-struct PartRow {
-    kind: &'static str,
+struct NextStep {
+    caption: &'static str,
     title: String,
-    about: String,
-    effort: Effort,
-    is_done: bool,
-    state: String,
-    /// Whether the student has left it halfway.
-    is_begun: bool,
-    begin: Begin,
+    action: PartAction,
 }
 
-impl PartRow {
-    fn of(
-        part: &Part,
-        progress: &Progress,
-        practice: impl Fn(&AssignedSet) -> PracticeSubmission,
-    ) -> Option<Self> {
-        let effort = part.effort()?;
-        if let Some(set) = AssignedSet::of(part) {
-            return Some(Self::of_practice(practice(&set), effort));
-        }
-        if let Some(exercise) = part.stage() {
-            let is_done = progress.challenges.get(&exercise.slug()).is_some();
-            return Some(Self {
-                kind: "Exercise",
-                title: exercise.heading(),
-                about: exercise.missing.to_string(),
-                effort,
-                is_done,
-                state: if is_done { "Passed" } else { "To do" }.to_string(),
-                is_begun: progress.worked.get(&exercise.slug()).is_some(),
-                begin: Begin::Guide(GuideRequest::Build(exercise.id)),
-            });
-        }
-        let file = part.file().ok()?;
-        let ((is_done, state), heading) = (state(&file, progress), file.heading());
-        let left = progress.lessons.get(&heading.id).map(|known| known.step);
-        let left = left.filter(|step| !is_done && *step > 1);
-        Some(Self {
-            kind: if matches!(file, CourseFile::Lesson(_)) { "Lesson" } else { "Challenge" },
-            title: heading.title.clone(),
-            about: heading.about.clone(),
-            effort,
-            is_done,
-            state,
-            is_begun: left.is_some(),
-            begin: Begin::Guide(GuideRequest::BeginFile(Rc::new(file), left.unwrap_or(1))),
-        })
-    }
-
-    fn of_practice(work: PracticeSubmission, effort: Effort) -> Self {
-        let (set, answered) = (work.set.problems(), work.answered());
-        let kinds = match set.kinds() {
-            Kinds::MIXED => "The set mixes all kinds of problem.".to_string(),
-            kinds => kinds.iter().map(Kind::description).collect::<Vec<_>>().join(" "),
-        };
-        Self {
-            kind: "Practice",
-            title: work.set.title(),
-            about: format!("{kinds} Only your first answer to each problem counts."),
-            effort,
-            is_done: answered == set.count() as usize,
-            state: if answered == 0 { "To do".to_string() } else { progress_text(&work) },
-            is_begun: answered > 0,
-            begin: Begin::Practice(work.set),
-        }
-    }
-}
-
-fn body(
-    assignment: &Assignment,
-    items: Vec<PartRow>,
-    name_field: Option<Html>,
-    on_begin: &Callback<Begin>,
-) -> Html {
-    let open = || items.iter().filter(|item| !item.is_done);
-    let mut status = format!(
-        "{} of {} done",
-        items.len() - open().count(),
-        counted(items.len() as u64, "part", "parts")
-    );
-    match open().map(|item| item.effort.minutes as u64).sum() {
-        0 => {}
-        minutes => status += &format!(", about {} to go", counted(minutes, "minute", "minutes")),
-    }
-    let note = Some(&assignment.note).filter(|note| !note.is_empty());
-    let rows = items.into_iter().enumerate().map(|(place, item)| row(place, item, on_begin));
-    html! {
-        <>
-            if let Some(note) = note { <p class="homework-note">{ note }</p> }
-            <p role="status">{ status }</p>
-            if assignment.locks_solutions {
-                <p class="quiet">
-                    { "Your teacher has locked each solution until you've solved the task \
-                       yourself. You can still use hints." }
-                </p>
-            }
-            { name_field }
-            <ol
-                role="list"
-                class="homework-parts"
-            >
-                { for rows }
-            </ol>
-        </>
-    }
-}
-
-fn row(place: usize, item: PartRow, on_begin: &Callback<Begin>) -> Html {
-    let PartRow { kind, title, about, effort, is_done, state, is_begun, begin } = item;
-    let verb = match (is_done, is_begun) {
-        (true, _) if matches!(begin, Begin::Practice(_)) => "Review",
-        (true, _) => "Redo",
-        (false, true) => "Continue",
-        (false, false) => "Start",
+fn next_step(finished: &Slug, session: &Session) -> Option<NextStep> {
+    let assignment = assignment_links().iter().find_map(|link| Assignment::parse(link).ok())?;
+    let work = StudentWork {
+        progress: StoredProgress::new(&PROGRESS, session.clone()).get(),
+        solutions: StoredSolutions::new(&SOLUTIONS, session.clone()).get(),
+        responses: StoredResponses::new(&RESPONSES, session.clone()).get(),
     };
-    let (name, onclick) = (format!("{verb}: {title}"), on_begin.reform(move |_| begin.clone()));
-    html! {
-        <li key={place} data-done={is_done.then_some("true")}>
-            <span class="homework-mark" aria-hidden="true">
-                { if is_done { "✓" } else { "○" } }
-            </span>
-            <div>
-                <b>{ title }</b>
-                <small>{ format!("{kind}, {effort}. {about}") }</small>
-                <small class="homework-state">{ state }</small>
-            </div>
-            <button
-                type="button"
-                class={if is_done { "button" } else { "button primary" }}
-                aria-label={name}
-                {onclick}
-            >
-                { verb }
-            </button>
-        </li>
-    }
-}
+    let rows = part_rows(&assignment, &work);
 
-/// Whether a part is done, and its progress as text.
-fn state(file: &CourseFile, progress: &Progress) -> (bool, String) {
-    let id = &file.heading().id;
-    match file {
-        CourseFile::Lesson(lesson) => match progress.lessons.get(id) {
-            Some(LessonProgress { done: true, .. }) => (true, "Done".to_string()),
-            Some(LessonProgress { step, .. }) => {
-                (false, format!("Stopped at step {step} of {}", lesson.steps.len()))
-            }
-            None => (false, "To do".to_string()),
-        },
-        CourseFile::Challenge(_) => match progress.challenges.get(id) {
-            Some(BestResult { actions, without_hints, .. }) => {
-                let hints = if *without_hints { ", without hints" } else { "" };
-                let actions = counted(*actions as u64, "action", "actions");
-                (true, format!("Solved in {actions}{hints}"))
-            }
-            None => (false, "To do".to_string()),
-        },
+    // Students can take the parts in any order, so the search wraps around.
+    let index = rows.iter().position(|row| row.id == *finished)?;
+    let mut others = rows[index + 1..].iter().chain(&rows[..index]);
+    if let Some(row) = others.find(|row| !row.is_done()) {
+        return Some(NextStep {
+            caption: "Next part ",
+            title: row.title.clone(),
+            action: row.action.clone(),
+        });
     }
+
+    if rows.iter().all(|row| row.kind == PartKind::Lesson) {
+        return None;
+    }
+    Some(NextStep {
+        caption: "All parts are done ",
+        title: "Hand them in".to_string(),
+        action: PartAction::Guide(GuideRequest::HandIn),
+    })
 }

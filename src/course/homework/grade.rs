@@ -5,8 +5,10 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum_course::{
-    Answer, BadHomework, Challenge, Entry, Grade, Grading, SolutionPoint, Submissions, homework_in,
+    ANSWER_MARK, Answer, BadHomework, Challenge, Entry, Grade, Grading, SolutionPoint, Submissions,
+    homework_in,
 };
+use kvorum_playground::formats::packed::{fragment, places};
 use kvorum_playground::{Archive, Bookmark, Input};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
@@ -15,7 +17,7 @@ use yew::{
 };
 
 use crate::browser::focus;
-use crate::course::homework::class_grades::ClassGrades;
+use crate::course::homework::gradebook::ClassGrades;
 use crate::model::Event;
 use crate::model::homework::Arrival;
 use crate::model::notice::{Notice, Offer};
@@ -68,7 +70,10 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
     }
     let (session, for_files) = (props.session.clone(), props.session.clone());
     let on_typed = Callback::from(move |text: String| {
-        if let Some(link) = homework_in(&text) {
+        let links = answer_links(&text);
+        if links.len() > 1 {
+            session.send(Arrival::Links(links));
+        } else if let Some(link) = homework_in(&text) {
             session.send(Arrival::Link(link));
         }
     });
@@ -121,6 +126,11 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
             </div>
         </Dialog>
     }
+}
+
+/// A student who copies a whole assignment sends one link for each task.
+fn answer_links(text: &str) -> Vec<String> {
+    places(text, ANSWER_MARK).filter_map(|link| fragment(&text[link.at..], ANSWER_MARK)).collect()
 }
 
 fn grading_status(state: &GradingState, has_class: bool) -> Html {

@@ -5,17 +5,21 @@
 
 pub(crate) mod answer;
 pub(crate) mod assignment;
+mod assignment_picker;
 pub(crate) mod builder;
-mod class_grades;
-mod desk;
 mod goals;
 pub(crate) mod grade;
+mod gradebook;
+mod hand_in;
 mod menu;
 pub(crate) mod new_assignment;
+mod part_row;
 mod parts;
 mod practice_offer;
-mod practice_work;
 pub(crate) mod progress_file;
+mod review;
+mod student_name;
+mod student_work;
 mod worksheets;
 
 use std::cell::RefCell;
@@ -25,13 +29,13 @@ use yew::Properties;
 
 use crate::state::homework::assignment_links;
 
-pub(crate) use crate::course::homework::answer::HandInDialog;
 pub(crate) use crate::course::homework::assignment::AssignmentDialog;
 pub(crate) use crate::course::homework::builder::ChallengeBuilder;
 pub(crate) use crate::course::homework::grade::GradingDialog;
+pub(crate) use crate::course::homework::hand_in::HandInDialog;
 pub(crate) use crate::course::homework::new_assignment::NewAssignmentDialog;
-use crate::course::homework::practice_work::PracticeWork;
 pub(crate) use crate::course::homework::progress_file::ProgressFile;
+use crate::course::homework::student_work::StudentWork;
 pub(crate) use crate::course::homework::worksheets::WorksheetDialog;
 use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::state::practice_responses::StoredResponses;
@@ -84,7 +88,11 @@ pub(crate) struct StudentProps {
 }
 
 impl StudentProps {
-    fn practice(&self) -> PracticeWork {
-        PracticeWork { solutions: self.solutions.clone(), responses: self.responses.clone() }
+    fn work(&self) -> StudentWork {
+        StudentWork {
+            progress: self.progress.get(),
+            solutions: self.solutions.get(),
+            responses: self.responses.get(),
+        }
     }
 }

@@ -6,13 +6,16 @@ use kvorum_course::{
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
-use yew::{Callback, Html, UseStateHandle, component, html, use_memo, use_state, use_state_eq};
+use yew::{
+    Callback, Html, Properties, UseStateHandle, component, html, use_memo, use_state, use_state_eq,
+};
 
+use crate::course::homework::assignment_picker::AssignmentPicker;
 use crate::course::homework::parts::{MAX_FILE_BYTES, field, file_name, tick};
-use crate::course::homework::practice_offer::{PracticeOffer, practice_choices};
+use crate::course::homework::practice_offer::{PracticeOffer, existing_sets, practice_choices};
 use crate::state::talks;
 use crate::widgets::dialog::{Dialog, StayingProps, closer};
-use crate::widgets::events::{callback, set_state};
+use crate::widgets::events::{callback, set_state, toggle};
 use crate::widgets::fields::open_file;
 use crate::widgets::link::{Audience, Link};
 use crate::widgets::text::marked_text::problem_alert;
@@ -39,6 +42,20 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             Err(why) => problem.set(Some(why)),
         })
     };
+
+    let on_existing = callback(
+        (title.setter(), note.setter(), parts.setter(), locks.setter(), practice.setter()),
+        |(title, note, parts, locks, practice), existing: Assignment| {
+            title.set(existing.title);
+            note.set(existing.note);
+            locks.set(existing.locks_solutions);
+            // Its practice set stays among the parts. Making the set again could change its
+            // generator or its seed, and the students' answers would no longer count.
+            parts.set(existing.parts);
+            practice.set(PracticeOffer::default());
+        },
+    );
+
     let set = practice.to_set(title.trim());
     let assignment = Assignment {
         title: title.trim().to_string(),
@@ -60,6 +77,7 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             opening={props.opening}
             on_close={closer(&props.session)}
         >
+            <EditExisting {on_existing} />
             { field("Assignment title", &title, "Week 3: elections", set_state(&title)) }
             { field("Note", &note, "Due Friday. Email me your links.", set_state(&note)) }
             <div hidden={own_talks.is_empty()}>
@@ -68,7 +86,7 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
             { choices("Lessons", LESSONS.iter().filter_map(offer), &parts) }
             { choices("Challenges", CHALLENGES.iter().filter_map(offer), &parts) }
             { choices("Build it", stages, &parts) }
-            { practice_choices(&practice, title.trim()) }
+            { existing_sets(&parts).unwrap_or_else(|| practice_choices(&practice, title.trim())) }
             { own_parts(&parts) }
             <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
             { problem_alert(problem.as_deref()) }
@@ -90,6 +108,42 @@ pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
                 { link(&assignment) }
             }
         </Dialog>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct EditExistingProps {
+    on_existing: Callback<Assignment>,
+}
+
+/// Loads an assignment that was already given out into the form.
+#[component]
+fn EditExisting(EditExistingProps { on_existing }: &EditExistingProps) -> Html {
+    let is_open = use_state_eq(|| false);
+    let link = use_state_eq(String::new);
+
+    let set_link = link.setter();
+    let on_link = callback(on_existing.clone(), move |on_existing, link: String| {
+        if let Ok(assignment) = Assignment::parse(&link) {
+            on_existing.emit(assignment);
+        }
+        set_link.set(link);
+    });
+
+    html! {
+        <>
+            <button
+                type="button"
+                class="button"
+                aria-expanded={is_open.to_string()}
+                onclick={toggle(&is_open)}
+            >
+                { "Edit an existing assignment…" }
+            </button>
+            if *is_open {
+                <AssignmentPicker label="Link to edit" link={link.to_string()} {on_link} />
+            }
+        </>
     }
 }
 

@@ -1,10 +1,11 @@
 //! The part of the assignment form in which a teacher adds a practice set.
 
-use kvorum_course::{AssignedSet, PASSING_PERCENT};
+use kvorum_course::{AssignedSet, PASSING_PERCENT, Part};
 use kvorum_practice::{DEFAULT_COUNT, Kind, Kinds, MAX_HOMEWORK_COUNT};
 use yew::{Html, UseStateHandle, html};
 
 use crate::browser::download::download;
+use crate::browser::focus;
 use crate::course::homework::parts::{file_name, tick};
 use crate::widgets::events::{callback, field_value};
 use crate::widgets::text::marked_text::problem_alert;
@@ -39,6 +40,30 @@ impl PracticeOffer {
             format!("Enter a number of practice problems between 1 and {MAX_HOMEWORK_COUNT}.")
         })
     }
+}
+
+/// Shows the sets that came with an assignment that is being edited, if there are any.
+pub(super) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
+    let sets: Vec<AssignedSet> = parts.iter().filter_map(AssignedSet::of).collect();
+    if sets.is_empty() {
+        return None;
+    }
+
+    let on_remove = callback(parts.clone(), |parts, _| {
+        parts.set(parts.iter().filter(|part| AssignedSet::of(part).is_none()).cloned().collect());
+        focus::soon(".homework-practice input");
+    });
+    Some(html! {
+        <fieldset class="homework-practice">
+            <legend>{ "Practice" }</legend>
+            { for sets.iter().map(|set| html! { <p>{ set.title() }</p> }) }
+            <p class="quiet">
+                { "This set stays the same, so the answers that students have already given still \
+                   count. To assign new problems, remove it and add another." }
+            </p>
+            <button type="button" class="button" onclick={on_remove}>{ "Remove this set" }</button>
+        </fieldset>
+    })
 }
 
 pub(super) fn practice_choices(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
@@ -99,10 +124,14 @@ fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
             </div>
             { problem_alert(problem.as_deref()) }
             <p class="quiet">
-                { format!("Each student gets different problems, based on their name and the \
-                    assignment's title. Every correct answer earns partial credit, and \
+                { format!("Students get new problems in each attempt, and their best attempt \
+                    counts. Every correct answer earns partial credit, and \
                     {PASSING_PERCENT}% counts as passing. Practice sets suit homework rather than \
                     exams because the student's browser knows the answers.") }
+            </p>
+            <p class="quiet">
+                { "If you've already given out this assignment, use “Edit an existing \
+                   assignment…” above so that your students' answers still count." }
             </p>
         </>
     }

@@ -90,6 +90,7 @@ impl Page {
                 Request::Watch(watch) => self.start_watching(watch),
                 Request::RunLine(line) => self.deliver_watched_message(line),
                 Request::OpenAssignment => self.panels.open(Dialog::Homework(Homework::Assignment)),
+                Request::OpenGradebook => self.panels.open(Dialog::Homework(Homework::Grade)),
             }
         }
         self.save_practice();

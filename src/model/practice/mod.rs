@@ -4,12 +4,16 @@
 //! [`Request`]s, which `host.rs` carries out. `round.rs` tracks the set that is being solved.
 
 mod host;
+pub(crate) mod review;
 pub(crate) mod round;
+
+use std::rc::Rc;
 
 use kvorum_playground::RunId;
 use kvorum_practice::{Error, Link, Outcome, ProblemSet, Progress, Response, Watch};
 use serde::{Deserialize, Serialize};
 
+use review::Review;
 use round::{Attempt, Round, SavedRound, Source};
 
 /// The heading of the menu, the problem, or the summary.
@@ -23,6 +27,13 @@ pub(crate) enum PracticeEvent {
     /// Opens the student's variant of an assigned set, and continues after the responses that are
     /// already saved.
     OpenHomework(ProblemSet, Vec<Option<Response>>),
+    /// Shows saved answers, starting with the problem at this position.
+    OpenReview {
+        review: Rc<Review>,
+        position: usize,
+    },
+    /// Moves to the problem at this position in the open review.
+    ReviewProblem(usize),
     /// Returns to the current problem from the menu, the cluster, or the blackboard.
     Continue,
     Edit(Response),
@@ -35,6 +46,7 @@ pub(crate) enum PracticeEvent {
     Deliver,
     Exit,
     BackToAssignment,
+    BackToGradebook,
     /// Adds results that were saved earlier or by another tab.
     MergeProgress(Progress),
     /// Deletes all results and the current set. This carries the text that is in the browser's
@@ -53,6 +65,7 @@ enum Request {
     Watch(Watch),
     RunLine(String),
     OpenAssignment,
+    OpenGradebook,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -130,6 +143,9 @@ impl Practice {
             (PracticeEvent::OpenHomework(set, responses), _) => {
                 self.start(Round::continue_homework(set, &responses))
             }
+            (PracticeEvent::OpenReview { review, position }, _) => {
+                self.show_review(Rc::unwrap_or_clone(review), position)
+            }
             (PracticeEvent::MergeProgress(saved), _) => {
                 progress.merge(&saved);
                 Vec::new()
@@ -143,7 +159,15 @@ impl Practice {
                 self.view = PracticeView::Closed;
                 vec![Request::OpenAssignment]
             }
+            (PracticeEvent::BackToGradebook, _) => {
+                self.view = PracticeView::Closed;
+                vec![Request::OpenGradebook]
+            }
             (_, None) => Vec::new(),
+            (PracticeEvent::ReviewProblem(position), Some(round)) => match round.review.clone() {
+                Some(review) => self.show_review(review, position),
+                None => Vec::new(),
+            },
             (PracticeEvent::Continue, Some(_)) => self.show(PracticeView::Round),
             (PracticeEvent::Edit(response), Some(round)) => {
                 round.edit(response);
@@ -183,6 +207,18 @@ impl Practice {
             Ok(round) => {
                 self.round = Some(Box::new(round));
                 self.show(PracticeView::Round)
+            }
+            Err(error) => self.fail(error),
+        }
+    }
+
+    fn show_review(&mut self, review: Review, position: usize) -> Vec<Request> {
+        match Round::review(review, position) {
+            Ok(round) => {
+                self.round = Some(Box::new(round));
+                self.view = PracticeView::Round;
+                // The reviewer hasn't read the problem yet, so the focus doesn't skip to the feedback.
+                vec![Request::Focus(HEADING)]
             }
             Err(error) => self.fail(error),
         }
@@ -240,7 +276,7 @@ fn check(round: &mut Round, progress: &mut Progress) -> Vec<Request> {
     if is_first_result {
         progress.record(attempt.problem.id(), feedback.is_correct);
         if let Source::Homework(set) = round.source {
-            let position = round.session.number() as usize - 1;
+            let position = round.position();
             requests.push(Request::SaveResponse(set, position, attempt.response.clone()));
         }
     }

@@ -6,6 +6,7 @@ use kvorum_practice::{
 };
 use serde::{Deserialize, Serialize};
 
+use super::review::Review;
 use crate::model::rc_by_pointer::RcByPointer;
 
 /// Where a round's problems come from.
@@ -76,6 +77,8 @@ pub(crate) struct Round {
     pub(crate) session: Session,
     /// `None` after the last problem.
     pub(crate) attempt: Option<Attempt>,
+    /// Present if the round only shows answers that were given earlier.
+    pub(crate) review: Option<Review>,
 }
 
 /// A round without its problem and feedback, which can both be computed again.
@@ -84,6 +87,7 @@ pub(super) struct SavedRound {
     source: Source,
     session: Session,
     response: Option<Response>,
+    review: Option<Review>,
 }
 
 impl Round {
@@ -110,17 +114,43 @@ impl Round {
         Self::new(Source::Homework(set), session)
     }
 
+    /// Shows the first saved answer at or after `start`. It's already checked, so it can't be edited.
+    pub(super) fn review(review: Review, start: usize) -> Result<Self, Error> {
+        let (position, response) = review.next_answered(start).ok_or(Error::DamagedResponse)?;
+        let mut session = Session::fixed(&review.variant);
+        for _ in 0..position {
+            session.advance();
+        }
+
+        let mut round = Self::new(Source::Homework(review.variant), session)?;
+        round.edit(response.clone());
+        round.check()?;
+        round.review = Some(review);
+        Ok(round)
+    }
+
+    /// The position of the current problem, counting from 0.
+    pub(crate) fn position(&self) -> usize {
+        self.session.number() as usize - 1
+    }
+
     fn new(source: Source, session: Session) -> Result<Self, Error> {
-        Ok(Self { source, attempt: Attempt::of(&session)?, session })
+        Ok(Self { source, attempt: Attempt::of(&session)?, session, review: None })
     }
 
     pub(super) fn to_saved(&self) -> SavedRound {
         let response = self.attempt.as_ref().map(|attempt| attempt.response.clone());
-        SavedRound { source: self.source, session: self.session.clone(), response }
+        SavedRound {
+            source: self.source,
+            session: self.session.clone(),
+            response,
+            review: self.review.clone(),
+        }
     }
 
     pub(super) fn restore(saved: SavedRound) -> Result<Self, Error> {
         let mut round = Self::new(saved.source, saved.session)?;
+        round.review = saved.review;
         if let Some((attempt, response)) = round.attempt.as_mut().zip(saved.response) {
             let outcome = attempt.problem.check(&response)?;
             attempt.response = response;
@@ -160,6 +190,10 @@ impl Round {
 
     /// Moves on from a checked problem to the next one, or to a new problem about the same idea.
     pub(super) fn advance(&mut self, wants_similar: bool) -> Result<(), Error> {
+        // Advancing would open a blank problem and let the reviewer answer it.
+        if self.review.is_some() {
+            return Ok(());
+        }
         // Responses are handed in by position, so homework can't have extra problems.
         if self.feedback().is_none() || wants_similar && self.source.is_homework() {
             return Ok(());

@@ -2,7 +2,7 @@
 
 use kvorum_playground::view::MessageContent;
 use kvorum_playground::{Exportable, Input};
-use kvorum_practice::{Kind, Kinds, Link, ProblemSet};
+use kvorum_practice::{Kind, Kinds, Link, Problem, ProblemSet};
 
 use super::world::World;
 use super::{action, sight};
@@ -10,6 +10,7 @@ use crate::model::Effect;
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
 use crate::model::panels::Dialog;
+use crate::model::practice::review::{Review, Reviewer};
 use crate::model::practice::round::Round;
 use crate::model::practice::{PracticeEvent, PracticeView};
 
@@ -118,6 +119,28 @@ fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check()
     assert_eq!((round(&world).session.solved(), round(&world).session.current()), (2, None));
     world.send(PracticeEvent::BackToAssignment);
     assert_eq!(world.page.panels.dialog, Some(Dialog::Homework(Homework::Assignment)));
+}
+
+#[test]
+fn a_review_survives_a_reload_and_neither_reveals_nor_records_answers() {
+    let set = ProblemSet::new(Kinds::MIXED, 3, 7).expect("a set");
+    let second = Problem::generate(set.problem_ids()[1]).expect("a problem");
+    let responses = vec![None, Some(second.key().clone())];
+    let review = Review::new(set, responses, Reviewer::Student).expect("valid responses");
+
+    let mut world = open("");
+    world.send(PracticeEvent::OpenReview { review: review.into(), position: 0 });
+    world.reload();
+    world.settle();
+    world.send(PracticeEvent::Edit(second.initial_response()));
+    world.send(PracticeEvent::Check);
+    world.send(PracticeEvent::Next);
+    world.send(PracticeEvent::ReviewProblem(2));
+
+    assert_eq!(round(&world).position(), 1);
+    assert!(round(&world).feedback().is_some_and(|feedback| feedback.is_correct));
+    let progress = world.page.practice.progress.as_ref().expect("loaded results");
+    assert_eq!(progress.tally(second.id().kind).attempted, 0);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod blackboard;
 mod desk;
+mod gradebook;
 pub(crate) mod homework;
 mod lessons;
 mod practice;
@@ -9,4 +10,5 @@ mod practice_homework;
 mod protocols;
 mod quiz;
 mod stages;
+mod student_route;
 mod talks;

@@ -5,11 +5,11 @@ use std::error::Error;
 use driver::handout::{PLAIN, save};
 use driver::{Outcome, Page, Window};
 use kvorum_course::{AssignedSet, Assignment};
-use kvorum_practice::{Kind, Problem, Response};
+use kvorum_practice::Kind;
 use thirtyfour::Key;
 
 use super::homework::open;
-use super::practice::enter;
+use super::student_route::answer_votes;
 use crate::looks::axe::Axe;
 use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
@@ -41,7 +41,8 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
         teacher.press(Key::Escape + "").await?;
 
         let set = AssignedSet::of(&Assignment::parse(handout)?.parts[0]).ok_or("no set")?;
-        let submission = solve(&save("practice-homework.html", handout), &set).await?;
+        assert_eq!(set.problems().version(), 2);
+        let submission = solve(&save("practice-homework.html", handout)).await?;
         teacher.drop_files(&[("ada.txt", &submission), ("week-3.html", handout)]).await?;
         teacher.sees("week-3.html: this file was used as your assignment").await?;
         teacher.shows("group", "Students", "2 of 4 correct").await?;
@@ -54,7 +55,7 @@ async fn a_practice_set_is_assigned_solved_handed_in_and_graded() -> Outcome {
 }
 
 /// A student answers two problems correctly and one incorrectly, and hands in the unfinished set.
-async fn solve(address: &str, set: &AssignedSet) -> Result<String, Box<dyn Error + Send + Sync>> {
+async fn solve(address: &str) -> Result<String, Box<dyn Error + Send + Sync>> {
     let mut submission = String::new();
     let story = async |student: &Page| {
         student.click("button", &format!("Start: {SET}")).await?;
@@ -62,27 +63,20 @@ async fn solve(address: &str, set: &AssignedSet) -> Result<String, Box<dyn Error
         student.fill("Your name", NAME).await?;
         student.wait_until_text_gone("Enter your name before you start").await?;
         student.click("button", &format!("Start: {SET}")).await?;
-        let ids = set.problems().variant_for(NAME).problem_ids();
-        for (id, is_correct) in ids.into_iter().zip([true, false, true]) {
-            let problem = Problem::generate(id)?;
-            let Response::Vote(mut vote) = problem.key().clone() else { panic!("{id:?}") };
-            vote.vote_granted = vote.vote_granted.map(|granted| granted == is_correct);
-            enter(student, &problem, &Response::Vote(vote)).await?;
-            student.click("button", "Check answer").await?;
-            student.click("button", "Next problem").await?;
-        }
+        answer_votes(student, &[true, false, true]).await?;
         student.click("button", "Back to the assignment").await?;
         student.shows("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
 
         student.fill("Your name", "Ada").await?;
-        student.sees("You've already answered 3 problems as “Ada Okafor”").await?;
+        student.sees("This browser also has work by “Ada Okafor”").await?;
         Axe::new().judge_both(student, "an assignment with a practice set").await?;
-        student.click("button", "Keep my earlier name").await?;
+        student.click("button", "Switch to that name").await?;
         student.shows("dialog", "Week 3", "3 of 4 answered, 2 correct").await?;
 
         student.click("button", "Hand in a solution").await?;
-        student.sees("This is your practice set").await?;
+        student.sees("Your best attempt at the practice set is included").await?;
         student.fill("Your name", "Ada").await?;
+        student.click("button", "That work is mine").await?;
         student.sees("Your practice answers will be handed in as “Ada Okafor”").await?;
         student.script(CAPTURE_DOWNLOADS).await?;
         submission = saved(student, "Save as file").await?;

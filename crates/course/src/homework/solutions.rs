@@ -1,4 +1,9 @@
 //! The solutions that a student can hand in: the best answer to each challenge.
+//!
+//! Several students may share a browser, so each solution records whose it is. One that was saved
+//! before anyone entered a name belongs to whoever enters theirs first.
+
+use std::collections::BTreeSet;
 
 use kvorum_determinism::time::Duration;
 use serde::{Deserialize, Serialize};
@@ -7,13 +12,19 @@ use crate::challenge::grading::SolutionPoint;
 use crate::homework::Answer;
 use crate::homework::practice::PracticeSubmission;
 use crate::lesson::Slug;
+use crate::same_name;
 
 /// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;
 
 /// The best answer to each challenge, and the latest to each exercise.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Solutions(Vec<Solution>);
+pub struct Solutions {
+    /// The current student's name, exactly as they typed it.
+    student: Option<String>,
+    /// Every student's solutions, oldest first.
+    saved: Vec<Solution>,
+}
 
 /// A stored answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +40,9 @@ struct Solution {
     time: Duration,
     /// The answer's link.
     link: String,
+    /// The name of the student who saved it, or empty if they hadn't entered one.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    owner: String,
 }
 
 /// The storage format.
@@ -36,10 +50,12 @@ struct Solution {
 struct SolutionsFile {
     kvorum_solutions: u32,
     solutions: Vec<Solution>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    student: Option<String>,
 }
 
 impl Solution {
-    fn new(answer: &Answer, actions: usize, time: Duration) -> Self {
+    fn new(answer: &Answer, owner: &str, actions: usize, time: Duration) -> Self {
         Self {
             challenge: answer.challenge.clone(),
             text: answer.digest.0,
@@ -48,7 +64,22 @@ impl Solution {
             watched: answer.watched,
             time,
             link: answer.to_fragment(),
+            owner: owner.to_string(),
         }
+    }
+
+    fn belongs_to(&self, student: &str) -> bool {
+        self.owner.is_empty() || same_name(&self.owner, student)
+    }
+
+    /// Returns `None` if the link is damaged or the challenge's text has changed since.
+    fn answer(&self) -> Option<Answer> {
+        let answer = Answer::parse(&self.link).ok()?;
+        let is_valid = match PracticeSubmission::of(&answer) {
+            Some(submission) => submission.is_ok(),
+            None => answer.stage().is_some() || answer.challenge().is_ok(),
+        };
+        is_valid.then_some(answer)
     }
 
     /// Lower is better: solved without watching the solution, then fewer actions, fewer hints, and
@@ -61,40 +92,156 @@ impl Solution {
 impl Solutions {
     /// Adds an answer, unless a better one to the same text of the challenge is stored.
     pub fn add(&mut self, answer: &Answer, solved: SolutionPoint) {
-        let new = Solution::new(answer, solved.actions, solved.time);
-        let known = self.0.iter().position(|known| known.challenge == new.challenge);
-        let known = known.map(|place| self.0.remove(place));
-        let better = known.filter(|known| known.text == new.text && known.cost() < new.cost());
-        self.0.push(better.unwrap_or(new));
+        let new = Solution::new(answer, self.owner(), solved.actions, solved.time);
+        let previous = self.remove_own(&answer.challenge);
+        let better = previous.filter(|old| old.text == new.text && old.cost() < new.cost());
+        self.saved.push(better.unwrap_or(new));
     }
 
     /// Adds the answer to an exercise. It always replaces an earlier one: the student decides which
     /// program is better.
     pub fn replace(&mut self, answer: &Answer) {
-        self.0.retain(|known| known.challenge != answer.challenge);
-        self.0.push(Solution::new(answer, 0, Duration::ZERO));
+        self.remove_own(&answer.challenge);
+        self.saved.push(Solution::new(answer, self.owner(), 0, Duration::ZERO));
     }
 
-    /// The answers, most recently solved first. Omits answers to challenges whose text has changed
-    /// since.
+    /// The current student's answer to each task, most recently solved first. Omits answers to
+    /// challenges whose text has changed since.
     pub fn answers(&self) -> Vec<Answer> {
-        let answers = self.0.iter().rev().filter_map(|known| Answer::parse(&known.link).ok());
-        let is_current = |answer: &Answer| match PracticeSubmission::of(answer) {
-            Some(submission) => submission.is_ok(),
-            None => answer.stage().is_some() || answer.challenge().is_ok(),
-        };
-        answers.filter(is_current).collect()
+        let mut seen_tasks = BTreeSet::new();
+        let latest = self.own().rev().filter(|solution| seen_tasks.insert(&solution.challenge));
+        latest.filter_map(Solution::answer).collect()
     }
 
     /// Serializes the solutions for storage.
     pub fn to_text(&self) -> String {
-        let file = SolutionsFile { kvorum_solutions: VERSION, solutions: self.0.clone() };
+        let Self { student, saved } = self.clone();
+        let file = SolutionsFile { kvorum_solutions: VERSION, solutions: saved, student };
         serde_json::to_string(&file).unwrap_or_default()
     }
 
     /// Parses the output of [`Solutions::to_text`]; `None` if it is damaged or of another version.
     pub fn parse(text: &str) -> Option<Self> {
-        let SolutionsFile { kvorum_solutions, solutions } = serde_json::from_str(text).ok()?;
-        (kvorum_solutions == VERSION).then_some(Self(solutions))
+        let SolutionsFile { kvorum_solutions, solutions, student } =
+            serde_json::from_str(text).ok()?;
+        (kvorum_solutions == VERSION).then_some(Self { student, saved: solutions })
+    }
+
+    /// The current student's name, if one has been set.
+    pub fn student(&self) -> Option<&str> {
+        self.student.as_deref()
+    }
+
+    /// Switches to this student's solutions. Everyone else's stay saved.
+    pub fn set_student(&mut self, name: &str) {
+        self.student = Some(name.to_string());
+    }
+
+    /// Gives the current student the solutions that were saved without a name.
+    pub fn claim_unnamed(&mut self) {
+        self.claim_from("");
+    }
+
+    /// Gives the current student the solutions that were saved under another name.
+    pub fn claim_from(&mut self, other_name: &str) {
+        let owner = self.owner().to_string();
+        for solution in &mut self.saved {
+            if solution.belongs_to(other_name) {
+                solution.owner.clone_from(&owner);
+            }
+        }
+    }
+
+    /// Whether this task has saved solutions, but none by the current student.
+    pub fn belongs_to_others(&self, task: &Slug) -> bool {
+        let is_for_task = |solution: &Solution| solution.challenge == *task;
+        self.saved.iter().any(is_for_task) && !self.own().any(is_for_task)
+    }
+
+    /// The other students' answers, most recent first. Each has its owner's name.
+    pub fn answers_of_others(&self) -> impl Iterator<Item = Answer> {
+        let others = self.saved.iter().rev().filter(|solution| !solution.belongs_to(self.owner()));
+        others.filter_map(|solution| {
+            Some(Answer { name: solution.owner.clone(), ..solution.answer()? })
+        })
+    }
+
+    /// Adds an attempt at a practice set, and keeps the earlier ones.
+    pub fn add_attempt(&mut self, attempt: &Answer) {
+        self.saved.push(Solution::new(attempt, self.owner(), 0, Duration::ZERO));
+    }
+
+    /// The current student's attempts at a practice set, oldest first.
+    pub fn attempts(&self, set: &Slug) -> Vec<Answer> {
+        let attempts = self.own().filter(|solution| solution.challenge == *set);
+        attempts.filter_map(Solution::answer).collect()
+    }
+
+    /// The name under which new solutions are saved.
+    fn owner(&self) -> &str {
+        self.student().unwrap_or_default().trim()
+    }
+
+    fn own(&self) -> impl DoubleEndedIterator<Item = &Solution> {
+        self.saved.iter().filter(|solution| solution.belongs_to(self.owner()))
+    }
+
+    /// Removes and returns the current student's latest solution to a task.
+    fn remove_own(&mut self, task: &Slug) -> Option<Solution> {
+        let index = self.saved.iter().rposition(|solution| {
+            solution.challenge == *task && solution.belongs_to(self.owner())
+        })?;
+        Some(self.saved.remove(index))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::rc::Rc;
+
+    use super::Solutions;
+    use crate::{Answer, CHALLENGES, Challenge, try_solution};
+
+    fn solve(solutions: &mut Solutions, hints: usize) {
+        let challenge = Rc::new(Challenge::parse(CHALLENGES[0].text).unwrap());
+        let (grade, recording, _) = try_solution(&challenge).unwrap();
+        let solved = grade.solved.unwrap();
+        solutions.add(&Answer::new(&challenge, &recording, solved, hints), solved);
+    }
+
+    /// The number of hints in each answer that this student would find after a reload.
+    fn hints_of(solutions: &Solutions, name: &str) -> Vec<usize> {
+        let mut reloaded = Solutions::parse(&solutions.to_text()).unwrap();
+        reloaded.set_student(name);
+        reloaded.answers().iter().map(|answer| answer.hints).collect()
+    }
+
+    #[test]
+    fn each_student_keeps_their_own_best_solution() {
+        let mut solutions = Solutions::default();
+        for (name, hints) in [("Zoë Núñez", 0), ("Ben Li", 1), ("ben li", 2)] {
+            solutions.set_student(name);
+            solve(&mut solutions, hints);
+        }
+
+        assert_eq!(hints_of(&solutions, "Nunez, Zoe"), [0]);
+        assert_eq!(hints_of(&solutions, "Ben Li"), [1]);
+        assert!(hints_of(&solutions, "Ann Li").is_empty());
+        assert!(hints_of(&solutions, "").is_empty());
+    }
+
+    #[test]
+    fn unnamed_work_goes_to_the_first_name_and_moves_only_on_request() {
+        let mut solutions = Solutions::default();
+        solve(&mut solutions, 1);
+        for name in ["Adda", "Ada"] {
+            solutions.set_student(name);
+            solutions.claim_unnamed();
+        }
+        assert!(hints_of(&solutions, "Ada").is_empty());
+
+        solutions.claim_from("Adda");
+        assert_eq!(hints_of(&solutions, "Ada"), [1]);
+        assert!(hints_of(&solutions, "Adda").is_empty());
     }
 }

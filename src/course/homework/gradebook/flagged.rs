@@ -1,0 +1,48 @@
+//! The flagged submissions, which earn points only if the teacher accepts them.
+
+use kvorum_course::Gradebook;
+use kvorum_render::format::sentences::sentence;
+use yew::{Html, html};
+
+use super::choices::SubmissionKey;
+use super::{Class, item_button};
+
+pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
+    let mut items = Vec::new();
+    for (student, record) in gradebook.students() {
+        for &index in &record.submissions {
+            // An accepted submission stays in the list so that the teacher can undo the decision.
+            if class.graded[index].is_flagged() || class.graded[index].is_accepted() {
+                items.push(item(class, &student.name, index));
+            }
+        }
+    }
+
+    html! {
+        if !items.is_empty() {
+            <h3 id="desk-flagged">{ "Flagged submissions" }</h3>
+            <ul role="list" class="desk-flagged" aria-labelledby="desk-flagged">{ for items }</ul>
+        }
+    }
+}
+
+fn item(class: &Class, student_name: &str, index: usize) -> Html {
+    let graded = &class.graded[index];
+    let (status, toggle_label) = if graded.is_accepted() {
+        ("You accepted this submission.".to_string(), "Undo")
+    } else {
+        (sentence(&graded.reason()), "Accept")
+    };
+    let key = SubmissionKey::of(graded);
+    let on_toggle = class.on_choice(move |choices, _| choices.toggle_accepted(&key));
+
+    html! {
+        <li key={index}>
+            <div><b>{ student_name }</b><p>{ status }</p><small>{ &graded.source }</small></div>
+            { item_button("Review", format!("Review: {student_name}"), class.on_open(index)) }
+            if graded.can_be_accepted() || graded.is_accepted() {
+                { item_button(toggle_label, format!("{toggle_label}: {student_name}"), Some(on_toggle)) }
+            }
+        </li>
+    }
+}

@@ -1,0 +1,138 @@
+//! The table with a row for each student and a column for each task.
+
+use kvorum_course::{Gradebook, GradedSubmission, Mark, Student, StudentRecord, Task};
+use kvorum_sim::counts::counted;
+use yew::{Html, html};
+
+use super::Class;
+
+pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
+    let task_titles = gradebook.overview.tasks.iter().map(|task| task.title.as_str());
+    let headings = ["Student", "Passed", "Minutes", "Hints"].into_iter().chain(task_titles);
+    let rows = gradebook.students().map(|(student, record)| row(class, gradebook, student, record));
+
+    html! {
+        <>
+            <h3>{ counted(gradebook.records.len() as u64, "student", "students") }</h3>
+            for warning in gradebook.warnings() { <p><strong>{ warning }</strong></p> }
+            <div class="desk-students" tabindex="0" role="group" aria-label="Students">
+                <table>
+                    <thead>
+                        <tr>{ for headings.map(|heading| html! { <th scope="col">{ heading }</th> }) }</tr>
+                    </thead>
+                    <tbody>{ for rows }</tbody>
+                </table>
+            </div>
+            <p class="quiet">
+                { "Click a result to see the student's work. Minutes and hints are reported by \
+                   each student's browser." }
+            </p>
+        </>
+    }
+}
+
+fn row(class: &Class, gradebook: &Gradebook, student: &Student, record: &StudentRecord) -> Html {
+    let tasks = &gradebook.overview.tasks;
+    let results = tasks.iter().zip(&student.best).map(|(task, best)| {
+        let result = match *best {
+            Some((index, mark)) => task_result(class, &student.name, task, index, mark),
+            None => missing_result(),
+        };
+        html! { <td data-label={task.title.clone()}>{ result }</td> }
+    });
+
+    html! {
+        <tr>
+            { name_cell(student, record) }
+            <td data-label="Passed">
+                { format!("{} of {}", student.passed, tasks.len()) }
+                if gradebook.shows_points {
+                    <small>
+                        { format!("Points: {} of {}", record.points, gradebook.max_points) }
+                    </small>
+                }
+            </td>
+            <td data-label="Minutes">{ student.minutes.map(|minutes| minutes.to_string()) }</td>
+            <td data-label="Hints">{ student.hints }</td>
+            { for results }
+        </tr>
+    }
+}
+
+/// The student's name, followed by anything that the teacher should know about their submissions.
+fn name_cell(student: &Student, record: &StudentRecord) -> Html {
+    let StudentRecord { identity, unreadable, flagged, remarks, .. } = record;
+    let contact = identity.contact();
+    let uncounted = student.others.saturating_sub(unreadable.len());
+    let submissions = |count: usize| counted(count as u64, "submission", "submissions");
+
+    html! {
+        <th scope="row">
+            { &student.name }
+            if !contact.is_empty() && contact != student.name {
+                <small translate="no">{ &contact }</small>
+            }
+            if record.is_late {
+                <small><strong>{ "Late" }</strong></small>
+            }
+            if !unreadable.is_empty() {
+                <small title={unreadable.join("\n")}>
+                    { format!("{} can't be read", submissions(unreadable.len())) }
+                </small>
+            }
+            if !flagged.is_empty() {
+                <small>{ format!("{} flagged", submissions(flagged.len())) }</small>
+            }
+            if uncounted > 0 { <small>{ format!("{} not counted", submissions(uncounted)) }</small> }
+            { for remarks.iter().map(|remark| html! { <small>{ remark }</small> }) }
+        </th>
+    }
+}
+
+fn missing_result() -> Html {
+    html! {
+        <>
+            <span aria-hidden="true">{ "–" }</span>
+            <span class="hidden">{ "nothing handed in" }</span>
+        </>
+    }
+}
+
+fn task_result(class: &Class, student_name: &str, task: &Task, index: usize, mark: Mark) -> Html {
+    let graded = &class.graded[index];
+    let label = match (graded.score(), mark) {
+        (Some(score), _) => score.to_string(),
+        (None, Mark::Passed | Mark::WithHints) => "passed".to_string(),
+        (None, Mark::AfterSolution) => "viewed solution".to_string(),
+        (None, Mark::NotPassed | Mark::NotGraded) => mark.words().to_string(),
+    };
+    let onclick = class.on_open(index);
+    let tag = if onclick.is_some() { "button" } else { "span" };
+
+    html! {
+        <@{tag}
+            type={onclick.is_some().then_some("button")}
+            class="desk-mark"
+            data-passed={mark.has_passed().then_some("true")}
+            title={graded.reason()}
+            {onclick}
+        >
+            <span class="hidden">{ format!("{student_name}, {}: ", task.title) }</span>
+            <span aria-hidden="true">{ if mark.has_passed() { "✓ " } else { "✕ " } }</span>
+            { label }
+            <small>{ reported_effort(graded) }</small>
+        </@>
+    }
+}
+
+/// For example, `4 min, 1 hint`.
+fn reported_effort(graded: &GradedSubmission) -> String {
+    let mut parts = Vec::new();
+    if let Some(minutes) = graded.minutes {
+        parts.push(format!("{minutes} min"));
+    }
+    if let Some(hints @ 1..) = graded.hints {
+        parts.push(counted(hints as u64, "hint", "hints"));
+    }
+    parts.join(", ")
+}

@@ -1,0 +1,104 @@
+//! A teacher reviews practice answers, accepts a flagged submission, and fills in a grade sheet.
+
+use driver::{Outcome, Page, Window, files};
+use kvorum_course::{AssignedSet, Assignment, Part, PracticeSubmission, Slug};
+use kvorum_practice::{Misconception, Problem, Response};
+use thirtyfour::By;
+
+use crate::looks::axe::Axe;
+use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+
+const CANVAS_SHEET: &str = "\
+Student,ID,SIS User ID,SIS Login ID,Section,Quiz (76),Homework (77)
+    Points Possible,,,,,5,60
+\"Okafor, Ada\",11,,ada@example.org,A,4,
+\"Li, Ben\",12,,ben@example.org,A,3,
+";
+
+/// Eight RequestVote problems.
+fn set() -> AssignedSet {
+    let id = Slug::new("practice-1-1-8-7").expect("a valid ID");
+    AssignedSet::of(&Part::Known(id)).expect("a practice set")
+}
+
+fn submission(name: &str, respond: fn(&Problem) -> Response) -> String {
+    let ids = set().problems().variant_for(name).problem_ids();
+    let problems = ids.into_iter().map(|id| Problem::generate(id).expect("a problem"));
+    let responses = problems.map(|problem| Some(respond(&problem))).collect();
+    PracticeSubmission::new(set(), name, responses).to_answer().to_fragment()
+}
+
+fn deny_and_change_nothing(problem: &Problem) -> Response {
+    let Response::Vote(mut vote) = problem.initial_response() else { panic!("{problem:?}") };
+    vote.vote_granted = Some(false);
+    Response::Vote(vote)
+}
+
+/// Ada denies every vote. Ben gets everything right, but he's late and uses a nickname.
+async fn drop_class(page: &Page) -> Outcome {
+    let assignment = Assignment { parts: vec![set().to_part()], ..Assignment::default() };
+    page.drop_files(&[
+        ("assignment.txt", &format!("kvorum.html#{}", assignment.to_fragment())),
+        ("okaforada_11_901_answer.txt", &submission("Ada Okafor", deny_and_change_nothing)),
+        ("liben_LATE_12_902_answer.txt", &submission("Sparky", |problem| problem.key().clone())),
+    ])
+    .await?;
+    page.find("heading", "2 students").await?;
+    Ok(())
+}
+
+async fn open_sheet(page: &Page, name: &str, text: &str) -> Outcome {
+    let path = files::output_path(name);
+    std::fs::write(&path, text)?;
+    let input = page.driver().find(By::Css(".desk-export input[type=file]")).await?;
+    Ok(input.send_keys(path.to_string_lossy()).await?)
+}
+
+async fn click_first(page: &Page, selector: &str) -> Outcome {
+    let button = page.driver().find(By::Css(selector)).await?;
+    Ok(page.click_on(&button).await?)
+}
+
+#[tokio::test]
+async fn a_teacher_opens_answers_from_a_result_or_a_common_misconception() -> Outcome {
+    let story = async |page: &Page| {
+        drop_class(page).await?;
+        let misconception = Misconception::DenialKeepsTheTerm;
+        page.click("button", &format!("Show an example: {}", misconception.belief())).await?;
+        page.sees("Answers by Ada Okafor").await?;
+        page.shows("region", "Feedback", misconception.description()).await?;
+
+        page.click("button", "Back to the gradebook").await?;
+        page.find("group", "Students").await?;
+        click_first(page, "button.desk-mark").await?;
+        Ok(page.sees("problem 1 of 8").await?)
+    };
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}
+
+#[tokio::test]
+async fn an_accepted_late_submission_gets_its_points_in_the_teachers_sheet() -> Outcome {
+    let story = async |page: &Page| {
+        drop_class(page).await?;
+        page.shows("group", "Students", "Late").await?;
+        page.fill(&set().title(), "many").await?;
+        assert!(!page.find("button", "Save gradebook as CSV").await?.is_enabled().await?);
+        page.fill(&set().title(), "60").await?;
+        page.shows("group", "Students", "Points: 0 of 60").await?;
+
+        click_first(page, "[aria-label^='Accept:']").await?;
+        page.shows("group", "Students", "Points: 60 of 60").await?;
+
+        open_sheet(page, "canvas-sheet.csv", CANVAS_SHEET).await?;
+        page.shows("group", "Your sheet", "can't tell which column").await?;
+        page.choose("Column for the grades", "Homework (77)").await?;
+        page.script(CAPTURE_DOWNLOADS).await?;
+        let sheet = saved(page, "Save filled-in sheet").await?;
+        assert_eq!(sheet.lines().last(), Some("\"Li, Ben\",12,,ben@example.org,A,3,60"));
+        Axe::new().judge_both(page, "a gradebook with a sheet").await?;
+
+        click_first(page, "[aria-label^='Undo:']").await?;
+        Ok(page.shows("group", "Students", "Points: 0 of 60").await?)
+    };
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}

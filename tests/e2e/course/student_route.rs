@@ -1,0 +1,296 @@
+//! A student works through an assignment, sometimes on a computer that others use too.
+
+use std::error::Error;
+
+use driver::{Outcome, Page, Site, Window};
+use kvorum_course::{Answer, AssignedSet, Assignment, Part, PracticeSubmission, Slug};
+use kvorum_practice::{Kind, Problem, ProblemSet, Response};
+use serde_json::Value;
+use thirtyfour::{By, Key};
+
+use super::homework::{link, link_where, open};
+use super::practice::enter;
+use crate::looks::axe::Axe;
+use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
+
+type TestResult<T> = Result<T, Box<dyn Error + Send + Sync>>;
+
+const SMALL_LAPTOP: Window = Window { width: 1280, height: 720, ..Window::LAPTOP };
+const SET_TITLE: &str = "Practice: Handle RequestVote (2 problems)";
+const ADA: &str = "Ada Okafor";
+
+fn part(id: &str) -> Part {
+    Part::Known(Slug::new(id).expect("a valid ID"))
+}
+
+/// Assigns *A quiet election* and two problems from this version of the generator.
+fn assignment(generator: u32) -> Assignment {
+    let set = ProblemSet::with_version(generator, Kind::Vote.into(), 2, 7).expect("a valid set");
+    let parts = vec![part("quiet-election"), part(&set.to_slug().expect("a short set"))];
+    Assignment { title: "Week 3".to_string(), parts, ..Assignment::default() }
+}
+
+fn query(assignment: &Assignment) -> String {
+    format!("?mode=watch&speed=20000#{}", assignment.to_fragment())
+}
+
+async fn solve_challenge(page: &Page) -> Outcome {
+    page.click("button", "Start: A quiet election").await?;
+    page.shows("region", "Challenge", "0 of 4 actions").await?;
+    page.click("button", "Actions for n2").await?;
+    let menu = page.find("group", "Menu for n2").await?;
+    page.click_on(&menu.find(By::XPath(".//button[contains(., 'Make n2 leader')]")).await?).await?;
+    page.click("button", "Play").await?;
+    page.fast_forward(page.shows("region", "Challenge", "Solved in 1 action")).await?;
+    Ok(())
+}
+
+/// Attempts are random, so a test has to ask the tab which problems it got.
+async fn current_variant(page: &Page) -> TestResult<ProblemSet> {
+    page.find("button", "Check answer").await?;
+    let text = page.script("return sessionStorage.getItem('kvorum-practice')").await?;
+    let state: Value = serde_json::from_str(text.as_str().ok_or("no saved set")?)?;
+    Ok(serde_json::from_value(state["round"]["source"]["Homework"].clone())?)
+}
+
+async fn open_set(page: &Page, verb: &str) -> TestResult<ProblemSet> {
+    page.click("button", &format!("{verb}: {SET_TITLE}")).await?;
+    current_variant(page).await
+}
+
+/// Answers the first problems of the open set, each either correctly or incorrectly.
+pub(super) async fn answer_votes(page: &Page, results: &[bool]) -> Outcome {
+    let ids = current_variant(page).await?.problem_ids();
+    for (position, &is_correct) in results.iter().enumerate() {
+        let problem = Problem::generate(ids[position])?;
+        let Response::Vote(mut vote) = problem.key().clone() else { panic!("{problem:?}") };
+        if !is_correct {
+            vote.current_term = Some(99);
+        }
+
+        enter(page, &problem, &Response::Vote(vote)).await?;
+        page.click("button", "Check answer").await?;
+        let is_last = position + 1 == ids.len();
+        page.click("button", if is_last { "See results" } else { "Next problem" }).await?;
+    }
+    Ok(())
+}
+
+async fn answer_and_return(page: &Page, results: &[bool]) -> Outcome {
+    answer_votes(page, results).await?;
+    Ok(page.click("button", "Back to the assignment").await?)
+}
+
+/// Goes from the assignment to the hand-in dialog, and returns the file that its main button saves.
+async fn save_with_main_button(page: &Page) -> TestResult<String> {
+    page.click("button", "Hand in a solution").await?;
+    let dialog = page.find("dialog", "Hand in a solution").await?;
+    let label = dialog.find(By::Css(".primary")).await?.text().await?;
+
+    page.script(CAPTURE_DOWNLOADS).await?;
+    Ok(saved(page, &label).await?)
+}
+
+/// Goes from the assignment to the hand-in dialog, which must offer nothing but a practice set.
+async fn hand_in_only_set(page: &Page) -> TestResult<PracticeSubmission> {
+    page.click("button", "Hand in a solution").await?;
+    let answer = Answer::parse(&link(page, "Link to your submission", "#answer=").await?)?;
+    assert!(page.find_all("combobox", "What to hand in").await?.is_empty());
+    Ok(PracticeSubmission::of(&answer).ok_or("not a practice set")??)
+}
+
+/// The submissions in a file, sorted by task.
+fn answers_in(file: &str) -> Vec<Answer> {
+    let parse = |link| Answer::parse(link).expect("a submission");
+    let mut answers: Vec<Answer> = file.lines().map(parse).collect();
+    answers.sort_by_key(|answer| answer.challenge.clone());
+    answers
+}
+
+async fn field_value(page: &Page, label: &str) -> TestResult<String> {
+    Ok(page.find("textbox", label).await?.prop("value").await?.unwrap_or_default())
+}
+
+#[tokio::test]
+async fn a_set_fills_the_window_after_a_challenge_and_both_are_handed_in_together() -> Outcome {
+    let story = async |page: &Page| {
+        page.fill("Your name", ADA).await?;
+        solve_challenge(page).await?;
+        page.click("button", &format!("Next part {SET_TITLE}")).await?;
+        assert_eq!(field_value(page, "Your name").await?, ADA);
+
+        open_set(page, "Start").await?;
+        assert!(page.area("main", "Practice").await?.width >= 1280.0);
+        assert!(page.find_all("button", "Set").await?.is_empty());
+        answer_and_return(page, &[true, true]).await?;
+
+        let file = save_with_main_button(page).await?;
+        let names: Vec<_> = answers_in(&file).into_iter().map(|answer| answer.name).collect();
+        assert_eq!(names, [ADA, ADA]);
+        Axe::new().judge_both(page, "handing in a whole assignment").await?;
+
+        page.press(Key::Escape + "").await?;
+        open(page, "Grade submissions").await?;
+        paste(page, "Submission link", &file).await?;
+        Ok(page.sees("2 of 2 submissions passed").await?)
+    };
+    SMALL_LAPTOP.open(&query(&assignment(1)), story).await
+}
+
+async fn paste(page: &Page, label: &str, text: &str) -> Outcome {
+    page.click("textbox", label).await?;
+    page.script(&format!(
+        "document.activeElement.value = {};
+         document.activeElement.dispatchEvent(new InputEvent('input', {{ bubbles: true }}))",
+        Value::from(text)
+    ))
+    .await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
+    let story = async |page: &Page| {
+        page.fill("Your name", ADA).await?;
+        let first = open_set(page, "Start").await?;
+        answer_and_return(page, &[true, false]).await?;
+
+        let second = open_set(page, "New attempt").await?;
+        assert_ne!(second.problem_ids(), first.problem_ids());
+        page.click("button", "Back to the assignment").await?;
+        page.reload().await?;
+        assert_eq!(open_set(page, "Continue").await?, second);
+        answer_and_return(page, &[false, false]).await?;
+
+        page.click("button", "Review attempt 1").await?;
+        page.find("button", "Problem 1, correct").await?;
+        page.click("button", "Problem 2, wrong").await?;
+        page.shows("region", "Feedback", "Correct answer:").await?;
+        assert_eq!(
+            page.script("return document.querySelector('.practice-number input').value").await?,
+            "99"
+        );
+        Axe::new().judge_both(page, "a reviewed answer").await?;
+
+        page.click("button", "Back to the assignment").await?;
+        assert_eq!(hand_in_only_set(page).await?.variant(), first);
+
+        // A private window starts with empty storage.
+        page.script("localStorage.clear(); sessionStorage.clear()").await?;
+        page.reload().await?;
+        page.fill("Your name", ADA).await?;
+        assert_ne!(open_set(page, "Start").await?.problem_ids(), first.problem_ids());
+        Ok(())
+    };
+    SMALL_LAPTOP.open(&query(&assignment(2)), story).await
+}
+
+#[tokio::test]
+async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
+    let story = async |page: &Page| {
+        page.fill("Your name", ADA).await?;
+        solve_challenge(page).await?;
+        page.click("button", &format!("Next part {SET_TITLE}")).await?;
+
+        page.fill("Your name", "Ben Li").await?;
+        page.sees("This browser also has work by “Ada Okafor”").await?;
+        page.reload().await?;
+        page.shows("dialog", "Week 3", "0 of 2 parts done").await?;
+        open_set(page, "Start").await?;
+        answer_and_return(page, &[true]).await?;
+        assert_eq!(hand_in_only_set(page).await?.name, "Ben Li");
+        page.sees("Still to do: “A quiet election”").await?;
+
+        page.click("button", "Switch to that name").await?;
+        page.shows("list", "Included work", "You solved “A quiet election”").await?;
+        Ok(page.sees(&format!("Still to do: “{SET_TITLE}”")).await?)
+    };
+    SMALL_LAPTOP.open(&query(&assignment(2)), story).await
+}
+
+#[tokio::test]
+async fn a_respelled_name_keeps_its_problems() -> Outcome {
+    let story = async |page: &Page| {
+        page.fill("Your name", "José").await?;
+        let variant = open_set(page, "Start").await?;
+        answer_and_return(page, &[true]).await?;
+
+        for spelling in ["Jose\u{301}", " JOSE "] {
+            page.fill("Your name", spelling).await?;
+            assert!(!page.text("dialog", "Week 3").await?.contains("also has work"));
+            assert_eq!(open_set(page, "Continue").await?, variant, "{spelling}");
+            page.click("button", "Back to the assignment").await?;
+        }
+
+        let submission = hand_in_only_set(page).await?;
+        assert!(submission.is_variant_for(&submission.name));
+        Ok(())
+    };
+    SMALL_LAPTOP.open(&query(&assignment(1)), story).await
+}
+
+#[tokio::test]
+async fn an_edited_assignment_keeps_its_set_but_next_years_starts_afresh() -> Outcome {
+    let original = assignment(1);
+    let story = async |page: &Page| {
+        page.fill("Your name", ADA).await?;
+        open_set(page, "Start").await?;
+        answer_and_return(page, &[true, true]).await?;
+        page.click("button", &format!("Review: {SET_TITLE}")).await?;
+        page.find("button", "Problem 2, correct").await?;
+        page.click("button", "Exit practice").await?;
+
+        open(page, "Make an assignment").await?;
+        page.click("button", "Edit an existing assignment…").await?;
+        paste(page, "Link to edit", &original.to_fragment()).await?;
+        page.fill("Assignment title", "Votes").await?;
+        let edited = Assignment { title: "Votes".to_string(), ..original.clone() };
+        let is_edited = |link: &str| Assignment::parse(link).as_ref() == Ok(&edited);
+        link_where(page, "Link to the assignment", is_edited).await?;
+
+        let new_set = AssignedSet::new(Kind::Vote.into(), 2, &original.title)?;
+        let next_year = Assignment { parts: vec![new_set.to_part()], ..original.clone() };
+        page.script(&format!("location.hash = '{}'", next_year.to_fragment())).await?;
+        page.shows("dialog", "Week 3", "0 of 1 part done").await?;
+        assert!(open_set(page, "Start").await?.has_attempts());
+        Ok(())
+    };
+    SMALL_LAPTOP.open(&query(&original), story).await
+}
+
+#[tokio::test]
+async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outcome {
+    const STORAGE: &str = include_str!("../../recorded/23269a36/browser-storage.json");
+    const SESSION: &str = include_str!("../../recorded/23269a36/session-storage.json");
+    const SUBMISSIONS: &str = include_str!("../../recorded/23269a36/answers-zoe.txt");
+
+    let site = Site::open().await;
+    let story = async |page: &Page| {
+        page.script(&format!(
+            "for (const item of ({STORAGE}).origins[0].localStorage) localStorage[item.name] = item.value"
+        ))
+        .await?;
+        page.goto(&format!("{}?seed=11", site.url())).await?;
+        open(page, "My assignment").await?;
+        page.sees("1 of 3 parts done").await?;
+        assert_eq!(answers_in(&save_with_main_button(page).await?), answers_in(SUBMISSIONS));
+
+        page.click("button", "Show my assignment").await?;
+        page.click("button", "Continue: Practice: 8 mixed problems").await?;
+        let fifth = Problem::generate(current_variant(page).await?.problem_ids()[4])?;
+        enter(page, &fifth, fifth.key()).await?;
+        page.click("button", "Check answer").await?;
+        page.click("button", "Back to the assignment").await?;
+        page.sees("5 of 8 answered, 4 correct").await?;
+
+        // A tab that was open during the upgrade returns straight to its problem.
+        page.script(&format!(
+            "const saved = ({SESSION})['kvorum-practice'];
+             sessionStorage['kvorum-practice'] = saved.replace('?seed=11', location.search)"
+        ))
+        .await?;
+        page.reload().await?;
+        Ok(page.sees("problem 5 of 8").await?)
+    };
+    SMALL_LAPTOP.visit(&site.blank(), story).await
+}
