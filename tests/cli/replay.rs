@@ -158,7 +158,7 @@ fn a_trace_is_judged_with_the_facts_that_contradict_each_other() {
     // The document shows the whole report.
     let (status, text) = printed(replay(&[TWO_LEADERS]));
     assert_eq!(status, Some(1), "{text}");
-    let document = include_str!("../../docs/test-your-system/traces.md");
+    let document = include_str!("../../docs/test-your-system/logs.md");
     assert!(document.contains(&format!("```text\n{text}```")), "{text}");
 
     let (status, text) = printed(replay(&[TWO_LEADERS, "--json"]));

@@ -36,7 +36,7 @@ use super::{EXIT_ERROR, files, search};
 pub(super) use self::arguments::TestArgs;
 
 const NO_TICKS: &str =
-    "the program doesn't ask for ticks (see docs/test-your-system/simulated-time.md)";
+    "the program doesn't ask for ticks (see docs/test-your-system/nodes.md#simulated-time)";
 
 pub(super) fn test(args: &TestArgs) -> ExitCode {
     let inputs = args.inputs();

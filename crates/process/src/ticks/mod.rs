@@ -1,4 +1,4 @@
-//! Processes in simulated time. `docs/test-your-system/simulated-time.md` has the protocol.
+//! Processes in simulated time. `docs/test-your-system/nodes.md` has the protocol.
 //!
 //! The simulated world hosts programs through an [`Engine`]. [`ProcessEngine`] gives each event to
 //! a process and waits for its `done`, so the world's network, disks, faults, judges, search and

@@ -280,7 +280,7 @@ impl Node {
             }
             Some("init_ok") => {
                 Err("doesn't include `\"ticks\": true`, so the program runs only in real time \
-                     (see docs/test-your-system/simulated-time.md for what to add)"
+                     (see docs/test-your-system/nodes.md#simulated-time for what to add)"
                     .into())
             }
             Some("done") if self.life.has_asked_for_ticks => {

@@ -9,7 +9,7 @@ use kvorum_trace::{Cluster, TraceEventKind, trace};
 use rustix::process::{Pid, test_kill_process};
 
 const RAFT: &str = include_str!("../../../../../content/programs/nodes/raft.py");
-const DOCUMENT: &str = include_str!("../../../../../docs/test-your-system/simulated-time.md");
+const DOCUMENT: &str = include_str!("../../../../../docs/test-your-system/nodes.md");
 
 /// The command of the nodes. Python starts sooner without its packages, and without a wrapper such
 /// as pyenv's.
@@ -74,9 +74,10 @@ impl Workspace {
     }
 }
 
-/// The first example program in `docs/test-your-system/simulated-time.md`.
+/// The example program for simulated time in `docs/test-your-system/nodes.md`.
 fn store() -> &'static str {
-    let (_, rest) = DOCUMENT.split_once("```python\n").expect("an example");
+    let (_, section) = DOCUMENT.split_once("\n## Simulated time\n").expect("the section");
+    let (_, rest) = section.split_once("```python\n").expect("an example");
     rest.split_once("```").expect("its end").0
 }
 
