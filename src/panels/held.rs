@@ -11,8 +11,12 @@ use crate::state::session::Session;
 /// The most messages that get buttons. The others move up.
 const MAX_SHOWN: usize = 40;
 
-/// The first message, or else the first timer.
-const FIRST_BUTTON: &str = ".held-message button, .held:not(:has(.held-message)) button";
+/// Selects the first message, or else the first timer, but only once `handled` has left the list.
+/// Otherwise, a slow render would leave the focus on a button that is about to be removed.
+fn first_button_after(handled: MessageId) -> String {
+    let panel = format!(".held:not(:has([data-message='{}']))", handled.0);
+    format!("{panel} .held-message button, {panel}:not(:has(.held-message)) button")
+}
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -39,14 +43,16 @@ pub(crate) fn Held(props: &Props) -> Html {
     // The button goes with its message, so the focus has to move on.
     let handle = |ids: Vec<MessageId>, handling| -> Callback<MouseEvent> {
         session.sender().reform(move |_| {
-            focus::soon(FIRST_BUTTON);
+            if let Some(handled) = ids.first() {
+                focus::soon(first_button_after(*handled));
+            }
             let mail = |id: &MessageId| Action::Mail { which: MessageRef::Numbered(*id), handling };
             Input::Together(ids.iter().map(mail).collect())
         })
     };
     let message = |(id, words): &(MessageId, String)| {
         html! {
-            <span key={id.0} class="held-message">
+            <span key={id.0} class="held-message" data-message={id.0.to_string()}>
                 <button
                     type="button"
                     class="button"
