@@ -3,6 +3,8 @@
 //! The definition is a native popover, so that it lies above everything, and Escape or a click
 //! elsewhere closes it.
 
+use std::ops::Range;
+
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::glossary::{Entry, all_entries, words_in};
 use web_sys::{Element, MouseEvent};
@@ -78,12 +80,36 @@ pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> 
             continue;
         }
         known.push(entry.word);
-        shown.push(text_with_marks(&text[done..range.start]));
-        shown.push(glossary_term(&text[range.clone()], entry.word));
-        done = range.end;
+
+        // A term is a button, and browsers may break the line on either side of a button.
+        let unbroken = with_punctuation(text, &range);
+        shown.push(text_with_marks(&text[done..unbroken.start]));
+        shown.push(html! {
+            <span class="word-group">
+                { &text[unbroken.start..range.start] }
+                { glossary_term(&text[range.clone()], entry.word) }
+                { &text[range.end..unbroken.end] }
+            </span>
+        });
+        done = unbroken.end;
     }
     shown.push(text_with_marks(&text[done..]));
     shown.into_iter().collect()
+}
+
+/// Extends a word's range over the punctuation and the possessive ending that belong on its line.
+fn with_punctuation(text: &str, word: &Range<usize>) -> Range<usize> {
+    // No character may be in both lists, or the ranges of two neighboring words could overlap.
+    const OPENING: &str = "([“‘";
+    const CLOSING: &str = ")]”’'\".,:;?!…-";
+
+    let before = text[..word.start].trim_end_matches(|character| OPENING.contains(character));
+
+    let after = &text[word.end..];
+    let after = after.strip_prefix("'s").or_else(|| after.strip_prefix("’s")).unwrap_or(after);
+    let after = after.trim_start_matches(|character| CLOSING.contains(character));
+
+    before.len()..text.len() - after.len()
 }
 
 /// The id of the whole glossary, for a button that opens it.
@@ -119,5 +145,25 @@ pub(crate) fn GlossaryPopovers() -> Html {
                 <dl class="glossary">{ for all_entries().map(row) }</dl>
             </div>
         </div>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::with_punctuation;
+
+    #[test]
+    fn punctuation_stays_on_the_line_of_its_word() {
+        for (text, expected) in [
+            ("the leader's log", "leader's"),
+            ("It's the leader’s.", "leader’s."),
+            ("one node (“leader”), and", "(“leader”),"),
+            ("a leader sends", "leader"),
+            ("leader:`code`", "leader:"),
+        ] {
+            let start = text.find("leader").unwrap();
+            let word = start..start + "leader".len();
+            assert_eq!(&text[with_punctuation(text, &word)], expected);
+        }
     }
 }
