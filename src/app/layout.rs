@@ -62,6 +62,8 @@ impl App {
         let notice = self.notice(page);
         let menu = Menu::of(page);
         let is_staged = page.middle.view_mode == ViewMode::Stage && page.played_board().is_some();
+        let shows_history =
+            page.middle.view_mode == ViewMode::Clients && self.guide.shows_history();
         let notice_kind = notice.as_ref().map(notice_key);
         let controls =
             if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) };
@@ -87,6 +89,7 @@ impl App {
                 data-observed={observed_key(page)}
                 data-notice={notice_kind}
                 data-table={(page.middle.view_mode == ViewMode::Data).then_some("")}
+                data-history={shows_history.then_some("")}
                 data-staged={is_staged.then_some("")}
                 data-board={page.shows_blackboard().then_some("")}
                 data-practice={practice_key(page)}

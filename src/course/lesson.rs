@@ -208,15 +208,18 @@ fn answers(question: &Question, on_ask: &Callback<GuideRequest>) -> Html {
     html! {
         <div class="guide-buttons answers" role="group" aria-label="Answers" tabindex="-1">
             { for question.choices.iter().enumerate().map(answer) }
-            <button
-                key="show"
-                type="button"
-                class="answer show-me"
-                title="See what happens without guessing"
-                onclick={on_show}
-            >
-                { "Show me" }
-            </button>
+            <div key="other" class="answers-other">
+                { back_button(on_ask, false) }
+                <button
+                    key="show"
+                    type="button"
+                    class="answer show-me"
+                    title="See what happens without guessing"
+                    onclick={on_show}
+                >
+                    { "Show me" }
+                </button>
+            </div>
         </div>
     }
 }

@@ -147,6 +147,11 @@ impl Page {
             GuideRequest::Next if is_over(&caption) => self.show_summary(),
             GuideRequest::Next => lesson.player.next(playground),
             GuideRequest::Back if lesson.is_after => lesson.is_after = false,
+            GuideRequest::Back if caption.asks() => {
+                lesson.player.back(playground);
+                // The answers had the focus, and they're about to disappear.
+                self.focus("#guide-next, .answers");
+            }
             GuideRequest::Back => lesson.player.back(playground),
             _ => {}
         }

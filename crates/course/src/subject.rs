@@ -52,7 +52,8 @@ pub(crate) struct Show {
     subject: Subject,
 }
 
-const KEYWORDS: [&str; 6] = ["entry", "entries", "client", "lease", "members", "progress"];
+const KEYWORDS: [&str; 7] =
+    ["entry", "entries", "client", "lease", "members", "progress", "history"];
 
 impl Show {
     /// Parses a list such as `n1 n3, entries 2-3 on n1, AppendEntries from n3, progress`.
@@ -99,6 +100,7 @@ impl<'a> Parser<'a> {
                 "lease" => subject.lease = true,
                 "members" => subject.members = true,
                 "progress" => subject.progress = true,
+                "history" => subject.history = true,
                 _ => return Err(self.unknown_item()),
             }
             self.advance();
@@ -171,7 +173,7 @@ impl<'a> Parser<'a> {
 
     fn unknown_item(&self) -> Mistake {
         let what = "a node, `entry`, `entries`, a message such as `AppendEntries`, `client`, \
-            `lease`, `members`, or `progress`";
+            `lease`, `members`, `progress`, or `history`";
         let known: Vec<&'static str> =
             KEYWORDS.into_iter().chain(MessageKind::ALL.map(MessageKind::name)).collect();
         Mistake { meant: nearest(self.peek(), &known).map(str::to_string), ..self.mistake(what) }

@@ -10,6 +10,7 @@ mod subjects;
 use std::cell::{Cell, RefCell};
 
 use kvorum_course::{Lesson, Stopwatch};
+use kvorum_playground::RunId;
 
 use crate::browser::{focus, page};
 use crate::course::guide::subjects::LessonSubjects;
@@ -18,6 +19,7 @@ use crate::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolution
 use crate::model::activity::Activity;
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Focus;
+use crate::model::middle::{MiddleMessage, ViewMode};
 use crate::state::session::Session;
 use crate::state::talks;
 
@@ -35,6 +37,8 @@ pub(crate) struct Guide {
     subjects: RefCell<LessonSubjects>,
     /// Measures the time spent on the active challenge.
     stopwatch: Cell<Stopwatch>,
+    /// The lesson's run, as long as its current step is about the clients' history.
+    history_run: Cell<Option<RunId>>,
 }
 
 impl Guide {
@@ -42,7 +46,8 @@ impl Guide {
         let progress = StoredProgress::new(&PROGRESS, session.clone());
         let solutions = StoredSolutions::new(&SOLUTIONS, session.clone());
         let (subjects, stopwatch) = Default::default();
-        Self { session, progress, solutions, shown: None, subjects, stopwatch }
+        let history_run = Cell::new(None);
+        Self { session, progress, solutions, shown: None, subjects, stopwatch, history_run }
     }
 
     pub(crate) fn look(&mut self) {
@@ -63,6 +68,29 @@ impl Guide {
         };
         if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
             focus::soon(".answers");
+        }
+
+        self.switch_view_for_step(page.playground.run_id());
+    }
+
+    /// Whether the current lesson step is about the clients' history.
+    pub(crate) fn shows_history(&self) -> bool {
+        matches!(&self.shown, Some(GuideContent::Lesson(_, subject)) if subject.history)
+    }
+
+    /// Opens the Clients view when a lesson turns to the history, and closes it afterward. In
+    /// between, the user is free to choose another view.
+    fn switch_view_for_step(&self, run: RunId) {
+        // Starting a lesson resets the view, so a new run counts as a change too.
+        let history_run = if self.shows_history() { Some(run) } else { None };
+        if self.history_run.replace(history_run) == history_run {
+            return;
+        }
+
+        if self.shows_history() {
+            self.session.send(MiddleMessage::View(ViewMode::Clients));
+        } else if self.session.page().middle.view_mode == ViewMode::Clients {
+            self.session.send(MiddleMessage::View(ViewMode::Stage));
         }
     }
 

@@ -11,7 +11,8 @@
         if (!seen.places.has(what)) seen.places.set(what, place);
         if (seen.places.get(what) !== place) seen.wrong.add(`${what} has moved from ${seen.places.get(what)} to ${place}`);
     };
-    remember('the stage', [x, y, width, height].map(Math.round).join());
+    // The history has no log table beside it, so it gets more room than the cards do.
+    remember(find('[data-history]') ? 'the history' : 'the stage', [x, y, width, height].map(Math.round).join());
     for (const card of cards) remember(`n${card.dataset.node} of ${cluster}`, card.style.cssText);
     for (const room of document.querySelectorAll('.guide:not([hidden]), .caption')) {
         const hidden = Math.max(room.scrollHeight, text.scrollHeight) - room.clientHeight;

@@ -23,7 +23,8 @@ fn error(steps: &str) -> String {
 fn a_step_states_its_subject() {
     let text = lesson(
         "#: A\n#show n1 n3, entry 1,entries 2-3 of term 2 on n1 n2 , AppendEntries from n3 to n1, \
-         client, lease, members, progress\nwait 1s\n#: B\nwait 1s\n#show RequestVote to n2",
+         client, lease, members, progress, history\nwait 1s\n#: B\nwait 1s\n\
+         #show RequestVote to n2",
     );
     let [n1, n2, n3] = [1, 2, 3].map(NodeId);
     let on = |node| EntryRange { first: 2, last: 3, node: Some(node), term: Some(2) };
@@ -40,6 +41,7 @@ fn a_step_states_its_subject() {
         lease: true,
         members: true,
         progress: true,
+        history: true,
     };
     let message = MessageFilter { kind: MessageKind::RequestVote, from: None, to: Some(n2) };
     assert_eq!(subjects(&text), [first, Subject { message: Some(message), ..Subject::default() }]);

@@ -24,6 +24,8 @@ pub struct Subject {
     pub members: bool,
     /// Whether to show the leader's `nextIndex` and `matchIndex` for each follower.
     pub progress: bool,
+    /// Whether a lesson shows the history of the clients' operations instead of the cluster.
+    pub history: bool,
 }
 
 /// Consecutive log entries, on one node or on all of them.
