@@ -80,9 +80,9 @@ impl Topic {
     pub(crate) fn about(self) -> &'static str {
         match self {
             Self::Counterexamples => {
-                "Why does Raft need each of its rules? These short walkthroughs show what goes \
-                 wrong when one is missing. In each picture, the left cluster runs without the \
-                 rule and the right one follows it."
+                "Why does Raft need each of its rules? In these short walkthroughs, you predict \
+                 what goes wrong when one is missing. In each picture, the left cluster runs \
+                 without the rule and the right one follows it."
             }
             Self::Incidents => {
                 "These failures were reported in real systems and are recreated here on a \
@@ -120,10 +120,12 @@ fn counterexamples() -> Vec<Item> {
     let all = COUNTEREXAMPLES.iter();
     all.map(|counterexample| {
         let rule = counterexample.rule;
+        // The counterexample's own description would give away the answer to the story's question.
+        let summary = Entry::named(rule.about().name).map_or("", Entry::about);
         Item {
             title: counterexample.title(),
             label: format!("{} {rule}", if rule.on_by_default() { "without" } else { "with" }),
-            about: counterexample.description(),
+            about: summary.to_string(),
             source: None,
             scene: Scene::Counterexample(rule),
             shortcut: Shortcut::Course(rule.about().name),

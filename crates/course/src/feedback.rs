@@ -6,7 +6,7 @@
 use kvorum_hub_protocol::ClassQuestion;
 
 use crate::file::sources_of_steps;
-use crate::{Caption, LESSONS, Lesson, LessonStep, Question, for_all};
+use crate::{Caption, LESSONS, Lesson, LessonStep, Question, STORIES, for_all};
 
 /// The feedback for every choice in a lesson.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,7 +43,7 @@ impl Feedback {
     }
 
     /// The feedback for a wrong answer in a live class. The host doesn't send any feedback, so this
-    /// looks for the question in the built-in lessons, which every student's app contains.
+    /// looks for the question in the built-in lessons and stories, which every app contains.
     pub fn for_class(question: &ClassQuestion, chosen: u8) -> Option<String> {
         if !question.is_of_lesson || question.right? == chosen {
             return None;
@@ -55,7 +55,9 @@ impl Feedback {
                 && for_all(&step.sentence) == question.text
                 && step.because == question.because
         };
-        LESSONS.iter().filter(|entry| entry.text.contains(label)).find_map(|entry| {
+
+        let built_in = LESSONS.iter().chain(STORIES);
+        built_in.filter(|entry| entry.text.contains(label)).find_map(|entry| {
             let index = Lesson::parse(entry.text).ok()?.steps.iter().position(is_same)?;
             Self::of(entry.text).of_step(index + 1).get(usize::from(chosen))?.clone()
         })

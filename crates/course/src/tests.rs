@@ -24,7 +24,7 @@ use kvorum_raft::NodeId;
 use kvorum_script::Runner;
 use kvorum_sim::cluster::Action;
 
-use self::lessons::{FRAME, begin, begin_lesson, finish, state};
+use self::lessons::{FRAME, begin, begin_lesson, counterexample_stories, finish, state};
 use super::*;
 
 /// The head of a lesson or a challenge, to be followed by its lines.
@@ -292,7 +292,7 @@ fn a_sentence_may_span_lines_and_every_lesson_is_well_formed() {
 /// These are the longest texts that fit into the guide on a phone.
 #[test]
 fn the_texts_of_every_lesson_fit_into_the_guide() {
-    for entry in LESSONS {
+    for entry in LESSONS.iter().chain(&counterexample_stories()) {
         let assert_fits = |text: &str, max: usize| {
             assert!(text.chars().count() <= max, "{}: over {max} characters: {text}", entry.id);
         };

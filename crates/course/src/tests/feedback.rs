@@ -2,7 +2,7 @@
 
 use kvorum_hub_protocol::ClassQuestion;
 
-use super::{HEAD, begin, finish, playable_lessons};
+use super::{HEAD, begin, counterexample_stories, finish, playable_lessons};
 use crate::{CourseSearch, Feedback, LESSONS, Lesson, Slug, Talk, question_of};
 
 fn lesson() -> String {
@@ -86,7 +86,7 @@ fn a_copy_of_a_lesson_keeps_its_feedback() {
 
 #[test]
 fn a_student_in_a_live_class_gets_the_feedback_of_a_built_in_lesson() {
-    for entry in playable_lessons() {
+    for entry in [playable_lessons(), counterexample_stories()].concat() {
         let feedback = Feedback::of(entry.text);
         let (mut player, mut playground) = begin(entry.text, 1_000);
         for number in 1..=player.lesson().steps.len() {

@@ -2,7 +2,7 @@
 
 use kvorum_playground::{Input, Playground};
 
-use super::{FRAME, HEAD, begin, finish};
+use super::{FRAME, HEAD, begin, counterexample_stories, finish};
 use crate::{LESSONS, Lesson, Player, Prediction};
 
 fn lesson() -> String {
@@ -65,7 +65,7 @@ fn the_engine_decides_and_names_the_event_that_decided() {
 
 #[test]
 fn each_question_of_the_course_gives_its_reason_once_it_is_decided() {
-    for entry in LESSONS {
+    for entry in LESSONS.iter().chain(&counterexample_stories()) {
         let lesson = Lesson::parse(entry.text).unwrap();
         let questions = lesson.steps.iter().filter(|step| step.choices.is_some());
         let bare: Vec<_> = questions.filter(|step| step.because.is_none()).collect();

@@ -6,6 +6,7 @@ use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::Rule;
 use kvorum_script::Runner;
 
+use super::counterexample_stories;
 use crate::{
     COUNTEREXAMPLES, Entry, INCIDENTS, Lesson, Player, REMEDIES, Rehearsal, STORIES, remedy_of,
 };
@@ -22,6 +23,31 @@ fn stories() -> Vec<(&'static Entry, &'static str, Vec<Rule>)> {
         .collect()
 }
 
+/// The source text of each step, whether it's a sentence or a question.
+fn step_sources(story: &Entry) -> impl Iterator<Item = &'static str> {
+    let paragraphs = story.text.split("\n\n");
+    paragraphs.filter(|text| text.starts_with("#: ") || text.starts_with("#predict "))
+}
+
+#[test]
+fn a_counterexample_asks_for_a_prediction_before_its_failure() {
+    for story in counterexample_stories() {
+        let steps = Rehearsal::of(&Lesson::parse(story.text).unwrap()).whole().expect(story.id);
+        let (view, _) = steps.iter().find_map(|step| step.asked.as_ref()).expect(story.id);
+        assert!(view.summary.violation.is_none(), "{} asks too late", story.id);
+    }
+}
+
+#[test]
+fn the_simulator_checks_every_choice_in_a_counterexample() {
+    for story in counterexample_stories() {
+        let steps = Lesson::parse(story.text).unwrap().steps;
+        for choice in steps.into_iter().filter_map(|step| step.choices).flatten() {
+            assert_eq!(choice.claim.fixed_truth(), None, "{}: {}", story.id, choice.label);
+        }
+    }
+}
+
 #[test]
 fn each_step_has_an_expectation_and_the_conclusion_names_the_rule() {
     assert_eq!(stories().len(), STORIES.len());
@@ -29,10 +55,10 @@ fn each_step_has_an_expectation_and_the_conclusion_names_the_rule() {
         let Lesson { heading, steps, .. } = Lesson::parse(story.text).unwrap();
         assert_eq!((heading.id.as_str(), &*heading.title), (story.id, title));
         assert!(steps.len() >= 3 && heading.after.len() >= 2, "{title}");
-        for step in story.text.split("\n\n#: ").skip(1) {
+        for step in step_sources(story) {
             assert!(step.contains("\nexpect "), "{title}: {step}");
         }
-        assert_eq!(story.text.matches("\n\n#: ").count(), steps.len(), "{title}");
+        assert_eq!(step_sources(story).count(), steps.len(), "{title}");
         for rule in rules {
             assert!(heading.after.concat().contains(&format!("`{rule}`")), "{title}");
         }
@@ -64,6 +90,7 @@ fn the_setup_is_skipped_and_no_violation_interrupts_a_step() {
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
         while !player.caption(&playground).is_last() {
             player.next(&mut playground);
+            player.answer(None, &mut playground);
             let frame = RealTime::from_millis(25);
             for _ in 0..40 {
                 playground.apply(Input::Advance(frame)).unwrap();
@@ -83,7 +110,7 @@ fn a_story_that_breaks_a_property_leaves_its_remedy_to_another_run() {
         let has_remedy = remedy_of(story.id).is_some();
         assert_eq!(has_remedy, story.text.contains("\n# Remedy: "), "{}", story.id);
         if steps.iter().any(|step| step.view.summary.violation.is_some()) {
-            let mut after_setup = story.text.split("\n\n#: ").skip(2);
+            let mut after_setup = step_sources(story).skip(1);
             let switches_rule = after_setup.any(|step| step.contains("\nrule "));
             assert!(has_remedy && !switches_rule, "{}", story.id);
         }
@@ -94,7 +121,7 @@ fn a_story_that_breaks_a_property_leaves_its_remedy_to_another_run() {
 fn a_remedy_plays_correct_raft_and_breaks_nothing() {
     for remedy @ Entry { id, text } in REMEDIES {
         assert!(STORIES.iter().any(|story| remedy_of(story.id) == Some(remedy)), "{id}");
-        assert!(text.split("\n\n#: ").skip(1).all(|step| step.contains("\nexpect ")), "{id}");
+        assert!(step_sources(remedy).all(|step| step.contains("\nexpect ")), "{id}");
         Runner::default().run_script(text).expect(id);
         let lesson = Lesson::parse(text).unwrap();
         assert_eq!(lesson.heading.id.as_str(), *id);

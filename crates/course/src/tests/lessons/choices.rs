@@ -3,7 +3,7 @@
 use kvorum_course::{Choice, Lesson};
 use test_support::sweep;
 
-use super::{begin_lesson, finish, lessons};
+use super::{begin_lesson, counterexample_stories, finish, lessons};
 
 /// Plays a lesson to its end, and says for each question which choices come true.
 fn outcomes(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
@@ -28,7 +28,7 @@ fn outcomes(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
 
 #[test]
 fn of_each_question_exactly_one_choice_comes_true() {
-    for entry in lessons() {
+    for entry in [lessons(), counterexample_stories()].concat() {
         let mut lesson = Lesson::parse(entry.text).unwrap();
         let first = outcomes(&lesson);
         for (question, right) in &first {

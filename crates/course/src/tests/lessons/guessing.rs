@@ -1,9 +1,9 @@
 //! A student who guesses by the position or the length of a choice does no better than chance, and
 //! learns why a wrong choice is wrong.
 
-use kvorum_course::{Feedback, Lesson, Rehearsal};
+use kvorum_course::{Entry, Feedback, Lesson, Rehearsal};
 
-use super::lessons;
+use super::{counterexample_stories, lessons};
 
 /// How far a guessing strategy may be from chance, as a fraction of all questions.
 const MAX_DEVIATION: f64 = 0.1;
@@ -17,9 +17,9 @@ struct PlayedQuestion {
     right: usize,
 }
 
-fn questions() -> Vec<PlayedQuestion> {
+fn questions(entries: &[Entry]) -> Vec<PlayedQuestion> {
     let mut questions = Vec::new();
-    for entry in lessons() {
+    for entry in entries {
         let (lesson, feedback) = (Lesson::parse(entry.text).unwrap(), Feedback::of(entry.text));
         let played = Rehearsal::of(&lesson).whole().unwrap();
         for (number, (step, played)) in (1..).zip(lesson.steps.iter().zip(played)) {
@@ -60,9 +60,8 @@ fn expected_score(questions: &[PlayedQuestion], strategy: Strategy) -> f64 {
     questions.iter().map(score).sum::<f64>() / questions.len() as f64
 }
 
-#[test]
-fn guessing_by_position_or_length_scores_close_to_chance() {
-    let questions = questions();
+fn assert_guessing_scores_close_to_chance(entries: &[Entry]) {
+    let questions = questions(entries);
     let chance = expected_score(&questions, |lengths| (0..lengths.len()).collect());
     let scores = STRATEGIES.map(|(name, strategy)| (name, expected_score(&questions, strategy)));
     let is_close = scores.iter().all(|(_, score)| (score - chance).abs() <= MAX_DEVIATION);
@@ -70,8 +69,20 @@ fn guessing_by_position_or_length_scores_close_to_chance() {
 }
 
 #[test]
+fn guessing_by_position_or_length_does_not_pay_in_the_lessons() {
+    assert_guessing_scores_close_to_chance(&lessons());
+}
+
+/// The stories are scored separately, because the many lessons could hide a pattern in them.
+#[test]
+fn guessing_by_position_or_length_does_not_pay_in_the_stories() {
+    assert_guessing_scores_close_to_chance(&counterexample_stories());
+}
+
+#[test]
 fn every_wrong_choice_has_feedback_and_no_right_one_does() {
-    for PlayedQuestion { name, lengths, has_feedback, right } in questions() {
+    let entries = [lessons(), counterexample_stories()].concat();
+    for PlayedQuestion { name, lengths, has_feedback, right } in questions(&entries) {
         let is_wrong: Vec<bool> = (0..lengths.len()).map(|place| place != right).collect();
         assert_eq!(has_feedback, is_wrong, "{name}");
     }

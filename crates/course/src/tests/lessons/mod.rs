@@ -11,7 +11,7 @@ mod random;
 mod subjects;
 mod waiting;
 
-use kvorum_course::{Caption, Lesson, Player};
+use kvorum_course::{COUNTEREXAMPLES, Caption, Entry, Lesson, Player};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
@@ -21,6 +21,11 @@ use super::playable_lessons as lessons;
 
 /// The real time of one frame.
 pub(super) const FRAME: RealTime = RealTime::from_millis(16);
+
+/// The story of each rule's counterexample. Unlike the stories of incidents, these ask questions.
+pub(super) fn counterexample_stories() -> Vec<Entry> {
+    COUNTEREXAMPLES.iter().map(|run| *Entry::named(run.rule.about().name).unwrap()).collect()
+}
 
 /// Plays the current step to its end, at the current speed. Returns the number of frames.
 pub(super) fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
@@ -76,7 +81,7 @@ fn at_any_speed_a_lesson_ends_in_the_state_of_its_script() {
 
 #[test]
 fn each_step_back_and_forth_again_shows_the_same() {
-    for entry in lessons() {
+    for entry in [lessons(), counterexample_stories()].concat() {
         let (mut player, mut playground) = begin(entry.text, 1_000);
         finish(&mut player, &mut playground);
         let mut states = vec![state(&player, &playground)];
@@ -114,7 +119,7 @@ fn each_step_back_and_forth_again_shows_the_same() {
 
 #[test]
 fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before() {
-    for entry in lessons() {
+    for entry in [lessons(), counterexample_stories()].concat() {
         let (mut walked, mut playground) = begin(entry.text, 1_000);
         for number in 1.. {
             let (mut skipped, mut other) = begin(entry.text, 50);
