@@ -11,6 +11,7 @@ mod platforms;
 mod practice;
 mod predictions;
 mod quiz;
+mod resting_pictures;
 mod search;
 mod stories;
 mod subjects;
