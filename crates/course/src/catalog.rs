@@ -38,31 +38,52 @@ pub const LESSONS: &[Entry] = entries![
     "restart-from-disk",
     "stable-leaders",
     "stale-read",
+    "linearizability",
+    "timeouts-and-retries",
     "node-joins",
     "changing-members",
     "growing-old",
+    "build-a-counterexample",
     "primary-backup",
     "quorum",
     "paxos",
     "two-phase-commit",
 ];
 
-/// All challenges, from easy to hard.
-pub const CHALLENGES: &[Entry] = entries![
-    "challenges":
-    "quiet-election",
-    "two-believe",
-    "patient-client",
-    "old-news",
-    "leaderless-terms",
-    "erased-entry",
-    "unnoticed",
-    "broken-lease",
-    "lost-write",
-    "figure-8",
-    "one-term-two-leaders",
-    "five-new-nodes",
-];
+/// Keeps each rating next to its challenge. [`Entry`] is public, so it can't gain a field for it.
+macro_rules! challenges {
+    ($($id:literal: $difficulty:literal, $minutes:literal minutes;)*) => {
+        /// All challenges, in the order in which the app suggests them.
+        pub const CHALLENGES: &[Entry] = entries!["challenges": $($id),*];
+
+        const CHALLENGE_RATINGS: &[Rating] =
+            &[$(Rating { difficulty: $difficulty, minutes: $minutes }),*];
+    };
+}
+
+challenges! {
+    "quiet-election": "easy", 3 minutes;
+    "two-believe": "easy", 4 minutes;
+    "patient-client": "easy", 5 minutes;
+    "old-news": "easy", 6 minutes;
+    "leaderless-terms": "medium", 7 minutes;
+    "erased-entry": "medium", 8 minutes;
+    "unnoticed": "medium", 9 minutes;
+    "broken-lease": "medium", 10 minutes;
+    "lost-write": "hard", 11 minutes;
+    "figure-8": "hard", 12 minutes;
+    "one-term-two-leaders": "hard", 13 minutes;
+    "five-new-nodes": "hard", 14 minutes;
+    "outdated-leader": "medium", 7 minutes;
+    "unsaved-vote": "medium", 10 minutes;
+    "unsaved-entry": "hard", 12 minutes;
+    "unchecked-append": "hard", 12 minutes;
+}
+
+struct Rating {
+    difficulty: &'static str,
+    minutes: usize,
+}
 
 /// The talks that tell the counterexamples and the incidents, each under the name of its rule or
 /// script.
@@ -220,19 +241,23 @@ impl Entry {
 
     /// The estimated time to read and answer a lesson, or to solve a challenge.
     pub fn minutes(&self) -> usize {
-        self.place_of_challenge().map_or_else(|| reading_minutes(self.text), |place| 3 + place)
+        match self.place_of_challenge() {
+            Some(index) => CHALLENGE_RATINGS[index].minutes,
+            None => reading_minutes(self.text),
+        }
     }
 
-    /// A challenge is rated by its position in the list, which goes from easy to hard. Most lessons
-    /// are rated by their chapter.
+    /// Each challenge has its own rating, while most lessons are rated by their chapter.
     pub fn difficulty(&self) -> Option<&'static str> {
-        const THIRD: usize = CHALLENGES.len() / 3;
-        let third = self.place_of_challenge().map(|place| place / THIRD);
-        Some(match (third, self.chapter()) {
-            (None, _) if self.id == "safety" => "hard",
-            (None, _) if self.id == "node-joins" => "medium",
-            (Some(0), _) | (None, "why-a-cluster" | "elections") => "easy",
-            (Some(1), _) | (None, "logs" | "faults" | "reads" | "other-protocols") => "medium",
+        if let Some(index) = self.place_of_challenge() {
+            return Some(CHALLENGE_RATINGS[index].difficulty);
+        }
+
+        Some(match self.chapter() {
+            _ if self.id == "safety" => "hard",
+            _ if self.id == "node-joins" => "medium",
+            "why-a-cluster" | "elections" => "easy",
+            "logs" | "faults" | "reads" | "other-protocols" => "medium",
             _ => "hard",
         })
     }

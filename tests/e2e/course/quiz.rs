@@ -102,3 +102,41 @@ async fn a_lecture_plan_ends_with_a_link_to_its_homework() -> Outcome {
         })
         .await
 }
+
+#[tokio::test]
+async fn a_story_waits_for_a_prediction_and_lets_the_student_go_back_first() -> Outcome {
+    Window::LAPTOP
+        .open("?lesson=log-on-disk&step=4&speed=2000", async |page| {
+            page.find("group", "Answers").await?;
+            page.click("button", "Back").await?;
+            page.shows("region", "Guide", "Step 3 of 5").await?;
+            page.wait_for_focus("button", "Next").await?;
+
+            page.click("button", "Next").await?;
+            answer(page, "Which property", "3", "lost Oslo in the crash").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_lesson_shows_the_history_only_during_the_steps_that_discuss_it() -> Outcome {
+    const CHART: &str = "Scrollable chart of operations";
+    Window::LAPTOP
+        .open("?lesson=linearizability&step=6&speed=2000", async |page| {
+            page.find("group", CHART).await?;
+            answer(page, "still in progress", "2", "Correct").await?;
+            page.sees("Not linearizable").await?;
+
+            page.click("button", "Next").await?;
+            page.find("main", "Cluster view").await?;
+
+            page.click("button", "Back").await?;
+            page.find("group", CHART).await?;
+
+            page.click("button", "Exit").await?;
+            page.find("main", "Cluster view").await?;
+            Ok(())
+        })
+        .await
+}

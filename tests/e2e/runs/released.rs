@@ -68,7 +68,7 @@ async fn the_storage_of_a_browser_opens_whole() -> Outcome {
 
         page.click("button", "Lessons").await?;
         page.shows("dialog", "Lessons and challenges", TALK).await?;
-        page.shows("dialog", "Lessons and challenges", "1 of 12 challenges").await?;
+        page.shows("dialog", "Lessons and challenges", "1 of 16 challenges").await?;
         page.click("button", "My assignment").await?;
         page.shows("dialog", "Week 3: elections", "1 of 4").await?;
         page.shows("dialog", "Week 3: elections", "step 5 of 10").await?;

@@ -43,6 +43,24 @@ fn each_challenge_is_solved_by_its_solution_and_not_by_waiting() {
 }
 
 #[test]
+fn a_counterexample_challenge_depends_on_the_one_rule_that_it_turns_off() {
+    let entries: Vec<_> =
+        CHALLENGES.iter().filter(|entry| entry.chapter() == "breaking-the-rules").collect();
+    assert_eq!(entries.len(), 4);
+
+    for entry in entries {
+        let (switches, other_lines): (Vec<_>, Vec<_>) =
+            entry.text.lines().partition(|line| line.starts_with("rule "));
+        assert_eq!(switches.len(), 1, "{}", entry.id);
+
+        let with_rule = Rc::new(Challenge::parse(&other_lines.join("\n")).unwrap());
+        with_rule.play_set_up(&mut Playground::new(1, 1)).expect(entry.id);
+        let is_solved = try_solution(&with_rule).is_ok_and(|(grade, ..)| grade.solved.is_some());
+        assert!(!is_solved, "{}", entry.id);
+    }
+}
+
+#[test]
 fn what_is_forbidden_is_refused_and_never_graded() {
     for (id, challenge) in challenges() {
         let Some(permission) = &challenge.permission else { continue };
