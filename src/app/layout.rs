@@ -62,8 +62,6 @@ impl App {
         let notice = self.notice(page);
         let menu = Menu::of(page);
         let is_staged = page.middle.view_mode == ViewMode::Stage && page.played_board().is_some();
-        let shows_history =
-            page.middle.view_mode == ViewMode::Clients && self.guide.shows_history();
         let notice_kind = notice.as_ref().map(notice_key);
         let controls =
             if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) };
@@ -89,7 +87,7 @@ impl App {
                 data-observed={observed_key(page)}
                 data-notice={notice_kind}
                 data-table={(page.middle.view_mode == ViewMode::Data).then_some("")}
-                data-history={shows_history.then_some("")}
+                data-history={self.shows_lesson_history(page).then_some("")}
                 data-staged={is_staged.then_some("")}
                 data-board={page.shows_blackboard().then_some("")}
                 data-practice={practice_key(page)}
@@ -126,6 +124,10 @@ impl App {
                 if page.has_deferred { <GlossaryPopovers /> }
             </div>
         }
+    }
+
+    fn shows_lesson_history(&self, page: &Page) -> bool {
+        page.middle.view_mode == ViewMode::Clients && self.guide.shows_history()
     }
 
     fn request_bar(&self, page: &Page) -> Html {
