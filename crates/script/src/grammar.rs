@@ -226,8 +226,8 @@ pub const GRAMMAR: &[Form] = &[
     ),
     form(
         "raft paper|default",
-        "switches between the default rules and Basic Raft (as in the paper), which leaves out \
-         pre-vote, check-quorum, leader stickiness, and the no-op entry",
+        "switches between the default rules and Basic Raft (as in Figure 2 of the paper), which \
+         leaves out pre-vote, check-quorum, leader stickiness, and the no-op entry",
         "raft paper",
         settings::raft,
     ),
