@@ -46,7 +46,7 @@ impl Suggestion {
         }
     }
 
-    fn value_of(&self, flag: &str) -> Option<&str> {
+    pub(super) fn value_of(&self, flag: &str) -> Option<&str> {
         let position = self.position_of(flag)?;
         match self.words[position].split_once('=') {
             Some((_, value)) => Some(value),

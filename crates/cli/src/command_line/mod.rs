@@ -70,8 +70,13 @@ fn advice(error: &clap::Error, words: &[String]) -> Option<String> {
             kvorum_command(&[options, arguments].concat())
         )),
         "set" | "put" | "get" | "delete" | "del" | "cas" | "keys" => {
-            Some(store_request(&rejected, arguments))
+            Some(store_request(&rejected, arguments, &kvorum_command(words)))
         }
+        "backup" | "restore" => Some(format!(
+            "`{rejected}` isn't a command. Use `kvorum dump FOLDER --output FILE` to back up a \
+             store, and `kvorum load URL FILE` to restore it. For the steps, see \
+             docs/store.md#back-up-and-restore."
+        )),
         name if commands.find_subcommand(name).is_some() => {
             Some(misplaced_options(name, options, arguments))
         }
@@ -98,17 +103,29 @@ fn unquoted_logs(words: &[String]) -> String {
 }
 
 /// Advises on `kvorum set a 1`.
-fn store_request(verb: &str, arguments: &[String]) -> String {
+fn store_request(verb: &str, arguments: &[String], command: &Suggestion) -> String {
+    // If the user named a port, the default one could belong to a different store.
+    let address = match command.value_of("--listen") {
+        Some(address) if address.starts_with(':') => format!("localhost{address}"),
+        Some(address) => address.to_owned(),
+        None => format!("localhost:{}", command.value_of("--port").unwrap_or("8080")),
+    };
+
+    let operands: Vec<_> = arguments.iter().take_while(|word| !word.starts_with("--")).collect();
     let encode = |text: &str| String::from_iter(form_urlencoded::byte_serialize(text.as_bytes()));
-    let route = match (verb, arguments) {
+    let route = match (verb, operands.as_slice()) {
         ("set" | "put", [key, value]) => format!("set?key={}&value={}", encode(key), encode(value)),
         ("get", [key]) => format!("get?key={}", encode(key)),
+        ("delete" | "del", [key]) => format!("delete?key={}", encode(key)),
+        ("cas", [key, old, new]) => {
+            format!("set?key={}&expected={}&value={}", encode(key), encode(old), encode(new))
+        }
         _ => "keys".to_owned(),
     };
 
     format!(
         "`{verb}` isn't a command, because you read and write keys over HTTP. While Kvorum is \
-         running, send a request such as `curl \"http://localhost:8080/{route}\"`. For all the \
+         running, send a request such as `curl \"http://{address}/{route}\"`. For all the \
          routes, see docs/reference/http.md."
     )
 }
