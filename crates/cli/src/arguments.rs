@@ -399,7 +399,7 @@ impl HeadlessCommand {
             }
             Self::Export(args) => args.output.redirect(|| export::export(&args, inside)),
             Self::Import(args) => import::import(&args),
-            Self::Grade { args, output } => output.redirect(|| grade::grade(&args)),
+            Self::Grade { args, output } => output.redirect(|| grade::grade(&args, output.file())),
             Self::Trace { file, output } => output.redirect(|| run::trace(&file)),
             Self::Swarm { args, output } => swarm::swarm(&args, output, name),
             Self::Bench { json } => Ok(bench::bench(json)),

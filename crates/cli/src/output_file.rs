@@ -11,7 +11,7 @@ use quick_xml::events::Event;
 use same_file::is_same_file;
 use tempfile::NamedTempFile;
 
-use super::files;
+use super::{files, store};
 
 /// The longest chain of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;
@@ -39,6 +39,12 @@ impl OutputOption {
         }
         let failed = |error| self.failure(file, &error);
         let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
+
+        // Checking the contents won't protect an empty lock or a journal that doesn't exist yet.
+        if store::is_journal_or_lock(&target) {
+            return Err(self.refusal(file, "can't be used because it belongs to a store"));
+        }
+
         self.check_contents(file, |text| match self {
             Self::Save if !files::is_recording(text) => Err("it isn't a saved run or trace"),
             Self::Junit if !is_junit_report(text) => Err("it isn't a JUnit report"),

@@ -18,6 +18,11 @@ const HTML_HEADER_LINES: usize = 4;
 /// A table can end with optional columns, so only this many are compared.
 const LEADING_COLUMNS: usize = 4;
 
+/// A table of graded submissions has these columns after any that it copied from its input.
+const GRADE_COLUMNS: [&str; 4] = ["challenge", "passed", "why", "actions"];
+
+const DELIMITERS: [char; 3] = [',', ';', '\t'];
+
 #[derive(Args, Debug)]
 pub(crate) struct OutputArgs {
     /// Write the output to this file instead of printing it
@@ -83,6 +88,9 @@ fn signature(text: &str) -> String {
         text.split(':').take(1).collect()
     } else if text.starts_with("<!") {
         text.lines().take(HTML_HEADER_LINES).collect()
+    } else if has_grade_columns(text) {
+        // The leading columns would also match the form that holds the students' submissions.
+        GRADE_COLUMNS.concat()
     } else {
         leading_columns(text.lines().next().unwrap_or_default())
     };
@@ -91,9 +99,14 @@ fn signature(text: &str) -> String {
     header.replace(|c: char| c.is_ascii_digit() || c == '.' || c.is_whitespace(), "")
 }
 
+/// Looks beyond the first line, because a form's questions can contain line breaks.
+fn has_grade_columns(text: &str) -> bool {
+    DELIMITERS.iter().any(|delimiter| text.contains(&GRADE_COLUMNS.join(&delimiter.to_string())))
+}
+
 fn leading_columns(line: &str) -> String {
     // Two formats have no header. An event log starts with `0.17 s  EVENT`, and a Jepsen history
     // starts with `;; key "KEY"`.
     let data_start = line.find("  ").or(line.find(" \"")).unwrap_or(line.len());
-    line[..data_start].split_inclusive([',', ';', '\t']).take(LEADING_COLUMNS).collect()
+    line[..data_start].split_inclusive(DELIMITERS).take(LEADING_COLUMNS).collect()
 }

@@ -5,6 +5,8 @@ use std::fs;
 use super::{DUMP, SCRIPT, SUBMISSIONS, start_store};
 use crate::folder::{Folder, assert_has};
 
+const LINKS: &str = include_str!("../platforms/week-3/first-try.txt");
+
 const COMMANDS: [(&str, i32); 10] = [
     ("completions bash", 0),
     ("export csv story", 0),
@@ -68,6 +70,87 @@ fn a_backup_survives_a_failed_or_empty_dump() {
     for source in ["missing", "store"] {
         folder.output(&format!("dump {source} -o backup"), 2);
         assert_eq!(folder.read("backup"), DUMP);
+    }
+}
+
+#[test]
+fn a_backup_survives_an_incomplete_salvage() {
+    let journal = include_str!("../../recorded/journals/2b48f407-small.journal");
+    let damaged = journal.replace('❤', "❥");
+    let folder = Folder::with(&[
+        ("backup", DUMP),
+        ("intact/run.journal", journal),
+        ("damaged/run.journal", &damaged),
+    ]);
+
+    folder.output("dump --salvage damaged -o backup", 2);
+    assert_eq!(folder.read("backup"), DUMP);
+
+    folder.output("dump --salvage damaged -o salvaged", 1);
+    assert_has(&folder.read("salvaged"), &["\"key\""]);
+
+    folder.output("dump --salvage intact -o backup", 0);
+    assert_has(&folder.read("backup"), &["❤"]);
+}
+
+#[test]
+fn dump_warns_when_the_journal_is_missing() {
+    let (dump, warning) = Folder::with(&[("store/lock", "")]).output("dump store", 0);
+    assert_eq!(dump, "");
+    assert_has(&warning, &["warning: store has no run.journal"]);
+}
+
+#[test]
+fn output_never_takes_the_place_of_a_journal_or_lock() {
+    let folder = Folder::with(&[("story", SCRIPT), ("store/lock", "")]);
+    for command in ["dump story -o", "run story --save"] {
+        for file in ["store/lock", "store/run.journal"] {
+            let (_, error) = folder.output(&format!("{command} {file}"), 2);
+            assert_has(&error, &["belongs to a store"]);
+        }
+    }
+    assert_eq!(folder.read("store/lock"), "");
+    assert!(!folder.0.path().join("store/run.journal").exists());
+
+    folder.text("dump story -o store/backup", 0);
+    assert_eq!(folder.read("store/backup"), DUMP);
+}
+
+#[test]
+fn grades_never_replace_the_responses_to_a_form() {
+    let link = LINKS.lines().next().unwrap();
+    for question in ["Section", "\"Section\n(A or B)\""] {
+        let form = format!("Time,Email,Name,{question},Link\n9:00,ada@example.org,Ada,A,{link}\n");
+        let folder = Folder::with(&[("class/a.csv", &form), ("class/b.csv", &form)]);
+
+        for source in ["class", "class/a.csv"] {
+            let (_, error) = folder.output(&format!("grade --csv {source} -o class/b.csv"), 2);
+            assert_has(&error, &["won't be overwritten"]);
+            assert_eq!(folder.read("class/b.csv"), form);
+        }
+    }
+}
+
+#[test]
+fn grades_are_replaced_after_a_roster_adds_columns() {
+    let roster = include_str!("../platforms/week-3/canvas-gradebook.csv");
+    let folder = Folder::with(&[("ada.txt", LINKS), ("roster.csv", roster)]);
+
+    folder.text("grade --csv ada.txt -o grades.csv", 0);
+    folder.text("grade --csv ada.txt roster.csv -o grades.csv", 1);
+    assert_has(&folder.read("grades.csv"), &["SIS User ID"]);
+}
+
+#[test]
+fn regrading_a_folder_ignores_the_previous_results_in_it() {
+    for format in ["--students", "--csv", "--json"] {
+        let folder = Folder::with(&[("class/ada.txt", LINKS)]);
+        let expected = folder.text(&format!("grade {format} class"), 0);
+
+        for _ in 0..2 {
+            folder.text(&format!("grade {format} class -o ./class/grades.txt"), 0);
+            assert_eq!(folder.read("class/grades.txt"), expected, "{format}");
+        }
     }
 }
 

@@ -7,7 +7,7 @@ mod sources;
 mod table;
 mod trials;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::rc::Rc;
 
@@ -92,12 +92,12 @@ struct GradingJob {
     values: PointValues,
 }
 
-pub(super) fn grade(args: &GradeArgs) -> CommandResult {
+pub(super) fn grade(args: &GradeArgs, output_file: Option<&Path>) -> CommandResult {
     if worker::is_worker() {
         return Ok(trials::serve());
     }
 
-    let job = GradingJob::load(args)?;
+    let job = GradingJob::load(args, output_file)?;
     for (file, reason) in &job.class.skipped {
         warn(&format!("{file} was skipped: {reason}"));
     }
@@ -182,8 +182,9 @@ fn format_grades(
 }
 
 impl GradingJob {
-    fn load(args: &GradeArgs) -> Result<Self, String> {
-        let (class, mut assignment) = sources::collect(&args.answers, args.assignment.as_deref())?;
+    fn load(args: &GradeArgs, output_file: Option<&Path>) -> Result<Self, String> {
+        let (class, mut assignment) =
+            sources::collect(&args.answers, args.assignment.as_deref(), output_file)?;
         if let Some(source) = &args.assignment {
             assignment =
                 Some(read_assignment(source).map_err(|error| format!("{source}: {error}"))?);

@@ -9,6 +9,7 @@ use kvorum_course::{
 use kvorum_handout::is_handout;
 use kvorum_script::text::decode;
 
+use super::warn;
 use crate::files;
 
 pub(super) fn is_link(source: &str) -> bool {
@@ -19,6 +20,7 @@ pub(super) fn is_link(source: &str) -> bool {
 pub(super) fn collect(
     sources: &[String],
     chosen_assignment: Option<&str>,
+    output_file: Option<&Path>,
 ) -> Result<(Submissions, Option<Assignment>), String> {
     let (mut collected, mut handouts) = (Submissions::default(), Handouts::default());
     for (number, source) in (1..).zip(sources) {
@@ -29,6 +31,13 @@ pub(super) fn collect(
         let source = Path::new(source);
         for path in files_in(source)? {
             let name = path.display().to_string().replace('\\', "/");
+
+            // When a folder is regraded, the previous results mustn't count as a student's work.
+            if output_file.is_some_and(|output| is_same_file(&path, output)) {
+                warn(&format!("{name} was skipped: it's the file for --output"));
+                continue;
+            }
+
             let read = files::read_bytes(&path, MAX_SUBMISSION_BYTES);
             let Some(bytes) = read.map_err(|error| format!("{name}: can't be read: {error}"))?
             else {

@@ -14,6 +14,7 @@ use super::client::{StoreClient, block_on};
 use super::code_pages::escape_non_ascii;
 use crate::isolation::isolate;
 use crate::output::{note, say};
+use crate::output_file::OutputOption;
 use crate::redirect::OutputArgs;
 use crate::replay::{self, OpenedRun};
 use crate::{CommandResult, exit_code, saved_modules};
@@ -52,7 +53,11 @@ fn print_lines(lines: &str, output: &OutputArgs) {
 }
 
 fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
-    if is_unused_store(Path::new(source)) {
+    if has_lock_but_no_journal(Path::new(source)) {
+        note!(
+            "warning: {source} has no {JOURNAL}, so the dump is empty. That's normal if the store \
+             hasn't had any requests yet. Otherwise, its journal has been moved or deleted."
+        );
         return Ok(ExitCode::SUCCESS);
     }
 
@@ -80,6 +85,15 @@ fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
         saved_modules::load(&run.archive)?;
     }
     let (entries, losses) = salvage.finish();
+
+    // Adding `--salvage` to a backup command that has failed mustn't destroy the last good backup.
+    if !losses.is_empty()
+        && let Some(file) = output.file()
+    {
+        OutputOption::Output
+            .check_contents(file, |_| Err("it may contain keys that couldn't be salvaged"))?;
+    }
+
     let entries = entries.iter().map(|(key, value)| (key.as_str(), value.as_str()));
     print_lines(&Listing::Dump.of(entries).body, output);
     for loss in &losses {
@@ -89,11 +103,17 @@ fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
 }
 
 pub(crate) fn is_data_folder(folder: &Path) -> bool {
-    folder.join(JOURNAL).is_file() || is_unused_store(folder)
+    folder.join(JOURNAL).is_file() || has_lock_but_no_journal(folder)
+}
+
+pub(crate) fn is_journal_or_lock(file: &Path) -> bool {
+    let has_reserved_name = file.ends_with(JOURNAL) || file.ends_with(LOCK);
+    has_reserved_name && file.parent().is_some_and(is_data_folder)
 }
 
 /// A server creates its lock when it starts, but doesn't write a journal until its first request.
-fn is_unused_store(folder: &Path) -> bool {
+/// A new store therefore looks the same as one whose journal was deleted.
+fn has_lock_but_no_journal(folder: &Path) -> bool {
     // If the journal is a dangling link, the data is missing rather than empty.
     let journal = folder.join(JOURNAL).symlink_metadata();
     folder.join(LOCK).is_file() && journal.is_err_and(|error| error.kind() == ErrorKind::NotFound)

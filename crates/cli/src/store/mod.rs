@@ -8,7 +8,7 @@ mod listen;
 mod load;
 mod token;
 
-pub(super) use dump::{dump, is_data_folder, salvage};
+pub(super) use dump::{dump, is_data_folder, is_journal_or_lock, salvage};
 pub(super) use listen::ListenArgs;
 pub(super) use load::load;
 pub(super) use token::TokenArgs;
