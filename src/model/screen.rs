@@ -12,7 +12,7 @@ pub(crate) const QUERY: [(&str, &str); 13] = [
     ("&nodes=7", "Set the number of nodes (1 to 51)"),
     ("&speed=50", "Set the speed, in simulated microseconds per real millisecond"),
     ("&paused", "Start paused"),
-    ("&raft=paper", "Use basic Raft, as described in the paper"),
+    ("&raft=paper", "Use basic Raft, as in Figure 2 of the paper"),
     ("?logs=5+6+7/5+8/5+8", "Open these logs on the blackboard; add &guess to hide the answers"),
     (
         "&mode=study",

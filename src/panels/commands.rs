@@ -184,7 +184,7 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
         Shortcut::NewCluster,
     ));
     all.push(Command::key(
-        "Basic Raft (as in the paper): turn on or off",
+        "Basic Raft (as in Figure 2): turn on or off",
         "raft paper",
         Shortcut::Paper,
     ));

@@ -106,7 +106,7 @@ fn chips(props: &Props) -> Html {
             }
             if props.menu.has_paper_chip {
                 <li class="chip chip-engine chip-paper" title={raft_words(true)}>
-                    <span class="long">{ "Basic Raft (as in the paper)" }</span>
+                    <span class="long">{ "Basic Raft (as in Figure 2)" }</span>
                     <span class="short">{ "Basic Raft" }</span>
                 </li>
             }

@@ -201,7 +201,7 @@ fn to_text(playground: &Playground) -> String {
     let mut text = format!("{}\ndigest {}\n", instant(playground), playground.digest());
     text.extend(difference(playground).map(|warning| format!("{warning}\n")));
     if playground.is_paper() {
-        text += "Raft as described in the paper\n";
+        text += "Raft as in Figure 2 of the paper\n";
     }
     if view.summary.modified != RaftDeviation::No {
         text += &format!("modified: {}\n", view.summary.modified);

@@ -36,7 +36,7 @@ async fn typed_logs_are_answered_staged_and_continued_by_hand() -> Outcome {
             page.press(Key::Right + "8").await?;
             page.shows("region", "Who can win?", "n2 and n3.").await?;
             page.click("button", "Load into a cluster").await?;
-            page.sees("Basic Raft (as in the paper)").await?;
+            page.sees("Basic Raft (as in Figure 2)").await?;
             page.menu("Manual mode").await?;
             page.click("button", "n3 times out").await?;
             page.click("button", "Drop: n3 → n2 requests a vote, term 9").await?;
