@@ -5,7 +5,7 @@
 use std::rc::Rc;
 
 use kvorum_handout::Content;
-use kvorum_playground::{Chain, LinkStart};
+use kvorum_playground::{Chain, LinkStart, demonstrations};
 use kvorum_render::format::clock::clock_text;
 use kvorum_script::recording::LIMITS;
 use kvorum_sim::counts::counted;
@@ -270,8 +270,22 @@ fn on_save(
     })
 }
 
+fn about_changed_rules(session: &Session) -> Html {
+    let changes = session.playground().recording().modified();
+    if changes.is_empty() {
+        return Html::default();
+    }
+    if !demonstrations::has_other_modifications(&session.playground()) {
+        let text = format!("This run changes optional rules ({changes}), but Raft is still safe.");
+        return html! { <p>{ text }</p> };
+    }
+
+    let warning =
+        format!("{changes}. Anyone who opens the link will see that this run deviates from Raft.");
+    html! { <p class="modified"><b>{ "Modified: " }</b>{ warning }</p> }
+}
+
 fn about_run(session: &Session, start: LinkStart) -> Html {
-    let modified = session.playground().recording().modified();
     let (now, events) = (session.now(), session.playground().instant().events);
     let contents = format!(
         "The link contains every action in this branch and your current position ({} of cluster \
@@ -282,19 +296,11 @@ fn about_run(session: &Session, start: LinkStart) -> Html {
     );
     let has_module =
         session.playground().program().is_some_and(|program| program.source.module().is_some());
-    let deviation =
-        format!("{modified}. Anyone who opens the link will see that this run deviates from Raft.");
     html! {
         <>
             <p>{ contents }</p>
-            if has_module {
-                <p>{ ABOUT_GO_CODE }</p>
-            } else if !modified.is_empty() {
-                <p class="modified"><b>{ "Modified: " }</b>{ deviation }</p>
-            }
-            <p
-                class="quiet"
-            >
+            if has_module { <p>{ ABOUT_GO_CODE }</p> } else { { about_changed_rules(session) } }
+            <p class="quiet">
                 { "Cluster digest: " }
                 <code translate="no">{ session.playground().digest().to_string() }</code>
             </p>

@@ -83,6 +83,17 @@ pub fn disabled_extensions(playground: &Playground) -> Option<Vec<Extension>> {
     Some(Extension::ALL.into_iter().filter(|extension| !extension.is_on(cluster)).collect())
 }
 
+/// Whether the branch changes Raft in any way besides switching extensions. Unlike
+/// [`disabled_extensions`], this includes the actions after the current position, as a link does.
+pub fn has_other_modifications(playground: &Playground) -> bool {
+    let mut recording = playground.recording().clone();
+    recording.actions.retain(|timed| match timed.action {
+        Action::Rule { rule, .. } => Extension::ALL.iter().all(|known| known.rule() != rule),
+        _ => true,
+    });
+    !recording.modified().is_empty()
+}
+
 /// How many writes that were acknowledged to external clients a demonstration would roll back.
 #[inline(never)]
 pub fn writes_taken_back(playground: &Playground, demonstration: Demonstration) -> u64 {

@@ -141,7 +141,8 @@ impl Election {
             Phase::Repeated => general(
                 BeatKind::ElectionRepeated,
                 "No candidate won in time, so the nodes try again in a new term.",
-            ),
+            )
+            .claiming(Claim::Leaderless),
         }
     }
 

@@ -138,6 +138,17 @@ impl<'a> Scene<'a> {
         }
         self.cluster.is_none_or(|cluster| beat.claims.iter().all(|claim| claim.holds(cluster)))
     }
+
+    /// Whether a beat that the user has interrupted still makes sense after their action.
+    fn can_resume(self, beat: &Beat) -> bool {
+        // If the winner has just been cut off, it would seem to have won without a majority.
+        if beat.kind == BeatKind::Elected
+            && self.cluster.is_some_and(|cluster| quorum::working_leader(cluster).is_none())
+        {
+            return false;
+        }
+        self.is_true(beat)
+    }
 }
 
 /// Follows a run, and tells its stories.
@@ -215,7 +226,7 @@ impl Director {
             self.follow(scene, RealTime::ZERO);
             // The points of the interrupted story come next.
             let points = earlier.into_iter().filter(|beat| beat.kind.rank() == Rank::Point);
-            for beat in points.rev().filter(|beat| scene.is_true(beat)) {
+            for beat in points.rev().filter(|beat| scene.can_resume(beat)) {
                 self.waiting.push_front(beat);
             }
         }
@@ -434,7 +445,12 @@ impl Director {
     }
 
     fn show(&mut self, beat: Beat) {
-        let is_after_election = self.is_introducing_leader();
+        // A later election skips the no-op's caption, so *Try next* may already be showing.
+        // Prolonging the story now would take that button away from under the pointer.
+        let has_skipped_no_op = self.told.contains(&BeatKind::NoOp)
+            && self.beat().is_some_and(|shown| shown.kind == BeatKind::Elected);
+        let is_after_election = self.is_introducing_leader() && !has_skipped_no_op;
+
         if self.age >= REACTION_TIME {
             self.previous = self.beat.take();
         }

@@ -246,7 +246,11 @@ impl Story {
                 };
                 beat.claiming(Claim::Status(node, Some(Status::Running)))
             }
-            Fault::Partitioned(_) => cut(cluster),
+            Fault::Partitioned(_) => {
+                // An earlier restart is old news by the time this split has been explained.
+                self.forget_recoveries();
+                cut(cluster)
+            }
             Fault::Healed => {
                 self.expect_recovery(cluster);
                 let text = "The network has healed.".to_string();

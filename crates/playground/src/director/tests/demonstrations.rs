@@ -6,13 +6,13 @@ use test_support::sweep;
 use super::Viewer;
 use crate::demonstrations::{self, StartError};
 use crate::director::BeatKind::{
-    Committed, Cut, Discarded, Elected, Follows, GaveUp, Healed, MinorityWrite, Read, Retry,
-    Returned, Saved, SteppedDown, TermsRising, UnreplicatedWrite,
+    CaughtUp, Committed, Cut, Discarded, Elected, ElectionRepeated, Follows, GaveUp, Healed,
+    MinorityWrite, NoOp, Read, Retry, Returned, Saved, SteppedDown, TermsRising, UnreplicatedWrite,
 };
-use crate::director::{Demonstration, Guidance, Suggestion};
+use crate::director::{Demonstration, Guidance, Suggestion, quorum};
 use crate::tests::driver::{commands, go, opened};
 use crate::view::Speed;
-use crate::{Input, Playground};
+use crate::{Input, Playground, ServedStore};
 
 const QUICK: RealTime = RealTime::ZERO;
 const SLOW: RealTime = RealTime::from_secs(20);
@@ -145,6 +145,7 @@ fn a_demonstration_survives_a_reload_and_is_undone_in_one_step() {
 
         go(&mut viewer.playground, Input::Undo).unwrap();
         assert_eq!(commands(&viewer.playground), ["set city Oslo"]);
+        assert_eq!(viewer.playground.remark().unwrap().text, "Your last step was undone.");
         assert_eq!(demonstrations::next_step(&viewer.playground), None);
     }
 }
@@ -165,5 +166,90 @@ fn a_demonstration_that_cannot_work_changes_nothing() {
         let result = demonstrations::start(&mut playground, Demonstration::LostWrite);
         assert_eq!(result, Err(error), "{line}");
         assert_eq!((commands(&playground), playground.digest()), before, "{line}");
+    }
+}
+
+#[test]
+fn a_leader_is_not_announced_after_it_has_been_cut_off() {
+    for seed in 0..sweep::size(6, 100) {
+        let mut viewer = Viewer { playground: Playground::new(5, seed), ..Viewer::new(0) };
+        viewer.playground.apply(Input::Speed(Speed::Automatic)).unwrap();
+        while demonstrations::starting_leader(&viewer.playground).is_none() {
+            viewer.next_frame();
+        }
+        let old_leader = viewer.leader();
+
+        viewer.start(Demonstration::TwoLeaders);
+        viewer.watch_until(Elected);
+
+        let (_, announcement) = viewer.beats.last().unwrap();
+        assert_ne!(announcement.node, Some(old_leader), "{}", viewer.transcript());
+    }
+}
+
+#[test]
+fn an_earlier_restart_does_not_interrupt_the_two_leaders() {
+    let mut viewer = Viewer::with_city(1);
+    let follower = viewer.follower(3);
+    viewer.act(&format!("kill {follower}"));
+    viewer.act(&format!("restart {follower}"));
+
+    viewer.start(Demonstration::TwoLeaders);
+    viewer.watch_until(Elected);
+    viewer.watch_for(SLOW);
+
+    assert!(!viewer.kinds().contains(&CaughtUp), "{}", viewer.transcript());
+}
+
+#[test]
+fn an_unsafe_rule_counts_as_a_modification_but_a_demonstration_does_not() {
+    for demonstration in Demonstration::CLASSICS {
+        let mut viewer = Viewer::with_city(1);
+        viewer.start(demonstration);
+        assert!(!demonstrations::has_other_modifications(&viewer.playground));
+
+        viewer.act("rule step-down off");
+        assert!(demonstrations::has_other_modifications(&viewer.playground));
+    }
+}
+
+#[test]
+fn a_failed_election_is_not_reported_once_there_is_a_leader() {
+    let mut failures_shown = 0;
+    for seed in 0..sweep::size(20, 100) {
+        let mut viewer = Viewer::with_city(seed);
+        viewer.start(Demonstration::TwoLeaders);
+
+        while viewer.clock < SLOW && !viewer.kinds().contains(&Elected) {
+            if viewer.kinds().last() == Some(&ElectionRepeated) {
+                let leader = quorum::working_leader(viewer.playground.cluster());
+                assert!(leader.is_none(), "{}", viewer.transcript());
+                failures_shown += 1;
+            }
+            viewer.next_frame();
+        }
+    }
+    assert!(failures_shown > 0);
+}
+
+#[test]
+fn the_suggestion_after_a_second_election_waits_to_be_clicked() {
+    for seed in 0..sweep::size(6, 100) {
+        // Writing this early postpones the caption about heartbeats until the next election.
+        let mut viewer = Viewer::new(seed);
+        viewer.watch_until(NoOp);
+        viewer.act("set city Oslo");
+        viewer.watch_until(Saved);
+        viewer.act(&format!("kill {}", viewer.leader()));
+        viewer.watch_until(Elected);
+
+        let mut has_appeared = false;
+        while viewer.clock < RealTime::from_secs(30) {
+            viewer.next_frame();
+            let is_showing = viewer.suggestion().is_some();
+            assert!(is_showing || !has_appeared, "{}", viewer.transcript());
+            has_appeared = is_showing;
+        }
+        assert!(has_appeared, "{}", viewer.transcript());
     }
 }

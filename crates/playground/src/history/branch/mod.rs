@@ -195,6 +195,12 @@ impl BranchHistory {
         (0..playback.done).rfind(|act| !self.joined.contains(act))
     }
 
+    /// The number of actions in the undo step that begins with the action at index `first`.
+    pub(crate) fn undo_step_len(&self, first: usize) -> usize {
+        let later_actions = first + 1..self.recording.actions.len();
+        1 + later_actions.take_while(|index| self.joined.contains(index)).count()
+    }
+
     /// Marks the last action of `playback` as done together with the one before.
     pub(crate) fn join_last(&mut self, playback: &Playback) {
         self.joined.extend(playback.done.checked_sub(1));

@@ -38,11 +38,16 @@ impl Remarks {
         }
     }
 
-    /// Remarks that the action with this index in branch `from` was undone.
+    /// Remarks that the step that begins with this action in branch `from` was undone.
     pub(crate) fn on_undo(&mut self, run: &ShownRun, action: usize, from: usize) {
-        let undone = run.branches[from].history.recording.actions.get(action);
-        let what = undone.map_or(String::new(), |timed| format!("`{}` was ", timed.action.label()));
-        self.say(format!("{what}undone."), Some(from));
+        let history = &run.branches[from].history;
+        let text = match (history.recording.actions.get(action), history.undo_step_len(action)) {
+            (Some(timed), 1) => format!("`{}` was undone.", timed.action.label()),
+            // The first of several actions may be a preparation that the user never saw.
+            _ => "Your last step was undone.".to_string(),
+        };
+
+        self.say(text, Some(from));
         self.is_undo = true;
     }
 
