@@ -1,6 +1,6 @@
 //! The results at the end of a set.
 
-use kvorum_practice::{Kind, Link, Progress};
+use kvorum_practice::{Kind, Link, ProblemSet, Progress};
 use kvorum_sim::counts::counted;
 use yew::{Html, html};
 
@@ -11,8 +11,8 @@ use crate::state::session::Session;
 
 pub(super) fn summary(round: &Round, progress: &Progress, session: &Session) -> Html {
     let attempted = counted(round.session.attempted().into(), "problem", "problems");
-    let body = if round.source.is_homework() {
-        homework(session)
+    let body = if let Source::Homework(set) = round.source {
+        homework(set, session)
     } else {
         overall_progress(round, progress, session)
     };
@@ -26,7 +26,7 @@ pub(super) fn summary(round: &Round, progress: &Progress, session: &Session) -> 
     }
 }
 
-fn homework(session: &Session) -> Html {
+fn homework(set: ProblemSet, session: &Session) -> Html {
     let back = PracticeEvent::BackToAssignment;
     html! {
         <>
@@ -34,7 +34,12 @@ fn homework(session: &Session) -> Html {
                 { "You've answered every problem in this set. Go back to the assignment to review \
                    your answers and hand them in." }
             </p>
-            <div class="row">
+            if set.has_attempts() {
+                <p>{ "You can also start a new attempt there. Your best attempt counts." }</p>
+            }
+            <div
+                class="row"
+            >
                 { button("Back to the assignment", "button primary", back, session) }
             </div>
         </>

@@ -28,7 +28,9 @@ pub(super) fn answer_status(answer: &Answer) -> String {
 
     let title = task_title(answer);
     let is_solved = answer.run.digest.is_some();
-    if is_solved {
+    if is_solved && answer.hints == 0 {
+        format!("You solved “{title}” without hints.")
+    } else if is_solved {
         format!("You solved “{title}” with {}.", counted(answer.hints as u64, "hint", "hints"))
     } else {
         format!("You haven't solved “{title}” yet. Your teacher will see what you tried.")

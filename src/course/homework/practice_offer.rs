@@ -5,7 +5,7 @@ use kvorum_practice::{DEFAULT_COUNT, Kind, Kinds, MAX_HOMEWORK_COUNT};
 use yew::{Html, UseStateHandle, html};
 
 use crate::browser::download::download;
-use crate::browser::focus;
+use crate::browser::{focus, page};
 use crate::course::homework::parts::{file_name, tick};
 use crate::widgets::events::{callback, field_value};
 use crate::widgets::text::marked_text::problem_alert;
@@ -16,13 +16,20 @@ pub(super) struct PracticeOffer {
     is_included: bool,
     kinds: Vec<Kind>,
     count: String,
+    /// Random text that distinguishes this set from last year's, which may have the same title.
+    salt: String,
     worksheet_problem: Option<String>,
 }
 
 impl Default for PracticeOffer {
     fn default() -> Self {
-        let (kinds, count) = (Kind::ALL.to_vec(), DEFAULT_COUNT.to_string());
-        Self { is_included: false, kinds, count, worksheet_problem: None }
+        Self {
+            is_included: false,
+            kinds: Kind::ALL.to_vec(),
+            count: DEFAULT_COUNT.to_string(),
+            salt: page::random_id(),
+            worksheet_problem: None,
+        }
     }
 }
 
@@ -35,7 +42,10 @@ impl PracticeOffer {
         let kinds = Kinds::new(self.kinds.iter().copied())
             .ok_or("Select at least one kind of practice problem.")?;
         let count = self.count.trim().parse().ok();
-        let set = count.and_then(|count| AssignedSet::new(kinds, count, assignment_title).ok());
+
+        // The title matters too, because a teacher may reuse the form for several weeks' homework.
+        let seed_text = format!("{assignment_title}{}", self.salt);
+        let set = count.and_then(|count| AssignedSet::new(kinds, count, &seed_text).ok());
         set.map(Some).ok_or_else(|| {
             format!("Enter a number of practice problems between 1 and {MAX_HOMEWORK_COUNT}.")
         })
@@ -130,8 +140,9 @@ fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
                     exams because the student's browser knows the answers.") }
             </p>
             <p class="quiet">
-                { "If you've already given out this assignment, use “Edit an existing \
-                   assignment…” above so that your students' answers still count." }
+                { "This is a new set, so answers to earlier sets won't count toward it. To change \
+                   an assignment that you've already given out, use “Edit an existing \
+                   assignment…” above." }
             </p>
         </>
     }

@@ -3,7 +3,7 @@
 use std::error::Error;
 
 use driver::{Outcome, Page, Site, Window};
-use kvorum_course::{Answer, AssignedSet, Assignment, Part, PracticeSubmission, Slug};
+use kvorum_course::{Answer, Assignment, Part, PracticeSubmission, Slug};
 use kvorum_practice::{Kind, Problem, ProblemSet, Response};
 use serde_json::Value;
 use thirtyfour::{By, Key};
@@ -153,7 +153,9 @@ async fn each_attempt_has_new_problems_and_the_best_is_handed_in() -> Outcome {
     let story = async |page: &Page| {
         page.fill("Your name", ADA).await?;
         let first = open_set(page, "Start").await?;
-        answer_and_return(page, &[true, false]).await?;
+        answer_votes(page, &[true, false]).await?;
+        page.sees("You can also start a new attempt").await?;
+        page.click("button", "Back to the assignment").await?;
 
         let second = open_set(page, "New attempt").await?;
         assert_ne!(second.problem_ids(), first.problem_ids());
@@ -202,7 +204,7 @@ async fn a_shared_computer_keeps_two_students_work_apart() -> Outcome {
         page.sees("Still to do: “A quiet election”").await?;
 
         page.click("button", "Switch to that name").await?;
-        page.shows("list", "Included work", "You solved “A quiet election”").await?;
+        page.shows("list", "Included work", "You solved “A quiet election” without hints").await?;
         Ok(page.sees(&format!("Still to do: “{SET_TITLE}”")).await?)
     };
     SMALL_LAPTOP.open(&query(&assignment(2)), story).await
@@ -230,7 +232,7 @@ async fn a_respelled_name_keeps_its_problems() -> Outcome {
 }
 
 #[tokio::test]
-async fn an_edited_assignment_keeps_its_set_but_next_years_starts_afresh() -> Outcome {
+async fn an_edited_assignment_keeps_its_set() -> Outcome {
     let original = assignment(1);
     let story = async |page: &Page| {
         page.fill("Your name", ADA).await?;
@@ -247,15 +249,57 @@ async fn an_edited_assignment_keeps_its_set_but_next_years_starts_afresh() -> Ou
         let edited = Assignment { title: "Votes".to_string(), ..original.clone() };
         let is_edited = |link: &str| Assignment::parse(link).as_ref() == Ok(&edited);
         link_where(page, "Link to the assignment", is_edited).await?;
+        Ok(())
+    };
+    SMALL_LAPTOP.open(&query(&original), story).await
+}
 
-        let new_set = AssignedSet::new(Kind::Vote.into(), 2, &original.title)?;
-        let next_year = Assignment { parts: vec![new_set.to_part()], ..original.clone() };
-        page.script(&format!("location.hash = '{}'", next_year.to_fragment())).await?;
+/// Makes an assignment with two RequestVote problems, and then opens it as a student would.
+async fn make_and_open_week_3(page: &Page) -> Outcome {
+    open(page, "Make an assignment").await?;
+    page.fill("Assignment title", "Week 3").await?;
+    page.tick("Add a practice set", true).await?;
+    for kind in Kind::ALL {
+        page.tick(kind.title(), kind == Kind::Vote).await?;
+    }
+    page.fill("Number of problems", "2").await?;
+    page.sees("about 4 minutes").await?;
+
+    let made = Assignment::parse(&link(page, "Link to the assignment", "#assignment=").await?)?;
+    page.script(&format!("location.hash = '{}'", made.to_fragment())).await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn next_years_identical_assignment_starts_afresh() -> Outcome {
+    let story = async |page: &Page| {
+        make_and_open_week_3(page).await?;
+        page.fill("Your name", ADA).await?;
+        open_set(page, "Start").await?;
+        answer_and_return(page, &[true, true]).await?;
+        page.shows("dialog", "Week 3", "Best attempt: 2 of 2").await?;
+
+        page.script("history.replaceState(null, '', '?paused')").await?;
+        page.reload().await?;
+        make_and_open_week_3(page).await?;
         page.shows("dialog", "Week 3", "0 of 1 part done").await?;
         assert!(open_set(page, "Start").await?.has_attempts());
         Ok(())
     };
-    SMALL_LAPTOP.open(&query(&original), story).await
+    SMALL_LAPTOP.open("?paused", story).await
+}
+
+#[tokio::test]
+async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
+    let story = async |page: &Page| {
+        solve_challenge(page).await?;
+
+        let button = page.area("button", &format!("Next part {SET_TITLE}")).await?;
+        let guide = page.area("region", "Challenge").await?;
+        assert!(button.y + button.height <= guide.y + guide.height, "{button:?} in {guide:?}");
+        Ok(())
+    };
+    Window { height: 664, ..Window::PHONE }.open(&query(&assignment(2)), story).await
 }
 
 #[tokio::test]
