@@ -218,7 +218,7 @@ impl CodePanel {
             weakness,
             clue: work.and_then(ExerciseState::clue),
             verdict: work
-                .and_then(|work| work.verdict_view(self.finding.wrong.as_ref(), &on_step, on_ask)),
+                .and_then(|work| work.verdict_view(self.finding.wrong.as_ref(), &on_step, session)),
             advice: work.map(ExerciseState::advice),
             mistake: self.mistake.as_ref(),
             is_running: self.typing.is_some() || self.runs(),

@@ -8,7 +8,10 @@ use yew::{Callback, Event, Html, html};
 use crate::browser::download::download;
 use crate::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::code::report::{ExerciseVerdictView, line_button};
+use crate::course::homework::assignment::NextPart;
+use crate::course::homework::terms_of;
 use crate::model::guide_request::GuideRequest;
+use crate::state::session::Session;
 use crate::widgets::events::selected_index;
 use crate::widgets::text::marked_text::text_with_marks;
 
@@ -198,7 +201,7 @@ impl ExerciseState {
         &self,
         wrong: Option<&WrongStep>,
         on_step: &Callback<ExerciseMessage>,
-        on_ask: &Callback<GuideRequest>,
+        session: &Session,
     ) -> Option<ExerciseVerdictView> {
         let verdict = self.verdict.as_ref()?;
         if let Some(failed) = &verdict.failed {
@@ -237,9 +240,9 @@ impl ExerciseState {
             ),
             Some(loss) => (
                 "Passed, but a partition can still lose a write".to_string(),
-                html! { <><p>{ text_with_marks(loss) }</p>{ self.onward(on_ask) }</> },
+                html! { <><p>{ text_with_marks(loss) }</p>{ self.onward(session) }</> },
             ),
-            None => (passed, self.onward(on_ask)),
+            None => (passed, self.onward(session)),
         };
         Some(ExerciseVerdictView { is_fault: false, title, body, shows_trial: false })
     }
@@ -254,23 +257,27 @@ impl ExerciseState {
         html! { <p hidden={is_said}><b>{ text_with_marks(&sentence(&failed.why)) }</b></p> }
     }
 
-    /// The takeaway, and a button to the next exercise.
-    fn onward(&self, on_ask: &Callback<GuideRequest>) -> Html {
-        let next = self.exercise.next().map(|next| {
-            html! {
-                <button
-                    type="button"
-                    class="button primary"
-                    onclick={on_ask.reform(move |_| GuideRequest::Build(next.id))}
-                >
-                    { format!("Next: {}", next.title) }
-                </button>
-            }
-        });
+    /// The takeaway, and a button to the next task.
+    fn onward(&self, session: &Session) -> Html {
+        let id = self.exercise.slug();
+        let on_ask: Callback<GuideRequest> = session.sender();
+
         html! {
             <>
                 <p><b>{ "Remember: " }</b>{ self.exercise.remember }</p>
-                <div class="row">{ next }</div>
+                <div class="row">
+                    if terms_of(&id).is_assigned {
+                        <NextPart after={id} session={session.clone()} {on_ask} />
+                    } else if let Some(next) = self.exercise.next() {
+                        <button
+                            type="button"
+                            class="button primary"
+                            onclick={on_ask.reform(move |_| GuideRequest::Build(next.id))}
+                        >
+                            { format!("Next: {}", next.title) }
+                        </button>
+                    }
+                </div>
             </>
         }
     }

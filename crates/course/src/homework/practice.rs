@@ -29,11 +29,10 @@ pub struct AssignedSet {
 }
 
 impl AssignedSet {
-    /// The seed is derived from the assignment's title, so each week's assignment gets new
-    /// problems, but a teacher can change the note or the other parts without invalidating work
-    /// that students have already done.
-    pub fn new(kinds: Kinds, count: u32, assignment_title: &str) -> Result<Self, Error> {
-        let seed = Digest::of(assignment_title.as_bytes()).0 % (MAX_SEED + 1);
+    /// Derives the set's seed from `seed_text`. Use different text for each assignment, or else a
+    /// student's answers to one will also count toward the other.
+    pub fn new(kinds: Kinds, count: u32, seed_text: &str) -> Result<Self, Error> {
+        let seed = Digest::of(seed_text.as_bytes()).0 % (MAX_SEED + 1);
         let set = ProblemSet::new(kinds, count, seed)?;
         Ok(Self { id: Slug::new(&set.to_slug()?).ok_or(Error::DamagedSlug)?, set })
     }
