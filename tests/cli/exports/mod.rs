@@ -304,7 +304,8 @@ fn the_program_prints_the_same() {
         match picture.draw(&playground, &PictureOptions::default(), &title) {
             Ok(svg) => assert!(String::from_utf8(output.stdout).unwrap() == svg, "{name}"),
             Err(why) => {
-                assert_eq!(String::from_utf8(output.stderr).unwrap().trim_end(), why);
+                let stderr = String::from_utf8(output.stderr).unwrap();
+                assert_eq!(stderr.trim_end(), format!("error: {why}"));
                 assert_eq!(output.status.code(), Some(2), "{name}");
             }
         }
