@@ -12,6 +12,8 @@ use kvorum_sim::cluster::Action;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html, use_context};
 
+use crate::browser::focus;
+use crate::browser::page::find_html;
 use crate::model::guide_request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::state::session::Session;
@@ -70,6 +72,7 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
             let onclick = Callback::from(move |event: MouseEvent| {
                 // The second click of a double click would take the next suggestion.
                 if event.detail() < 2 {
+                    keep_keyboard_focus(&event);
                     match session.apply(input.clone()) {
                         Ok(()) => session.send(Input::Play),
                         Err(problem) => session.show_problem(problem),
@@ -112,10 +115,23 @@ pub(crate) fn demonstration_button(
     let onclick = Callback::from(move |event: MouseEvent| {
         // This button can appear under the pointer in the middle of a double click.
         if event.detail() < 2 {
+            keep_keyboard_focus(&event);
             session.send(demonstration);
         }
     });
 
     let title = sentence(demonstration.hint());
     html! { <button type="button" {class} {title} {onclick}>{ demonstration.label() }</button> }
+}
+
+/// A suggestion's button disappears while its step is narrated. Moving the focus to its container
+/// leaves a keyboard user just one Tab away from the next suggestion.
+fn keep_keyboard_focus(click: &MouseEvent) {
+    const CONTAINER: &str = ".suggestion";
+
+    let is_from_keyboard = click.detail() == 0;
+    if is_from_keyboard && let Some(container) = find_html(CONTAINER) {
+        container.set_tab_index(-1);
+        focus::set(CONTAINER);
+    }
 }

@@ -1,6 +1,7 @@
 //! Gives the three classic demonstrations with the mouse, as a lecturer would on a projector.
 
 use driver::{Outcome, Page, Window};
+use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 const START: &str = "?seed=42&mode=watch&speed=1000&projector";
@@ -67,6 +68,60 @@ async fn a_lecturer_gives_the_three_demonstrations_with_the_mouse() -> Outcome {
             page.press_on(third_leader, "Restart").await?;
             follow(page, "Turn pre-vote back on").await?;
             page.shows_value(third_leader, "city = Cairo").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_next_step_is_one_tab_away_and_sharing_does_not_warn() -> Outcome {
+    Window::LAPTOP
+        .open(START, async |page| {
+            let old = page.leader(&[]).await?;
+            start_from_menu(page, old, "Show two leaders").await?;
+            let new = page.leader(&[old]).await?;
+            let first_step = format!("Set city = Oslo on n{old}");
+            let second_step = format!("Set city = Rome on n{new}");
+
+            page.fast_forward(page.find("button", &first_step)).await?;
+            page.tab_to("button", &first_step).await?;
+            page.press(Key::Enter + "").await?;
+            page.fast_forward(page.find("button", &second_step)).await?;
+            page.press(Key::Tab).await?;
+            page.wait_for_focus("button", &second_step).await?;
+
+            page.menu("Share…").await?;
+            page.shows("dialog", "Share this run", "Raft is still safe").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_short_phone_fits_both_values_and_the_explanation() -> Outcome {
+    const CLIPPED_VALUES: &str = "return [...document.querySelectorAll('.card .pair-value')]
+        .filter(value => value.scrollWidth > value.clientWidth).length";
+    const OVERFLOW: &str = "return document.documentElement.scrollHeight - innerHeight";
+
+    Window { height: 664, ..Window::PHONE }
+        .open("?seed=42&mode=watch&speed=1000", async |page| {
+            let old = page.leader(&[]).await?;
+            follow(page, "Set city = Oslo").await?;
+            page.shows_value(old, "city = Oslo").await?;
+            start_from_menu(page, old, "Show two leaders").await?;
+            let new = page.leader(&[old]).await?;
+
+            follow(page, &format!("Set city = Rome on n{old}")).await?;
+            follow(page, &format!("Set city = Lima on n{new}")).await?;
+            assert_eq!(page.script(CLIPPED_VALUES).await?, 0);
+
+            follow(page, "Heal the network").await?;
+            read_caption(page, "replace city = Rome").await?;
+            assert_eq!(page.script(CLIPPED_VALUES).await?, 0);
+
+            page.click("button", "Why?").await?;
+            page.find("group", "Why").await?;
+            assert_eq!(page.script(OVERFLOW).await?, 0);
             Ok(())
         })
         .await
