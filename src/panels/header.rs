@@ -4,9 +4,11 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::StoreLocation;
+use kvorum_playground::ServedStore;
 use kvorum_playground::director::raft_words;
 use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
+use kvorum_render::format::words::quorum_size;
 use kvorum_sim::check::Property;
 use kvorum_sim::counts::noun;
 use yew::{Callback, Html, Properties, component, html};
@@ -85,9 +87,10 @@ pub(crate) fn Header(props: &Props) -> Html {
 }
 
 fn chips(props: &Props) -> Html {
-    let Summary {
-        leader, rivals, term, quorum, members, running, modified, violation, parts, ..
-    } = &props.summary;
+    let Summary { leader, rivals, term, members, running, modified, violation, parts, .. } =
+        &props.summary;
+    let rules = props.session.page().playground.cluster().settings().rules;
+    let quorum = quorum_size(&props.summary, rules);
     let is_only_asked = props.summary.is_only_asked;
     let term_label = if is_only_asked { "Applied term" } else { "Term" };
     let deviation = if *modified == RaftDeviation::No {
@@ -122,7 +125,7 @@ fn chips(props: &Props) -> Html {
             }
             // A protocol without votes may need no majority.
             if parts.has(Part::Vote) && !is_only_asked {
-                { quorum_chip(*quorum, *running, *members, props.nodes) }
+                { quorum_chip(quorum, *running, *members, props.nodes) }
             } else {
                 <li class="chip"><b>{ running }</b>{ running_words(props) }</li>
             }
@@ -188,8 +191,7 @@ fn buttons(props: &Props) -> Html {
 }
 
 fn quorum_chip(quorum: usize, running: usize, members: usize, nodes: usize) -> Html {
-    let title =
-        format!("{running} of {members} members are running, and a majority takes {quorum}");
+    let title = format!("{running} of {members} members are running, and a quorum takes {quorum}");
     if members == 0 {
         // Nothing is known yet.
         return html! { <li hidden=true /> };

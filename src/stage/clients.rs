@@ -84,24 +84,40 @@ fn requests(
         html! { <><b>{ name(it.client) + ":" }</b><span translate="no">{ operation }</span></> }
     };
     let answer = |it: &LastRequest| {
-        let tone = if it.missed.is_some() { "stale" } else { it.kind.map_or("waiting", tone) };
+        let tone = if it.missed.is_some() {
+            "stale"
+        } else if it.breaks_linearizability {
+            "violation"
+        } else {
+            it.kind.map_or("waiting", tone)
+        };
         let dir = direction(&it.answer);
         html! {
             <span class="client-answer" {dir} data-tone={tone} translate="no">{ &it.answer }</span>
         }
     };
-    let stale = |it: &LastRequest| it.missed.as_ref().map(|_| html! { <em>{ "stale" }</em> });
     if let Some(earlier) =
         earlier.filter(|_| place.width >= MIN_WIDTH_FOR_TWO && last.missed.is_none())
     {
-        let whole = |it| line(it, html! { <>{ request(it) }{ answer(it) }{ stale(it) }</> });
+        let whole = |it| line(it, html! { <>{ request(it) }{ answer(it) }{ warning(it) }</> });
         return [earlier, last].into_iter().map(whole).collect();
     }
     let missed = last.missed.as_ref().filter(|_| place.height >= TALL);
-    let mark = stale(last).filter(|_| missed.is_none());
+    let mark = warning(last).filter(|_| missed.is_none());
     let second = html! { <>{ answer(last) }<small>{ &last.source }</small>{ mark }</> };
     let third = missed.map(|missed| html! { <em>{ format!("stale: {missed}") }</em> });
     [request(last), second].into_iter().chain(third).map(|content| line(last, content)).collect()
+}
+
+/// Labels an incorrect response, so that its color isn't the only sign.
+fn warning(request: &LastRequest) -> Option<Html> {
+    if request.missed.is_some() {
+        Some(html! { <em>{ "stale" }</em> })
+    } else if request.breaks_linearizability {
+        Some(html! { <em title="This response violates linearizability">{ "wrong" }</em> })
+    } else {
+        None
+    }
 }
 
 /// CSS cuts off the right end of a request, which is where an Arabic or Hebrew value begins, so

@@ -85,6 +85,8 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
             <p class="clients-words">{ text_with_marks(&words(handles, &operations, *pointed)) }</p>
             <p class="clients-legend">
                 <span data-mark="write">{ "write" }</span>
+                <span data-mark="pending">{ "pending write" }</span>
+                <span data-mark="unknown">{ "timed-out write" }</span>
                 <span data-mark="read">{ "read" }</span>
                 <span data-mark="weak">
                     <span class="long">{ "weaker read (skipped by the checker)" }</span>

@@ -153,7 +153,7 @@ fn cell(props: &Props, column: Column, key: u64) -> Html {
         None if index <= node.log_len => html! { <div>{ "…" }</div> },
         // Otherwise, the outline around an empty cell would look like an uncommitted entry.
         None if is_discussed || failed_check.is_some() => {
-            html! { <div>{ if is_wide { "missing" } else { "–" } }</div> }
+            html! { <div>{ if is_wide { "none" } else { "–" } }</div> }
         }
         None => html! { <div /> },
     };

@@ -8,7 +8,7 @@ use kvorum_raft::store::{Key, Store, Value};
 use kvorum_raft::{
     Entry, Index, Log, Node, NodeId, ProgressState, Role, Rule, Rules, Snapshot, count, majority,
 };
-use kvorum_sim::check::{Property, Run};
+use kvorum_sim::check::{Evidence, Property, Run};
 use kvorum_sim::cluster::{
     Clock, Cluster, Disk, DiskState, Link, Offset, Rate, RequestTrace, Server, Status,
 };
@@ -421,8 +421,16 @@ fn latest_requests(playback: &Playback) -> Vec<&RequestTrace> {
 }
 
 pub(crate) fn requests(playback: &Playback) -> Vec<RequestFacts> {
-    let facts =
-        |trace| request_trace::request_facts(trace, &playback.operation_history.stale_reads);
+    let violation = playback.run.violation_of(Property::Linearizability);
+    let culprit = match violation.map(|(_, violation)| violation.evidence) {
+        Some(Evidence::NoOrder { request }) => Some(request),
+        _ => None,
+    };
+
+    let facts = |trace: &RequestTrace| RequestFacts {
+        breaks_linearizability: culprit == Some(trace.id),
+        ..request_trace::request_facts(trace, &playback.operation_history.stale_reads)
+    };
     latest_requests(playback).into_iter().map(facts).collect()
 }
 

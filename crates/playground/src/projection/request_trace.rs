@@ -208,6 +208,7 @@ pub fn request_facts(request: &RequestTrace, stale_reads: &StaleReads) -> Reques
         answer: answer.map(|answer| (answer_kind(answer), brief_answer(answer))),
         node: answer.and(replier).or(target),
         missed: stale_reads.missed_write(request.id.0).map(ToString::to_string),
+        breaks_linearizability: false,
     }
 }
 

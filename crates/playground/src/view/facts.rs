@@ -134,6 +134,9 @@ pub struct RequestFacts {
     pub node: Option<NodeId>,
     /// For a stale read, the write that it missed: `Rome was saved`.
     pub missed: Option<String>,
+    /// Whether this response was the first to violate linearizability. A read can do that without
+    /// being stale, by missing an unacknowledged write that an earlier read has already returned.
+    pub breaks_linearizability: bool,
 }
 
 impl MessageFacts {

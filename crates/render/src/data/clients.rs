@@ -16,6 +16,7 @@ pub struct LastRequest {
     pub source: String,
     /// For a stale answer: `Oslo was saved`.
     pub missed: Option<String>,
+    pub breaks_linearizability: bool,
     /// Whether it's the request that the caption is about, or else the newest one.
     pub is_subject: bool,
 }
@@ -46,6 +47,7 @@ pub fn last_requests(requests: &[RequestFacts], subject: Option<u64>) -> [Option
             kind,
             source: source.unwrap_or_default(),
             missed: request.missed.clone(),
+            breaks_linearizability: request.breaks_linearizability,
             is_subject: place == 0,
         })
     })

@@ -99,5 +99,6 @@ fn request(released: &RequestTraceView) -> RequestFacts {
         answer: released.answer.as_ref().map(brief),
         node: released.hops.iter().rev().find_map(node).map(NodeId),
         missed: stale_note(released).map(str::to_string),
+        breaks_linearizability: false,
     }
 }

@@ -58,7 +58,7 @@ pub struct KeyRow {
     /// Whether the last manual request was about this key.
     pub is_latest: bool,
     /// The last entry for the key that the node has not applied, as its index and term, and its
-    /// value: `None` for a delete.
+    /// value: `None` for a delete. A compare-and-set that will fail doesn't count.
     pub waiting: Option<((u64, u64), Option<String>)>,
     /// Whether that entry isn't on disk yet.
     pub is_waiting_in_memory: bool,
@@ -288,9 +288,18 @@ impl<'a> NodeStore<'a> {
         latest.filter(is_new).map(|write| &write.key)
     }
 
+    /// The last unapplied write to the key, skipping any compare-and-set that will fail.
     fn waiting(&self, key: &str) -> Option<((u64, u64), Option<String>)> {
-        let (entry, write) = self.waiting.iter().find(|(_, write)| write.key == key)?;
-        Some(((entry.index, entry.term), write.value.clone()))
+        let mut known_value = self.applied(key);
+        let mut latest = None;
+
+        for (entry, write) in self.waiting.iter().rev().filter(|(_, write)| write.key == key) {
+            if known_value.as_ref().is_none_or(|value| write.succeeds_on(value.as_deref())) {
+                known_value = Some(write.value.clone());
+                latest = Some(((entry.index, entry.term), write.value.clone()));
+            }
+        }
+        latest
     }
 }
 

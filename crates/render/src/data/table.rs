@@ -110,8 +110,16 @@ impl Column<'_> {
         } else {
             Staleness::OutOfDate
         };
-        let waiting =
-            self.waiting.iter().rfind(|write| write.key == key).map(|write| write.value.clone());
+
+        let mut current = value;
+        let mut waiting = None;
+        for write in self.waiting.iter().filter(|write| write.key == key) {
+            if write.succeeds_on(current) {
+                current = write.value.as_deref();
+                waiting = Some(write.value.clone());
+            }
+        }
+
         Cell::Known { value: value.map(str::to_string), staleness, waiting }
     }
 }

@@ -1,11 +1,13 @@
 //! The rows, notes, labels and answers of real runs.
 
 use kvorum_playground::view::{NodeView, REASON, RoleView, Shape, Subject};
-use kvorum_playground::{Exportable, Input, Playground, ViewSource, card_keys};
+use kvorum_playground::{Exportable, Input, Playground, ServedStore, ViewSource, card_keys};
 
+use super::table::{Cell, Query, table};
 use super::write::Write;
 use super::{Absence, KeyRow, Staleness, card_notes, label_messages, last_requests, store_rows};
 use crate::drawing::stage::{PICTURE, stage as picture};
+use crate::format::words::{blocked_words, quorum_size};
 use crate::geometry::layout::Layout;
 
 struct Stage(Playground);
@@ -268,4 +270,80 @@ fn the_lines_of_traces_are_read_also_when_they_are_cut_off() {
     for other in ["no-op", "members n1 n2", "set a", "get a", ""] {
         assert_eq!(read(other), None, "{other}");
     }
+}
+
+#[test]
+fn the_quorum_shrinks_while_the_majority_rule_is_off() {
+    let mut stage = Stage::new(1);
+
+    for (line, expected) in
+        [("rule step-down off", 3), ("rule majority-quorum off", 2), ("rule majority-quorum on", 3)]
+    {
+        stage.enter(line);
+        let rules = stage.0.cluster().settings().rules;
+        assert_eq!(quorum_size(&stage.0.view().summary, rules), expected, "{line}");
+    }
+}
+
+#[test]
+fn a_cas_is_pending_only_if_it_will_succeed() {
+    let mut stage = Stage::new(1);
+    stage.request("set lock free via n1");
+    stage.depose();
+
+    for (line, pending) in [
+        ("as c1 cas lock taken Eve via n1 &", None),
+        ("as c2 cas lock free Ada via n1 &", Some("Ada")),
+        ("as c3 cas lock free Bob via n1 &", Some("Ada")),
+        ("as c4 cas lock Ada Cy via n1 &", Some("Cy")),
+    ] {
+        let log_len = stage.0.view().nodes[0].log_len;
+        stage.enter(line);
+        stage.until(|stage| stage.0.view().nodes[0].log_len > log_len);
+
+        let outlined = pending.map(|value| format!("[{value}]")).unwrap_or_default();
+        assert_eq!(stage.cards(1)[0], format!("lock=free{outlined}"), "{line}");
+
+        let data = table(&[&stage.0.view().nodes[0]], None, &Query::default(), 1);
+        let Cell::Known { waiting, .. } = &data.rows[0].cells[0] else { panic!("n1 is running") };
+        assert_eq!(waiting.clone().flatten().as_deref(), pending, "{line}");
+    }
+}
+
+#[test]
+fn a_candidate_blames_the_network_only_for_voters_that_it_cannot_reach() {
+    for (fault, expected) in
+        [("cut n1 <-> n3", "can't get 3 votes"), ("partition n3", "reaches 1, needs 3")]
+    {
+        let mut stage = Stage::new(1);
+        stage.enter(fault);
+        stage.until(|stage| stage.0.view().nodes[2].blocked.is_some());
+
+        let blockage = stage.0.view().nodes[2].blocked.clone().unwrap();
+        assert_eq!(blocked_words(&blockage.on), expected);
+    }
+}
+
+#[test]
+fn a_read_can_break_linearizability_without_being_stale() {
+    let mut stage = Stage::new(1);
+    stage.enter("rule read-confirmation off");
+    stage.request("set city Rome via n1");
+    stage.depose();
+    let leader = stage.0.view().summary.leader.unwrap();
+
+    // The write's response is delayed until after both reads.
+    stage.enter("network latency 1ms");
+    stage.enter(&format!("as c1 set city Oslo via {leader} &"));
+    stage.enter("network latency 60ms");
+    stage.until(|stage| stage.cards(1).iter().any(|card| card == "city=Oslo"));
+    stage.enter("network latency 1ms");
+    stage.request(&format!("as c2 get city from {leader}"));
+    stage.request("get city from n1");
+
+    let [own, other, _] = last_requests(&stage.0.request_facts(), None).map(Option::unwrap);
+    assert_eq!((own.answer.as_str(), other.answer.as_str()), ("Rome", "Oslo"));
+    assert!(own.breaks_linearizability);
+    assert_eq!(own.missed, None);
+    assert!(!other.breaks_linearizability);
 }

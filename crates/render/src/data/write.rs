@@ -34,6 +34,11 @@ impl Write {
         }
     }
 
+    /// Whether this write takes effect when its key has the `current` value.
+    pub(super) fn succeeds_on(&self, current: Option<&str>) -> bool {
+        self.expected.is_none() || self.expected.as_deref() == current
+    }
+
     /// Cuts the texts like those of a node's view, so that they can be compared.
     pub(super) fn cut(self) -> Self {
         let cut = |text: String| excerpt(&text, MAX_EXCERPT_CHARS);

@@ -1,10 +1,11 @@
 //! The page's words for roles, for the safety of an entry and for the sides of a partition.
 
 use kvorum_playground::view::{
-    BlockedOn, CommittedData, DiskWaiter, Membership, NodeView, Part, RoleView, Safety, Shape,
-    Status, is_unasked,
+    BlockedOn, CommittedData, DiskWaiter, Membership, NodeView, Part, RaftDeviation, RoleView,
+    Safety, Shape, Status, Summary, is_unasked,
 };
-use kvorum_raft::{Config, NodeId, majority};
+use kvorum_raft::{Config, NodeId, Rule, Rules, majority};
+use kvorum_sim::cluster::{Obstacle, ObstacleKind};
 use kvorum_sim::counts::counted;
 
 /// The kinds of messages, as legends and tables name them.
@@ -149,6 +150,16 @@ pub fn committed_words(committed: Option<&CommittedData>) -> String {
     )
 }
 
+/// How many voters it takes to elect a leader or commit an entry under the simulator's `rules`.
+pub fn quorum_size(summary: &Summary, rules: Rules) -> usize {
+    // The rules don't apply to a user's program or to a real cluster.
+    let is_modified = matches!(summary.modified, RaftDeviation::Rules(_)) && !summary.has_programs;
+    if is_modified && !rules.on(Rule::MajorityQuorum) {
+        return (summary.members / 2).max(1);
+    }
+    summary.quorum
+}
+
 /// The reason why a node is blocked, for its card.
 pub fn blocked_words(on: &BlockedOn) -> String {
     match on {
@@ -159,6 +170,13 @@ pub fn blocked_words(on: &BlockedOn) -> String {
         BlockedOn::LostEntries { leader, .. } => format!("lost entries {leader} expects"),
         BlockedOn::Unheard { leader } => format!("can't reach {leader}"),
         BlockedOn::Copies { .. } if on.awaits_write() => "waiting for a write".to_string(),
+        BlockedOn::Votes { in_reach, others } if others.iter().any(is_reachable) => {
+            let needed = in_reach.half_that_lacks_most().needed;
+            format!("can't get {}", counted(needed as u64, "vote", "votes"))
+        }
+        BlockedOn::Copies { others, .. } if others.iter().any(is_reachable) => {
+            "can't commit yet".to_string()
+        }
         BlockedOn::Votes { in_reach, .. } | BlockedOn::Copies { in_reach, .. } => {
             let half = in_reach.half_that_lacks_most();
             format!("reaches {}, needs {}", half.agree, half.needed)
@@ -166,6 +184,13 @@ pub fn blocked_words(on: &BlockedOn) -> String {
         BlockedOn::Learner { learner, .. } => format!("waiting for {learner}"),
         BlockedOn::Change(_) => "change not committed".to_string(),
     }
+}
+
+/// Whether these nodes are running and connected, so that something else keeps them from helping.
+fn is_reachable(obstacle: &Obstacle) -> bool {
+    use ObstacleKind::{Disk, Hears, Leads, Lost, NewerLog};
+
+    matches!(obstacle.kind, Disk | Lost | Leads | Hears(_) | NewerLog)
 }
 
 /// `A` for the first side.
