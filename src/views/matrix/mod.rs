@@ -171,7 +171,7 @@ pub(crate) fn LogTable(props: &Props) -> Html {
                 onmouseover={entry_tooltip(nodes)}
             >
                 <thead>{ headings(props, &columns) }</thead>
-                <tbody>{ rows(props, &visible, &columns, pinned.as_ref()) }</tbody>
+                <tbody>{ rows(props, &visible, &columns, narrow, pinned.as_ref()) }</tbody>
             </table>
         </div>
     }
@@ -246,6 +246,7 @@ fn rows(
     props: &Props,
     visible: &Range<usize>,
     columns: &Rc<[Column]>,
+    narrow_width: usize,
     pinned: Option<&Pinned>,
 ) -> Html {
     let Props { logs: logs @ Logs { nodes, sides, .. }, subject, naming, .. } = props;
@@ -281,6 +282,7 @@ fn rows(
                 {label}
                 node={Rc::clone(node)}
                 columns={Rc::clone(columns)}
+                {narrow_width}
                 initial_size={logs.initial_size}
                 before={before.cloned()}
                 marks={sources.marks(node, columns.iter().filter_map(|column| column.index()))}

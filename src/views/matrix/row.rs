@@ -22,6 +22,8 @@ pub(super) struct Props {
     pub(super) label: Option<String>,
     pub(super) node: Rc<NodeView>,
     pub(super) columns: Rc<[Column]>,
+    /// The width that the styles give a narrow cell by default.
+    pub(super) narrow_width: usize,
     pub(super) initial_size: Option<u32>,
     /// While the table is scrolled back, the node as it was when the user started scrolling.
     pub(super) before: Option<Rc<NodeView>>,
@@ -45,6 +47,7 @@ impl PartialEq for Props {
             && (&self.label, &self.columns) == (&other.label, &other.columns)
             && (&self.marks, self.side) == (&other.marks, other.side)
             && self.initial_size == other.initial_size
+            && self.narrow_width == other.narrow_width
             && self.before.as_ref().map(Rc::as_ptr) == other.before.as_ref().map(Rc::as_ptr)
             && (Rc::ptr_eq(&self.node, &other.node) || self.node.log == other.node.log)
     }
@@ -130,7 +133,10 @@ fn snapshot(Props { node, marks, .. }: &Props, columns: &[Column]) -> Html {
 fn cell(props: &Props, column: Column, key: u64) -> Html {
     let Props { node, marks, .. } = props;
     let is_wide = column.is_wide();
-    let style = format!("--cell:{}px", column.width);
+
+    // An inline width slows down rendering and overrides the blackboard's own cell size.
+    let has_own_width = is_wide || column.width != props.narrow_width;
+    let style = has_own_width.then(|| format!("--cell:{}px", column.width));
 
     let index = match column.kind {
         ColumnKind::Wide(index) | ColumnKind::Narrow(index) => index,
