@@ -91,6 +91,7 @@ async fn a_stale_read_is_reported_even_though_the_checker_skips_it() -> Outcome 
         .open("?seed=42&speed=1000", async |page| {
             let follower = page.leader(&[]).await? % 5 + 1;
             page.command(&format!("partition n{follower}")).await?;
+            page.shows("list", "The cluster now", "Split ").await?;
             page.command("set city Oslo").await?;
             page.answered("set city Oslo", "success").await?;
             page.command(&format!("get city from n{follower} stale")).await?;
