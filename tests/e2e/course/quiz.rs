@@ -113,7 +113,7 @@ async fn a_story_waits_for_a_prediction_and_lets_the_student_go_back_first() -> 
             page.wait_for_focus("button", "Next").await?;
 
             page.click("button", "Next").await?;
-            answer(page, "Which property", "3", "lost Oslo in the crash").await?;
+            answer(page, "Which property", "3", "lost your write in the crash").await?;
             Ok(())
         })
         .await
