@@ -41,11 +41,11 @@ pub(crate) async fn link_where(
     .await
 }
 
-/// Chooses a file in the dialog that is open.
+/// Chooses a file in the open dialog, skipping the field for a Canvas or Moodle sheet.
 pub(crate) async fn choose_file(page: &Page, name: &str, text: &str) -> WebDriverResult<()> {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     std::fs::write(&file, text).expect("a file can be written");
-    let field = thirtyfour::By::Css("dialog[open] input[type=file]");
+    let field = thirtyfour::By::Css("dialog[open] input[type=file]:not(.desk-export *)");
     let find = async || page.driver().find(field.clone()).await.map(Some);
     let input = page.until("a dialog that takes a file", find).await?;
     input.send_keys(file.to_string_lossy()).await
