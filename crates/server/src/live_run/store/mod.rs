@@ -156,12 +156,25 @@ impl StoreRun {
     /// Drops the history if the run has grown.
     fn make_room(&mut self) {
         play_on(&mut self.playground);
-        if !self.durability.postpones_next_run() && Feed::is_run_complete(&self.playground) {
+        if self.should_end_run() {
             self.feed.finish_run(&mut self.playground);
             // With all its writes in the journal, the next base can be damaged without a loss.
             self.note_progress(self.parked.is_none());
             self.playground.begin_next_run();
         }
+    }
+
+    fn should_end_run(&self) -> bool {
+        if self.durability.postpones_next_run() {
+            return false;
+        }
+
+        // Ending a run in the middle of a batch costs an extra round of replication and an extra
+        // sync. A large store ends its runs so often that it's worth waiting for the next batch.
+        if self.requests.has_pending() {
+            return self.playground.is_outgrown();
+        }
+        Feed::is_run_complete(&self.playground)
     }
 
     /// Serves another run. If it can't be opened, nothing changes.

@@ -31,6 +31,12 @@ pub(super) struct Requests {
     pub(super) answers: Vec<(LiveRequest, Requester, CurlAnswer)>,
 }
 
+impl Requests {
+    pub(super) fn has_pending(&self) -> bool {
+        !self.pending.is_empty()
+    }
+}
+
 impl StoreRun {
     pub(super) fn admit(&mut self, request: LiveRequest, requester: Requester) {
         if let Some((_, why)) = &self.parked {

@@ -91,6 +91,27 @@ fn a_large_store_appends_its_next_runs_also_after_some_without_a_write() {
 }
 
 #[test]
+fn a_large_store_ends_its_runs_between_batches() {
+    const BATCH_SIZE: usize = 250;
+    const BATCHES_UNTIL_LARGE: usize = 40;
+
+    let mut live_run = StoreRun::new(None, None);
+    for batch in 0..BATCHES_UNTIL_LARGE + 3 {
+        for key in 0..BATCH_SIZE {
+            let parameters = parse_form(format!("key={batch}-{key}&value=1").as_bytes()).unwrap();
+            let request = StoreRequest { path: "set".into(), parameters, client: None };
+            let (requester, _response) = oneshot::channel();
+            live_run.ask(request.into(), requester);
+        }
+        live_run.finish_batch();
+
+        if batch > BATCHES_UNTIL_LARGE {
+            assert_eq!(live_run.playground.recording().actions.len(), BATCH_SIZE, "batch {batch}");
+        }
+    }
+}
+
+#[test]
 fn a_full_disk_refuses_writes_until_there_is_room() {
     let folder = tempfile::tempdir().unwrap();
     let mut live_run = start(&folder);
