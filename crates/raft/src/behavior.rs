@@ -18,11 +18,11 @@ use std::fmt;
 
 use kvorum_determinism::time::Duration;
 
-/// The behavior version that a run was recorded with.
+/// A simulation version. A run is always replayed with the version that recorded it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Behavior(u16);
 
-/// A behavior number that this release doesn't know, usually from a newer release.
+/// A simulation version that this release doesn't support, usually because it's too new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnknownBehavior(pub u64);
 
@@ -43,56 +43,58 @@ impl std::error::Error for UnknownBehavior {}
 impl Behavior {
     pub const FIRST: Self = Self(1);
 
-    /// The behavior of new clusters.
+    /// The version that new clusters use.
     pub const NEWEST: Self = Self(2);
 
-    /// A fake older behavior for testing this mechanism. Release builds don't have it.
+    /// A made-up older version for testing the versioning itself. It exists only in debug builds.
     #[cfg(debug_assertions)]
     pub const TRIAL: Self = Self(0);
 
-    /// The behavior with this number.
+    /// Looks up a simulation version by its number.
     pub fn numbered(number: u64) -> Result<Self, UnknownBehavior> {
-        let known = Self::all().find(|known| u64::from(known.0) == number);
-        known.ok_or(UnknownBehavior(number))
+        Self::all().find(|version| u64::from(version.0) == number).ok_or(UnknownBehavior(number))
     }
 
-    /// All behaviors, the newest first.
+    /// Returns the supported simulation versions, from newest to oldest.
     pub fn all() -> impl Iterator<Item = Self> {
+        // Debug builds also support `TRIAL`, which is version 0.
         let oldest = if cfg!(debug_assertions) { 0 } else { Self::FIRST.0 };
         (oldest..=Self::NEWEST.0).rev().map(Self)
     }
 
-    /// The behavior to write into a recording. The first is omitted, so that releases without
-    /// behavior numbers can read the recording.
+    /// Returns the version to write into a recording. The first version is left out so that
+    /// releases from before version numbers can still read the recording.
     pub fn named(self) -> Option<Self> {
         (self != Self::FIRST).then_some(self)
     }
 
-    /// The behaviors with which to replay a recording until one fits, the next one last.
+    /// Returns the versions to try when replaying a recording, as a stack to pop from.
     ///
-    /// A recording without a number gets the first behavior first. A later one may reach the same
-    /// digest in one branch, and yet play another branch differently. The newest comes last, and
-    /// plays a run that none of them fits.
+    /// If the recording doesn't state its version, the first version is tried first, because a
+    /// later one might reproduce the digest of one branch but replay another branch differently.
+    /// The newest version is tried last, and it's the fallback if none of them reproduces the run.
     #[doc(hidden)]
-    pub fn candidates(named: Option<Self>) -> Vec<Self> {
-        match named {
-            Some(behavior) => vec![behavior],
-            None => Self::all()
-                .filter(|behavior| *behavior != Self::FIRST)
-                .chain([Self::FIRST])
-                .collect(),
+    pub fn candidates(recorded: Option<Self>) -> Vec<Self> {
+        if let Some(version) = recorded {
+            return vec![version];
         }
+
+        let other_versions = Self::all().filter(|version| *version != Self::FIRST);
+        other_versions.chain([Self::FIRST]).collect()
     }
 
-    /// Whether a leader keeps entries for a silent follower that has installed an earlier snapshot
-    /// too late.
+    /// Whether a leader retains log entries for a follower that's slow to install snapshots, even
+    /// while that follower is silent. Otherwise, the follower could need one snapshot after
+    /// another.
     pub(super) fn waits_for_slow_followers(self) -> bool {
         self >= Self(2)
     }
 
-    /// The default heartbeat interval.
+    /// Returns the default heartbeat interval. The test-only `TRIAL` version uses a shorter one so
+    /// that its runs differ from those of the real versions.
     pub(super) fn heartbeat_interval(self) -> Duration {
-        Duration::from_millis(if self < Self::FIRST { 40 } else { 50 })
+        let is_trial = self < Self::FIRST;
+        Duration::from_millis(if is_trial { 40 } else { 50 })
     }
 }
 
@@ -113,12 +115,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_behavior_is_found_by_its_number_and_a_newer_one_is_explained() {
-        for behavior in Behavior::all() {
-            assert_eq!(Behavior::numbered(behavior.to_string().parse().unwrap()), Ok(behavior));
+    fn every_version_can_be_looked_up_by_its_number() {
+        for version in Behavior::all() {
+            let number = version.to_string().parse().unwrap();
+            assert_eq!(Behavior::numbered(number), Ok(version));
         }
+    }
+
+    #[test]
+    fn the_newest_version_is_listed_first() {
         assert_eq!(Behavior::all().next(), Some(Behavior::NEWEST));
-        let unknown = Behavior::numbered(u64::from(Behavior::NEWEST.0) + 1).unwrap_err();
-        assert!(unknown.to_string().contains("needs a newer version"), "{unknown}");
+    }
+
+    #[test]
+    fn a_future_version_asks_the_user_to_upgrade() {
+        let future_version = u64::from(Behavior::NEWEST.0) + 1;
+
+        let error = Behavior::numbered(future_version).unwrap_err();
+
+        assert!(error.to_string().contains("needs a newer version"), "{error}");
     }
 }

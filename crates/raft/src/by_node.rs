@@ -1,4 +1,4 @@
-//! A map keyed by node id, optimized for the several lookups that each event makes.
+//! A map keyed by node ID. Every simulated event looks up several nodes, so lookups must be fast.
 
 use std::ops::{Deref, DerefMut, Index};
 
@@ -6,8 +6,10 @@ use kvorum_determinism::sorted::SortedMap;
 
 use super::ids::NodeId;
 
-/// A [`SortedMap`] with faster lookups by node id. Ids start at 1 and most clusters have no gaps,
-/// so node `n` is usually the `n`th entry, and never a later one.
+/// A [`SortedMap`] with faster lookups by node ID.
+///
+/// IDs start at 1, so node `n` must be among the first `n` entries. Most clusters have no gaps in
+/// their IDs, so searching backward from the `n`th entry usually finds the node right away.
 #[derive(Clone, Debug)]
 pub struct ByNode<V>(SortedMap<NodeId, V>);
 
@@ -16,15 +18,20 @@ impl<V> ByNode<V> {
         Self(SortedMap::new())
     }
 
+    /// Returns the node's value, or `None` if the node isn't in the map.
     pub fn get(&self, id: &NodeId) -> Option<&V> {
-        self.0.get_before(id.0 as usize, id)
+        // IDs start at 1 and are sorted, so node `n` can only be among the first `n` entries.
+        let search_end = id.0 as usize;
+        self.0.get_before(search_end, id)
     }
 
+    /// Like [`Self::get`], but returns a mutable reference.
     pub fn get_mut(&mut self, id: &NodeId) -> Option<&mut V> {
-        self.0.get_mut_before(id.0 as usize, id)
+        let search_end = id.0 as usize;
+        self.0.get_mut_before(search_end, id)
     }
 
-    /// The node's value, after inserting the default if it is missing.
+    /// Returns the node's value, first inserting a default value if there isn't one.
     pub fn or_default(&mut self, id: NodeId) -> &mut V
     where
         V: Default,
@@ -79,15 +86,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_is_found_wherever_it_stands() {
-        let mut servers = ByNode::new();
-        for present in [&[1, 2, 3][..], &[2, 3], &[1, 3, 4, 9], &[7, 8, 9], &[40], &[]] {
-            servers.clear();
-            servers.extend(present.iter().map(|number| (NodeId(*number), *number)));
-            for number in 0..50 {
-                let found = present.contains(&number).then_some(number);
-                assert_eq!(servers.get(&NodeId(number)).copied(), found, "among {present:?}");
-                assert_eq!(servers.get_mut(&NodeId(number)).copied(), found);
+    fn lookups_work_with_or_without_gaps_in_the_ids() {
+        let clusters: [&[u32]; 6] = [&[1, 2, 3], &[2, 3], &[1, 3, 4, 9], &[7, 8, 9], &[40], &[]];
+        let mut map = ByNode::new();
+
+        for members in clusters {
+            map.clear();
+            map.extend(members.iter().map(|id| (NodeId(*id), *id)));
+
+            for id in 0..50 {
+                let expected = members.contains(&id).then_some(id);
+                assert_eq!(map.get(&NodeId(id)).copied(), expected, "among {members:?}");
+                assert_eq!(map.get_mut(&NodeId(id)).copied(), expected);
             }
         }
     }

@@ -1,4 +1,7 @@
-//! A change of the membership, as a client asks for it (paper, section 6; thesis, chapter 4).
+//! Requests to change the cluster's membership (paper, section 6; thesis, chapter 4).
+//!
+//! A [`Change`] describes a goal. The leader may need several configuration entries to reach it,
+//! and `node/membership.rs` works out those steps.
 
 use std::fmt;
 
@@ -7,35 +10,40 @@ use serde::{Deserialize, Serialize};
 use super::config::Config;
 use super::ids::{NodeId, Position};
 
-/// A change of the configuration.
+/// A membership change that a client asks the leader to make.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// Adds the node as a learner, then promotes it to voter.
+    /// Adds the node as a learner, and promotes it to a voter once it has caught up.
     Add(NodeId),
-    /// Adds the node as a permanent learner.
+    /// Adds the node as a learner that isn't promoted automatically.
     Learn(NodeId),
-    /// Removes the node.
+    /// Removes a voter or learner from the cluster.
     Remove(NodeId),
-    /// Turns a voter into a permanent learner.
+    /// Turns a voter into a learner that isn't promoted automatically.
     Demote(NodeId),
     /// Replaces the set of voters.
     Members(Vec<NodeId>),
 }
 
 impl Change {
-    /// Whether `config` already reflects the change.
+    /// Whether `config` already reflects this change.
     pub fn is_done(&self, config: &Config) -> bool {
-        !config.is_joint()
-            && match self {
-                Self::Add(id) => config.is_voter(*id),
-                Self::Learn(id) => config.contains(*id),
-                Self::Demote(id) => config.is_learner(*id),
-                Self::Remove(id) => !config.contains(*id),
-                Self::Members(voters) => *config.voters() == *Config::new(voters.clone()).voters(),
-            }
+        // A joint configuration is only the halfway point of a change.
+        if config.is_joint() {
+            return false;
+        }
+
+        match self {
+            Self::Add(id) => config.is_voter(*id),
+            Self::Learn(id) => config.contains(*id),
+            Self::Demote(id) => config.is_learner(*id),
+            Self::Remove(id) => !config.contains(*id),
+            // Building a `Config` sorts the requested voters and removes duplicates.
+            Self::Members(voters) => config.voters() == Config::new(voters.clone()).voters(),
+        }
     }
 
-    /// The nodes that the change adds, unless they are members already.
+    /// Returns the nodes that this change adds to the cluster if they aren't already members.
     pub fn wanted(&self) -> &[NodeId] {
         match self {
             Self::Add(id) | Self::Learn(id) => std::slice::from_ref(id),
@@ -44,7 +52,7 @@ impl Change {
         }
     }
 
-    /// The nodes that the change mentions.
+    /// Returns every node that this change mentions, whether it's joining, staying, or leaving.
     pub fn named(&self) -> &[NodeId] {
         match self {
             Self::Add(id) | Self::Learn(id) | Self::Remove(id) | Self::Demote(id) => {
@@ -54,27 +62,29 @@ impl Change {
         }
     }
 
-    /// Whether the node is a voter after the change; `None` if the change doesn't affect that.
+    /// Whether this change makes `id` a voter (`true`) or a non-voter (`false`). Returns `None` if
+    /// the change doesn't care whether that node votes.
     pub(super) fn wants_vote_of(&self, id: NodeId) -> Option<bool> {
         match self {
-            Self::Add(own) => (*own == id).then_some(true),
-            Self::Learn(_) => None,
-            Self::Remove(own) | Self::Demote(own) => (*own == id).then_some(false),
+            Self::Add(target) if *target == id => Some(true),
+            Self::Remove(target) | Self::Demote(target) if *target == id => Some(false),
             Self::Members(voters) => Some(voters.contains(&id)),
+            Self::Add(_) | Self::Learn(_) | Self::Remove(_) | Self::Demote(_) => None,
         }
     }
 
-    /// Whether no configuration can satisfy both changes.
+    /// Whether the two changes disagree about whether some node should be a voter. A leader that
+    /// pursued both would keep undoing one to make the other.
     pub(super) fn contradicts(&self, other: &Self) -> bool {
-        let differs = |id: &NodeId| {
-            let wanted = (self.wants_vote_of(*id), other.wants_vote_of(*id));
-            matches!(wanted, (Some(one), Some(other)) if one != other)
-        };
-        self.named().iter().chain(other.named()).any(differs)
+        let mut mentioned_nodes = self.named().iter().chain(other.named());
+        mentioned_nodes.any(|id| match (self.wants_vote_of(*id), other.wants_vote_of(*id)) {
+            (Some(is_voter_here), Some(is_voter_there)) => is_voter_here != is_voter_there,
+            _ => false,
+        })
     }
 }
 
-/// As the script language writes it.
+/// Formats the change as a script command, such as `add n4 learner`.
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -90,13 +100,13 @@ impl fmt::Display for Change {
     }
 }
 
-/// How the leader has accepted a change. Neither variant means that the change is done.
+/// How far the leader got when it accepted a change. Neither variant means that the change is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChangeProgress {
-    /// Its first step, which may be the only one, is in the leader's log at this position. It is
-    /// not committed yet.
+    /// The change's first step, which may be its only one, is in the leader's log at this position
+    /// but isn't committed yet.
     Proposed(Position),
-    /// Its next step is proposed as soon as this server has learned the log (thesis, section
+    /// The leader will propose the next step once this learner has caught up (thesis, section
     /// 4.2.1).
     CatchingUp(NodeId),
 }

@@ -1,8 +1,13 @@
-//! The members of the cluster and their roles in it (paper, section 6; thesis, chapter 4).
+//! Cluster configurations, which say who votes and who only receives the log (paper, section 6;
+//! thesis, chapter 4).
 //!
-//! During a change from one set of voters to another, the configuration is *joint*: it also has the
-//! outgoing voters, and every decision needs a majority of both sets. Learners receive the log but
-//! don't count toward majorities.
+//! Nodes don't all switch to a new configuration at the same moment. If several voters changed at
+//! once, the old and new voters could each form a majority and elect a leader. To prevent that, the
+//! cluster passes through a *joint* configuration, in which every decision needs a majority of both
+//! the old and the new voters.
+//!
+//! *Learners* receive the log but don't count toward a majority, so a new node can catch up without
+//! holding up commits.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,11 +16,11 @@ use kvorum_determinism::digest::Digester;
 
 use super::ids::NodeId;
 
-/// A configuration of the cluster.
+/// The cluster's voters and learners. A configuration is immutable and cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Config(Arc<Lists>);
 
-/// Each list is sorted and has no duplicates.
+/// Each list is sorted and free of duplicates, so equal configurations compare equal.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Lists {
     voters: Vec<NodeId>,
@@ -24,68 +29,71 @@ struct Lists {
 }
 
 impl Config {
-    /// A configuration of these voters.
+    /// Creates a configuration with the given voters and no learners.
     pub fn new(voters: impl IntoIterator<Item = NodeId>) -> Self {
-        Self::of(Lists { voters: sorted(voters), ..Lists::default() })
+        Self::from_lists(Lists { voters: sorted_unique(voters), ..Lists::default() })
     }
 
-    /// A configuration with all three lists, as restored from a disk or a snapshot.
+    /// Rebuilds a configuration from its three lists, such as those saved on disk or in a snapshot.
     pub fn with_all(
         voters: impl IntoIterator<Item = NodeId>,
         outgoing: impl IntoIterator<Item = NodeId>,
         learners: impl IntoIterator<Item = NodeId>,
     ) -> Self {
-        Self::of(Lists {
-            voters: sorted(voters),
-            outgoing: sorted(outgoing),
-            learners: sorted(learners),
+        Self::from_lists(Lists {
+            voters: sorted_unique(voters),
+            outgoing: sorted_unique(outgoing),
+            learners: sorted_unique(learners),
         })
     }
 
-    fn of(mut lists: Lists) -> Self {
+    /// Creates a configuration from sorted lists. A node can't be both a voter and a learner, so
+    /// any node that votes is dropped from the learners.
+    fn from_lists(mut lists: Lists) -> Self {
         let Lists { voters, outgoing, learners } = &mut lists;
         learners.retain(|id| !voters.contains(id) && !outgoing.contains(id));
         Self(Arc::new(lists))
     }
 
-    /// The voters; in a joint configuration those of the new set.
+    /// Returns the voters. In a joint configuration, these are the new voters.
     pub fn voters(&self) -> &[NodeId] {
         &self.0.voters
     }
 
-    /// The voters of the old set, who still vote as long as the configuration is joint.
+    /// Returns the old voters of a joint configuration, or an empty slice if it isn't joint.
     pub fn outgoing(&self) -> &[NodeId] {
         &self.0.outgoing
     }
 
-    /// The members that get the log and are not counted (thesis, section 4.2.1).
+    /// Returns the members that receive the log but don't vote (thesis, section 4.2.1).
     pub fn learners(&self) -> &[NodeId] {
         &self.0.learners
     }
 
-    /// Whether decisions need a majority of two sets of voters.
+    /// Whether decisions need a majority of both the old and the new voters.
     pub fn is_joint(&self) -> bool {
         !self.0.outgoing.is_empty()
     }
 
-    /// The sets of voters that each must agree: one, or two while it is joint.
+    /// Returns each set of voters whose majority is needed for a decision. A joint configuration
+    /// has two such sets, the new one followed by the old one, and any other configuration has one.
     pub fn halves(&self) -> impl Iterator<Item = &[NodeId]> {
-        let outgoing = Some(self.outgoing()).filter(|outgoing| !outgoing.is_empty());
-        std::iter::once(self.voters()).chain(outgoing)
+        let old_voters = if self.is_joint() { Some(self.outgoing()) } else { None };
+        std::iter::once(self.voters()).chain(old_voters)
     }
 
-    /// The voters of both sets, without duplicates.
+    /// Returns every voter once, including the old voters of a joint configuration.
     pub fn all_voters(&self) -> impl Iterator<Item = NodeId> {
         let leaving = self.outgoing().iter().filter(|id| !self.voters().contains(id));
         self.voters().iter().chain(leaving).copied()
     }
 
-    /// All members, without duplicates: voters, then outgoing voters, then learners.
+    /// Returns every member once: first the voters, then the outgoing voters, then the learners.
     pub fn members(&self) -> impl Iterator<Item = NodeId> {
         self.all_voters().chain(self.learners().iter().copied())
     }
 
-    /// Whether the node votes in either set.
+    /// Whether the node is a voter. In a joint configuration, both old and new voters count.
     pub fn is_voter(&self, id: NodeId) -> bool {
         self.voters().contains(&id) || self.outgoing().contains(&id)
     }
@@ -99,50 +107,54 @@ impl Config {
         self.is_voter(id) || self.is_learner(id)
     }
 
-    /// Adds these nodes as learners, unless they are members already.
+    /// Returns a copy with the given nodes added as learners. Existing voters remain voters.
     pub fn with_learners(&self, ids: impl IntoIterator<Item = NodeId>) -> Self {
         let mut lists = Lists::clone(&self.0);
-        lists.learners = sorted(lists.learners.iter().copied().chain(ids));
-        Self::of(lists)
+        lists.learners = sorted_unique(lists.learners.iter().copied().chain(ids));
+        Self::from_lists(lists)
     }
 
-    /// Adds a voter, or promotes a learner.
+    /// Returns a copy with `id` added as a voter. If the node was a learner, this promotes it.
     pub fn with_voter(&self, id: NodeId) -> Self {
         let mut lists = Lists::clone(&self.0);
-        lists.voters = sorted(lists.voters.iter().copied().chain([id]));
-        Self::of(lists)
+        lists.voters = sorted_unique(lists.voters.iter().copied().chain([id]));
+        Self::from_lists(lists)
     }
 
-    /// Removes the node from the voters and the learners.
+    /// Returns a copy with `id` removed from the voters and learners. The outgoing voters of a
+    /// joint configuration are left as they are.
     pub fn without(&self, id: NodeId) -> Self {
         let mut lists = Lists::clone(&self.0);
         lists.voters.retain(|voter| *voter != id);
         lists.learners.retain(|learner| *learner != id);
-        Self::of(lists)
+        Self::from_lists(lists)
     }
 
-    /// Turns a voter into a learner.
+    /// Returns a copy in which `id` is a learner instead of a voter.
     pub fn demoted(&self, id: NodeId) -> Self {
         self.without(id).with_learners([id])
     }
 
-    /// The joint configuration on the way from this one to `voters` (the paper's C-old,new).
+    /// Returns the joint configuration for moving from the current voters to `voters`. The paper
+    /// calls this C-old,new.
     pub fn joint_with(&self, voters: impl IntoIterator<Item = NodeId>) -> Self {
         let mut lists = Lists::clone(&self.0);
-        lists.outgoing = std::mem::replace(&mut lists.voters, sorted(voters));
-        Self::of(lists)
+        lists.outgoing = std::mem::replace(&mut lists.voters, sorted_unique(voters));
+        Self::from_lists(lists)
     }
 
-    /// The configuration that follows a joint one (the paper's C-new).
+    /// Returns the configuration that follows a joint one, in which only the new voters remain. The
+    /// paper calls this C-new.
     pub fn after_joint(&self) -> Self {
         let mut lists = Lists::clone(&self.0);
         lists.outgoing.clear();
-        Self::of(lists)
+        Self::from_lists(lists)
     }
 
     /// Adds the configuration to a digest.
     pub fn digest_into(&self, digester: &mut Digester) {
         for list in [self.voters(), self.outgoing(), self.learners()] {
+            // Without the lengths, moving a node to the next list might not change the digest.
             digester.number(list.len() as u64);
             for id in list {
                 digester.number(id.0.into());
@@ -151,15 +163,15 @@ impl Config {
     }
 }
 
-fn sorted(ids: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {
+fn sorted_unique(ids: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {
     let mut ids: Vec<NodeId> = ids.into_iter().collect();
     tiny_sort::unstable::sort(&mut ids);
     ids.dedup();
     ids
 }
 
-/// `n1 n2 n3`, followed by `, together with n4 n5` for outgoing voters and `, learning n6` for
-/// learners.
+/// Lists the voters, followed by any outgoing voters and learners. For example, `n1 n2 n3, together
+/// with n4 n5, learning n6`.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_list(f, self.voters())?;
@@ -175,10 +187,11 @@ impl fmt::Display for Config {
     }
 }
 
+/// Writes the node IDs separated by spaces.
 fn write_list(f: &mut fmt::Formatter<'_>, ids: &[NodeId]) -> fmt::Result {
-    for (at, id) in ids.iter().enumerate() {
-        let space = if at == 0 { "" } else { " " };
-        write!(f, "{space}{id}")?;
+    for (i, id) in ids.iter().enumerate() {
+        let separator = if i == 0 { "" } else { " " };
+        write!(f, "{separator}{id}")?;
     }
     Ok(())
 }
@@ -192,25 +205,44 @@ mod tests {
     }
 
     #[test]
-    fn a_joint_configuration_has_two_halves_and_counts_everybody_once() {
+    fn a_joint_configuration_includes_both_old_and_new_voters() {
         let old = Config::new(ids(&[1, 2, 3])).with_learners(ids(&[4]));
+
         let joint = old.joint_with(ids(&[3, 4, 5]));
-        assert!(joint.is_joint() && joint.is_voter(NodeId(4)) && !joint.is_learner(NodeId(4)));
+        assert!(joint.is_joint());
         assert_eq!(joint.halves().map(<[_]>::len).collect::<Vec<_>>(), [3, 3]);
-        assert_eq!(joint.members().collect::<Vec<_>>(), ids(&[3, 4, 5, 1, 2]));
-        assert_eq!(joint.after_joint(), Config::new(ids(&[3, 4, 5])));
         assert_eq!(joint.to_string(), "n3 n4 n5, together with n1 n2 n3");
+
+        // n4 has been promoted.
+        assert!(joint.is_voter(NodeId(4)));
+        assert!(!joint.is_learner(NodeId(4)));
+
+        // n3 is both an old and a new voter, but it's listed only once.
+        assert_eq!(joint.members().collect::<Vec<_>>(), ids(&[3, 4, 5, 1, 2]));
+
+        // When the change is complete, only the new voters remain.
+        assert_eq!(joint.after_joint(), Config::new(ids(&[3, 4, 5])));
     }
 
     #[test]
-    fn learners_become_voters_and_members_leave() {
+    fn members_can_be_promoted_removed_and_demoted() {
+        // Duplicates are dropped, and n1 stays a voter even though it's also added as a learner.
         let config = Config::new(ids(&[2, 1, 1])).with_learners(ids(&[3, 1]));
-        assert_eq!((config.voters(), config.learners()), (&ids(&[1, 2])[..], &ids(&[3])[..]));
+        assert_eq!(config.voters(), ids(&[1, 2]));
+        assert_eq!(config.learners(), ids(&[3]));
+
         let promoted = config.with_voter(NodeId(3));
-        assert_eq!((promoted.voters().len(), promoted.learners().len()), (3, 0));
-        assert!(!config.without(NodeId(3)).contains(NodeId(3)));
-        assert_eq!(config.without(NodeId(1)).voters(), ids(&[2]));
+        assert_eq!(promoted.voters().len(), 3);
+        assert_eq!(promoted.learners().len(), 0);
+
+        let without_learner = config.without(NodeId(3));
+        assert!(!without_learner.contains(NodeId(3)));
+
+        let without_voter = config.without(NodeId(1));
+        assert_eq!(without_voter.voters(), ids(&[2]));
+
         let demoted = config.demoted(NodeId(1));
-        assert_eq!((demoted.voters(), demoted.learners()), (&ids(&[2])[..], &ids(&[1, 3])[..]));
+        assert_eq!(demoted.voters(), ids(&[2]));
+        assert_eq!(demoted.learners(), ids(&[1, 3]));
     }
 }

@@ -1,7 +1,8 @@
-//! The bytes of commands and snapshots.
+//! The contents of commands and snapshots, which Raft treats as opaque bytes.
 //!
-//! Most snapshots are never sent to anybody. So the snapshot of a large store can be *deferred*: it
-//! holds a copy of the store, which is cheap, and is encoded only when somebody reads its bytes.
+//! Most snapshots are never sent anywhere, so encoding a large store for each one would be
+//! wasteful. A *deferred* snapshot holds a cheap clone of the store instead, and encodes it only if
+//! someone asks for the bytes.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -9,7 +10,10 @@ use std::sync::{Arc, OnceLock};
 
 use crate::store::{SnapshotError, Store};
 
-/// The bytes of a command or a snapshot. Consensus never looks inside.
+/// The argument to [`Store::snapshot`]. A deferred snapshot always includes the client sessions.
+const WITH_SESSIONS: bool = true;
+
+/// The bytes of a command or snapshot, which Raft never interprets. Cheap to clone.
 #[derive(Clone)]
 pub struct Data(Content);
 
@@ -19,23 +23,28 @@ enum Content {
     Deferred(Arc<DeferredSnapshot>),
 }
 
+/// A snapshot of a store that's encoded the first time its bytes are needed.
 struct DeferredSnapshot {
     store: Store,
+    /// The length that `bytes` will have, computed without encoding the keys and values.
     size: usize,
     bytes: OnceLock<Vec<u8>>,
 }
 
 impl DeferredSnapshot {
+    /// Returns the snapshot's bytes, encoding and caching them on the first call.
     #[cold]
     #[inline(never)]
     fn as_bytes(&self) -> &[u8] {
-        self.bytes.get_or_init(|| self.store.snapshot(true))
+        self.bytes.get_or_init(|| self.store.snapshot(WITH_SESSIONS))
     }
 
+    /// Whether this snapshot has the same contents as `other`. Comparing sizes or digests first
+    /// usually saves encoding or walking the whole store.
     #[inline(never)]
     fn equals(&self, other: &Data) -> bool {
         match &other.0 {
-            Content::Bytes(bytes) => self.size == bytes.len() && *self.as_bytes() == **bytes,
+            Content::Bytes(bytes) => self.size == bytes.len() && self.as_bytes() == bytes.as_ref(),
             Content::Deferred(other) => {
                 self.store.digest() == other.store.digest() && self.store == other.store
             }
@@ -48,16 +57,17 @@ impl Data {
         Self(Content::Bytes(bytes.into()))
     }
 
-    /// Whether both share one allocation.
+    /// Whether both values point to the same allocation. Unlike `==`, this never compares contents.
     #[inline]
     pub fn is_same(&self, other: &Self) -> bool {
         match (&self.0, &other.0) {
-            (Content::Bytes(one), Content::Bytes(other)) => Arc::ptr_eq(one, other),
-            (Content::Deferred(one), Content::Deferred(other)) => Arc::ptr_eq(one, other),
+            (Content::Bytes(left), Content::Bytes(right)) => Arc::ptr_eq(left, right),
+            (Content::Deferred(left), Content::Deferred(right)) => Arc::ptr_eq(left, right),
             _ => false,
         }
     }
 
+    /// Returns the bytes. A deferred snapshot is encoded on the first call, which can be slow.
     #[inline]
     pub fn as_bytes(&self) -> &[u8] {
         match &self.0 {
@@ -71,12 +81,15 @@ impl Data {
     }
 }
 
-/// Skips comparing the bytes if both share one allocation.
 impl PartialEq for Data {
     fn eq(&self, other: &Self) -> bool {
+        // Clones share an allocation, so there's often no need to compare the bytes.
+        if self.is_same(other) {
+            return true;
+        }
+
         match (&self.0, &other.0) {
-            _ if self.is_same(other) => true,
-            (Content::Bytes(one), Content::Bytes(other)) => one == other,
+            (Content::Bytes(left), Content::Bytes(right)) => left == right,
             (Content::Deferred(snapshot), _) => snapshot.equals(other),
             (_, Content::Deferred(snapshot)) => snapshot.equals(self),
         }
@@ -91,21 +104,24 @@ impl fmt::Debug for Data {
     }
 }
 
-/// The methods of [`Data`] for the snapshot of a store. They are in a trait, so that the library
-/// does not offer them.
+/// Extra methods for [`Data`] that holds a snapshot of a [`Store`]. They're in a trait to keep them
+/// out of the public library's API.
 pub trait SnapshotData {
-    /// The snapshot of this store with its sessions, at a cost that does not grow with its keys.
+    /// Takes a snapshot of the store and its sessions without encoding it, so the cost doesn't
+    /// depend on the number of keys.
     fn deferred(store: Store) -> Self;
 
-    /// The number of bytes.
+    /// Returns the length in bytes, without encoding a deferred snapshot.
     fn size(&self) -> usize;
 
-    /// Whether the bytes are in memory.
+    /// Whether the bytes are already in memory.
     fn is_encoded(&self) -> bool;
 
-    /// The bytes, which a deferred snapshot does not keep.
+    /// Returns the bytes. Unlike [`Data::as_bytes`], this doesn't cache them if they have to be
+    /// encoded, so a deferred snapshot stays small.
     fn to_bytes(&self) -> Cow<'_, [u8]>;
 
+    /// Returns the store that this snapshot contains.
     fn to_store(&self) -> Result<Store, SnapshotError>;
 }
 
@@ -123,15 +139,19 @@ impl SnapshotData for Data {
     }
 
     fn is_encoded(&self) -> bool {
-        !matches!(&self.0, Content::Deferred(snapshot) if snapshot.bytes.get().is_none())
+        match &self.0 {
+            Content::Bytes(_) => true,
+            Content::Deferred(snapshot) => snapshot.bytes.get().is_some(),
+        }
     }
 
     fn to_bytes(&self) -> Cow<'_, [u8]> {
         match &self.0 {
+            // Bypass the cache, which would keep a second copy of the whole store in memory.
             Content::Deferred(snapshot) if !self.is_encoded() => {
-                snapshot.store.snapshot(true).into()
+                Cow::Owned(snapshot.store.snapshot(WITH_SESSIONS))
             }
-            _ => self.as_bytes().into(),
+            _ => Cow::Borrowed(self.as_bytes()),
         }
     }
 

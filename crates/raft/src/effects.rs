@@ -17,18 +17,19 @@ use super::quorum::Agreement;
 /// The work that the host must do after a step. See the [crate documentation](crate) for the order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
-    /// Messages to send.
+    /// Messages to send right away.
     pub messages: Vec<Envelope>,
-    /// A disk write. The node waits for its ticket.
+    /// A disk write to start. Once it's durable, pass its ticket to the node in `Input::Durable`.
     pub write: Option<Write>,
-    /// A snapshot that the state machine must load before it applies further entries.
+    /// A snapshot that the state machine must load before it applies any more entries.
     pub restore: Option<Data>,
-    /// Reads that are now confirmed or rejected.
+    /// Reads that the node has just confirmed or rejected.
     pub reads: Vec<ReadAnswer>,
-    /// The result of `Input::Propose`; for `Input::ProposeAll` the last position, the others are
-    /// right before it.
+    /// The result of `Input::Propose` or `Input::ProposeAll`. A batch is appended as consecutive
+    /// entries, and this is the position of the last one.
     pub proposed: Option<Result<Position, Refusal>>,
-    /// The result of `Input::Change`. `Ok` means accepted, not done: see [`ChangeProgress`].
+    /// The result of `Input::Change`. `Ok` only means that the leader has accepted the change (see
+    /// [`ChangeProgress`]).
     pub change: Option<Result<ChangeProgress, Refusal>>,
     /// The result of `Input::Transfer`.
     pub transfer: Option<Result<(), Refusal>>,
@@ -37,7 +38,7 @@ pub struct Effects {
 }
 
 impl Effects {
-    /// Empties it for the next step and keeps the allocations.
+    /// Resets the effects for the next step, keeping the buffers' capacity.
     pub fn clear(&mut self) {
         self.messages.clear();
         self.write = None;
@@ -50,95 +51,101 @@ impl Effects {
     }
 }
 
-/// The node's decision on a read.
+/// Whether the host may serve a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadAnswer {
-    /// The state machine may serve the read once it has applied this index.
+    /// The host may serve the read once the state machine has applied the log up to `read_index`.
+    /// Serving it any earlier could miss a committed write.
     Ready { id: ReadId, read_index: Option<Index> },
-    /// This node is not the leader, or has lost the leadership.
+    /// This node isn't the leader, or it stepped down before it could confirm the read.
     NotLeader { id: ReadId, leader: Option<NodeId> },
 }
 
-/// Why a proposal was refused. A refused proposal has no effect, now or later.
+/// Why a node rejected a proposal, membership change, or leadership transfer. A rejected request
+/// never takes effect, so it's safe to retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// This node is not the leader; `leader` is the one it knows of.
+    /// This node isn't the leader. `leader` says where to try instead, if the node knows.
     NotLeader { leader: Option<NodeId> },
-    /// An earlier membership change is not committed yet (thesis, section 4.1), or no entry of the
-    /// leader's own term is (the correction of 2015 to it).
+    /// An earlier membership change is still in progress (thesis, section 4.1), or the leader
+    /// hasn't yet committed an entry in its own term (the 2015 correction to that section).
     ChangeInProgress,
-    /// The change would have no effect.
+    /// The request wouldn't change anything.
     NoChange,
-    /// The last voter can't be removed, nor lose its vote.
+    /// The change would leave the cluster without any voters.
     LastServer,
-    /// The leader hands over to this server and takes no proposals meanwhile.
+    /// The leader is transferring leadership to `to`, and it accepts no proposals in the meantime.
     Transferring { to: NodeId },
-    /// This server does not vote, so it can't lead.
+    /// The node isn't a voter, so it can't become the leader or be demoted.
     NotVoter(NodeId),
 }
 
-/// A decision or state change of a node, reported for the event log.
+/// Something that a node did or decided, reported for the event log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Note {
-    /// The election timer ran out; the server asks whether it could win this term.
+    /// The election timer expired after `waited`, and the node asked whether it could win `term`.
     AskedForPreVotes { term: Term, waited: Duration },
-    /// The node answered a PreVote; `refused` is `None` if it would vote for the candidate.
+    /// The node responded to a PreVote. `refused` is `None` if it would vote for the candidate.
     AnsweredPreVote { candidate: NodeId, term: Term, refused: Option<RefusedVote> },
-    /// The node starts an election. `waited` is how long its election timer ran; `None` after a
-    /// PreVote round, or if the leader asked for the election (`transfer`).
+    /// The node started an election. `waited` is how long its election timer ran. It's `None` if
+    /// the election followed a PreVote round or the leader requested it (`transfer`).
     StoodForElection { term: Term, waited: Option<Duration>, transfer: bool },
-    /// The node voted for the candidate, whose last entry is `last`. `newer` is the node's own last
-    /// entry, if that is newer and should have prevented the vote.
+    /// The node voted for a candidate whose log ends at `last`. If its own log is more up-to-date,
+    /// which the election restriction would normally rule out, `newer` is its own last entry.
     Voted { candidate: NodeId, term: Term, last: Option<Position>, newer: Option<Position> },
-    /// A vote observed in the traffic of a real cluster, where the reason is unknown.
+    /// A node in a real cluster granted a vote. Only the message was observed, not the reason.
     GaveVote { candidate: NodeId, term: Term },
-    /// The node refused its vote.
+    /// The node denied a candidate its vote.
     RefusedVote { candidate: NodeId, term: Term, why: RefusedVote },
-    /// The candidate received a vote; `votes` is its new total.
+    /// The candidate received a vote, bringing its total to `votes`.
     CountedVote { from: NodeId, votes: Agreement },
     /// The candidate won the election.
     BecameLeader { term: Term, votes: Agreement },
-    /// A leader (`led`) or a candidate became a follower.
+    /// The node became a follower. `led` is true if it was the leader, and false if a candidate.
     SteppedDown { led: bool, term: Term, why: StepDown },
-    /// The leader appended an entry; `noop` marks the no-op entry that opens its term.
+    /// The leader appended an entry. `noop` is true for the no-op entry at the start of its term.
     Proposed { position: Position, noop: bool },
     /// The leader appended a configuration entry.
     ProposedConfig { config: Config, position: Position },
-    /// The leader abandoned a membership change, because it accepted a later one that contradicts
-    /// it.
+    /// The leader abandoned the membership change `ended` because the newer `by` contradicts it.
     ChangeEnded { ended: Change, by: Change },
-    /// The node took a snapshot; `kept` entries remain in its log.
+    /// The node took a snapshot up to `last`, leaving `kept` entries in its log.
     TookSnapshot { last: Position, kept: u64 },
-    /// The leader sends a snapshot, because the entries that the follower needs are compacted.
+    /// The leader started sending a snapshot because it has compacted entries that `follower`
+    /// needs.
     SendsSnapshot { follower: NodeId, last: Position },
     /// The leader stopped sending a snapshot.
     GaveUpSnapshot { follower: NodeId, last: Position, why: SnapshotAbort },
-    /// The follower installed the leader's snapshot; `kept` entries remain after it.
+    /// The follower installed the leader's snapshot and kept `kept` entries that come after it.
     InstalledSnapshot { from: NodeId, last: Position, kept: u64 },
-    /// A received snapshot doesn't match its checksum.
+    /// The follower rejected a snapshot that didn't match its checksum.
     RefusedSnapshot { leader: NodeId, last: Position },
-    /// The leader began a leadership transfer, and brings `to` up to date.
+    /// The leader started transferring leadership to `to`, beginning by bringing its log up to
+    /// date.
     TransferBegan { to: NodeId },
-    /// The leader sent TimeoutNow to `to`.
+    /// The leader sent TimeoutNow to `to`, asking it to start an election.
     AskedToStand { to: NodeId },
-    /// The leader aborted the transfer to `to`, and keeps leading.
+    /// The leader aborted the transfer to `to` and is still the leader.
     TransferEnded { to: NodeId, why: TransferEnd },
     /// The follower appended the leader's entries.
     Appended { from: NodeId, first: Index, last: Index },
     /// The follower deleted entries that conflict with the leader's.
     Truncated { first: Index, last: Index },
-    /// The follower's consistency check failed; `found` is the term of its entry at the index of
-    /// `prev`.
+    /// The follower's consistency check failed. `found` is the term of its own entry at
+    /// `prev.index`, if it has one.
     Conflicted { leader: NodeId, prev: Position, found: Option<Term> },
-    /// The leader steps back to an earlier entry for this follower.
+    /// The leader lowered a follower's `next_index` after a failed consistency check.
     SteppedBack { follower: NodeId, next_index: Index },
-    /// The leader committed the entries up to `last`; `copies` counts the voters that have them.
+    /// The leader committed the log up to `last`, and `copies` counts the voters that have that
+    /// entry. `own_term` says whether the entry is from the leader's term, and `on_disk` whether
+    /// only durable copies counted. Both are true unless a rule is off.
     Committed { last: Index, copies: Agreement, own_term: bool, on_disk: bool },
-    /// A follower learned that entries up to here are committed.
+    /// The follower learned that the log is committed up to `last`.
     LearnedCommit { last: Index },
-    /// A read may be served at this index. `by` says how the leader confirmed its leadership.
+    /// The leader approved a read at `read_index`. `by` says how it confirmed its leadership.
     ConfirmedRead { read_index: Option<Index>, by: ReadProof },
-    /// The leader ignored a response to a round that it has not begun; `begun` is its latest round.
+    /// The leader ignored a response to a heartbeat round that it hasn't started yet. `begun` is
+    /// its latest round.
     IgnoredAnswer { from: NodeId, round: u64, begun: u64 },
     /// The log is durable up to `last`.
     Persisted { last: Option<Index> },
@@ -147,67 +154,70 @@ pub enum Note {
 /// Why a leader stopped sending a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotAbort {
-    /// The follower does not answer, and the log no longer has what follows the snapshot.
+    /// The follower isn't responding, and the entries after the snapshot have been compacted, so it
+    /// will need a newer snapshot anyway.
     Silent,
-    /// The follower has those entries already: an answer came late.
+    /// A late response showed that the follower already has the entries that the snapshot covers.
     Overtaken,
 }
 
-/// Why a server did not vote for a candidate.
+/// Why a node denied a vote or pre-vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RefusedVote {
-    /// The candidate's term is old.
+    /// The candidate's term is lower than the node's (Figure 2, RequestVote, step 1).
     OldTerm { current_term: Term },
-    /// It voted for another in this term.
+    /// The node has already voted for another candidate in this term (Figure 2, RequestVote, step
+    /// 2).
     VotedFor(NodeId),
-    /// It has heard from a leader lately (thesis, sections 4.2.3 and 9.6).
+    /// The node has recently heard from this leader (thesis, sections 4.2.3 and 9.6).
     HasLeader(NodeId),
-    /// It has heard from the leader of an earlier term lately, or may have (thesis, section 4.2.3).
+    /// The node has recently heard from the leader of an earlier term, or can't rule that out
+    /// (thesis, section 4.2.3).
     HeardLately,
-    /// It has started lately, and may have heard from a leader just before.
+    /// The node has just restarted, and it may have heard from a leader right before it stopped.
     JustStarted,
-    /// Its own log is more up-to-date (paper, section 5.4.1).
+    /// The node's log is more up-to-date than the candidate's (paper, section 5.4.1). The fields
+    /// are the last entries of the two logs.
     LogIsNewer { own: Position, candidates: Option<Position> },
 }
 
-/// Why a server stepped down.
+/// Why a leader or candidate became a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepDown {
-    /// It heard of a higher term.
+    /// It received a message with a higher term (Figure 2, rules for all servers).
     HigherTerm { from: NodeId },
-    /// It moved to a higher term. Used for real clusters, where the source of the term was not
-    /// observed.
+    /// A node in a real cluster moved to a higher term, but the cause wasn't observed.
     NewTerm,
-    /// The term has a leader already.
+    /// It heard from the leader of the current term (Figure 2, rules for candidates).
     LeaderExists(NodeId),
-    /// It is no longer in the configuration (thesis, section 4.2.2).
+    /// It was removed from the cluster (thesis, section 4.2.2).
     Removed,
     /// It was demoted to a learner (thesis, section 4.2.2).
     Demoted,
-    /// It has heard from no majority for an election timeout (thesis, section 6.2).
+    /// It hasn't heard from a majority within an election timeout (thesis, section 6.2).
     NoQuorum,
 }
 
-/// Why a leader ends a transfer, and goes on leading.
+/// Why a leader aborted a leadership transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TransferEnd {
-    /// The target did not take over within an election timeout.
+    /// The target didn't take over within an election timeout.
     TooLate,
-    /// A new transfer named the leader itself.
+    /// A new transfer request named the leader itself as the target.
     Recalled,
-    /// A new transfer named another node.
+    /// A new transfer request named a different target.
     Replaced { by: NodeId },
-    /// An accepted membership change takes the target's vote away.
+    /// The leader accepted a membership change that removes or demotes the target.
     LosesVote,
 }
 
-/// How a leader confirmed that a read is not stale.
+/// How a leader confirmed that it was still the leader before serving a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadProof {
-    /// The read was not confirmed.
+    /// It didn't check, because the `read-confirmation` rule is off.
     None,
-    /// A majority has answered a round of heartbeats.
+    /// A majority responded to a round of heartbeats that was sent after the read arrived.
     Round,
-    /// The leader's lease is valid.
+    /// Its lease hadn't expired.
     Lease,
 }

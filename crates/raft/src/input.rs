@@ -9,42 +9,45 @@ use super::durable::Ticket;
 use super::ids::NodeId;
 use super::message::Envelope;
 
-/// The input of one step.
+/// An event for a node to handle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// A message arrived.
+    /// A message has arrived from another node.
     Receive(Envelope),
-    /// The time that [`Node::deadline`](super::Node::deadline) named has come.
+    /// The node's clock has reached [`Node::deadline`](super::Node::deadline).
     Tick,
-    /// The disk has all writes up to this one.
+    /// All writes up to and including this one are on disk.
     Durable(Ticket),
-    /// A client's command.
+    /// A client wants to append a command to the log.
     Propose(Data),
-    /// A batch of commands, which share one disk write and one message to each follower (thesis,
-    /// section 10.2.2).
+    /// Proposes several commands at once, so that they can share a disk write and the messages to
+    /// each follower (thesis, section 10.2.2).
     ProposeAll(Vec<Data>),
-    /// A change of the configuration.
+    /// A client wants to change the cluster's membership.
     Change(Change),
-    /// A read, and how to confirm the leadership for it.
+    /// A client wants to read from the state machine, and the host needs to know when that's safe.
     Read(ReadId, ReadMode),
-    /// The state machine's bytes as of the last applied entry: the log may forget what is before,
-    /// but for the last `keep` entries.
+    /// The host has taken a snapshot of the state machine as of the last applied entry. The node
+    /// can compact its log, but it keeps the last `keep` applied entries for followers that are
+    /// slightly behind.
     Snapshot { data: Data, keep: u64 },
-    /// Transfers the leadership to this node.
+    /// Asks the leader to transfer leadership to this node (thesis, section 3.10).
     Transfer(NodeId),
 }
 
-/// The host's id for a read.
+/// An ID that the host chooses so that it can match a read with the node's response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReadId(pub u64);
 
-/// How a leader confirms its leadership before it serves a read.
+/// How a leader confirms that it's still the leader before it serves a read. A leader that has been
+/// replaced without knowing it would otherwise return stale data (paper, section 8).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadMode {
-    /// By a round of heartbeats.
+    /// Waits for a majority to respond to a new round of heartbeats (thesis, section 6.4).
     ReadIndex,
-    /// By the lease, and by a round of heartbeats where there is none.
+    /// Skips the heartbeats while the leader holds a lease, and otherwise falls back to
+    /// `ReadIndex`. This is safe only if clock drift is bounded (thesis, section 6.4.1).
     Lease,
-    /// Not at all: it is enough that the server believes that it leads.
+    /// Doesn't check. Any node that believes it's the leader serves the read, so it may be stale.
     Leader,
 }

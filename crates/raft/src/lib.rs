@@ -15,7 +15,10 @@
 //! | Topic | Where to find it |
 //! |---|---|
 //! | State: `current_term`, `voted_for`, `log`, `commit_index`, `last_applied` | `node/mod.rs`, in [`Node`] |
+//! | State: what must survive a crash, and why | `durable.rs`, in [`DurableState`] |
 //! | State: `next_index`, `match_index` | `node/leader.rs`, in the leader's variant of [`Role`] |
+//! | Arguments and results of the RPCs | `message.rs`, in [`Message`] |
+//! | The consistency check and "up-to-date" logs | [`Log::contains`], [`Position`] |
 //! | RequestVote RPC; Rules for Servers: Candidates | `node/election.rs` |
 //! | AppendEntries RPC; Rules for Servers: Leaders | `node/replication.rs` |
 //! | Rules for Servers: All Servers | `node/mod.rs` |
@@ -24,7 +27,7 @@
 //! | Reads (section 8), including ReadIndex and leases (thesis 6.4) | `node/reads.rs` |
 //! | Leadership transfer (thesis 3.10) | `node/transfer.rs` |
 //! | Simple and joint majorities | `quorum.rs` |
-//! | Turning individual rules on and off | `rules.rs` |
+//! | What goes wrong without each rule, and how to turn it off | `rules.rs`, in [`Rule`] |
 //! | Assertions and the rules they depend on | `invariants.rs` |
 //! | Holding messages until a write is on disk | `node/disk_promises.rs`, `durable.rs` |
 //!
@@ -97,10 +100,11 @@
 //!
 //! impl Host {
 //!     fn start(&mut self, id: NodeId, initial: Config) {
-//!         let (disk, rng) = (DurableState::default(), Rng::new(1, id.0.into()));
+//!         let disk = DurableState::default();
+//!         let rng = Rng::new(1, id.0.into());
 //!         let node = Node::start(id, Settings::default(), initial, disk.clone(), rng, self.now);
-//!         let (writes, applied) = (VecDeque::new(), Vec::new());
-//!         self.machines.insert(id, Machine { node, disk, writes, applied });
+//!         let machine = Machine { node, disk, writes: VecDeque::new(), applied: Vec::new() };
+//!         self.machines.insert(id, machine);
 //!     }
 //!
 //!     /// Steps a node and carries out its effects.
@@ -109,8 +113,10 @@
 //!         // Messages sent to a machine that doesn't exist are lost.
 //!         let Some(machine) = self.machines.get_mut(&id) else { return effects };
 //!         machine.node.step(self.now, input, &mut effects);
+//!
 //!         machine.writes.extend(effects.write.take());
 //!         self.network.extend(effects.messages.drain(..));
+//!
 //!         if let Some(data) = effects.restore.take() {
 //!             machine.applied = data.as_bytes().to_vec();
 //!         }
@@ -119,6 +125,7 @@
 //!                 machine.applied.extend(data.as_bytes());
 //!             }
 //!         }
+//!
 //!         for read in effects.reads.drain(..) {
 //!             if let ReadAnswer::Ready { id, read_index } = read {
 //!                 assert!(machine.node.last_applied() >= read_index);
@@ -167,8 +174,8 @@
 //! assert!(host.machines[&n1].node.is_leader());
 //!
 //! // A follower doesn't acknowledge an entry until it's on disk.
-//! let taken = host.step(n1, Input::Propose(Data::new(*b"a"))).proposed;
-//! assert!(taken.is_some_and(|proposed| proposed.is_ok()));
+//! let proposal = host.step(n1, Input::Propose(Data::new(*b"a"))).proposed;
+//! assert!(proposal.is_some_and(|result| result.is_ok()));
 //! while let Some(envelope) = host.network.pop_front() {
 //!     host.step(envelope.to, Input::Receive(envelope));
 //! }

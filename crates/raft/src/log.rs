@@ -1,44 +1,55 @@
-//! The log of one server and its invariants.
+//! A node's log, which Figure 2 of the paper calls `log[]`.
 //!
-//! Indexes have no gaps. Terms never decrease along the log while all rules are on (the node
-//! asserts this). A compacted log begins after its *base*: the entries up to there are committed
-//! and in a snapshot (paper, section 7). The log knows nothing of disks or of the commit index.
+//! Indexes start at 1 and have no gaps. As long as all rules are on, terms never decrease along the
+//! log, and the node asserts this. The log itself knows nothing about disks or the commit index.
+//!
+//! Compaction drops committed entries that a snapshot covers (paper, section 7). The last entry
+//! that was dropped is called the *base*. The log remembers its index and term, because the
+//! consistency check for the next entry needs them.
+//!
+//! ```text
+//! index   1   2   3   4   5
+//! term    .   .   2 [ 3   3 ]
+//!                 ^   ^   ^
+//!              base   |   last_index
+//!                     first_index
+//! ```
 
 use std::sync::Arc;
 
 use super::ids::{Index, Position, Term};
 use super::message::{Entry, count};
 
-/// A server's log.
+/// A node's log entries, not including those that have been compacted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Log {
-    /// The entry before the first one that is kept.
+    /// The last compacted entry, or `None` if the log has never been compacted.
     base: Option<Position>,
-    /// Shared with equal logs after [`Log::share`], until either changes.
+    /// The entries after `base`. They're copied on write, so equal logs can share them.
     entries: Arc<Vec<Entry>>,
 }
 
-/// The distinct entry lists that [`Log::share`] has seen.
+/// A pool of distinct entry lists that [`Log::share`] uses to deduplicate logs.
 #[derive(Debug, Default)]
 pub struct SharedEntries(Vec<Arc<Vec<Entry>>>);
 
 impl Log {
-    /// A log that begins after `base` with these entries, as a disk gives it back.
+    /// Creates a log whose entries start right after `base`, such as one that was read from disk.
     pub fn new(base: Option<Position>, entries: Vec<Entry>) -> Self {
         Self { base, entries: Arc::new(entries) }
     }
 
-    /// The entry before the first one that is kept; `None` where nothing was compacted.
+    /// Returns the last compacted entry, or `None` if the log has never been compacted.
     pub fn base(&self) -> Option<Position> {
         self.base
     }
 
-    /// The entries that are kept, the first at [`Log::first_index`].
+    /// Returns the uncompacted entries, which start at [`Log::first_index`].
     pub fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// The index of the first entry that is kept, or would be.
+    /// Returns the index of the first uncompacted entry, even if it hasn't been appended yet.
     pub fn first_index(&self) -> Index {
         Index::after(self.base_index())
     }
@@ -47,34 +58,47 @@ impl Log {
         self.base.map(|base| base.index)
     }
 
-    /// The offset of `index` in `entries`; `None` if it was compacted.
-    fn slot(&self, index: Index) -> Option<usize> {
-        let place = index.get().checked_sub(count(self.base_index()) + 1)?;
-        usize::try_from(place).ok()
+    /// Converts a log index to an offset into `entries`, which may be past the end. Returns `None`
+    /// if the entry has been compacted.
+    fn offset_of(&self, index: Index) -> Option<usize> {
+        let first_index = count(self.base_index()) + 1;
+        let offset = index.get().checked_sub(first_index)?;
+        usize::try_from(offset).ok()
     }
 
-    /// The entry at `index`, if it is there and kept.
+    /// Returns the index at which the log would end if it kept only its first `len` uncompacted
+    /// entries.
+    fn last_index_of_prefix(&self, len: usize) -> Option<Index> {
+        Index::new(count(self.base_index()) + len as u64)
+    }
+
+    /// Returns the entry at `index`, or `None` if it's been compacted or is past the end of the
+    /// log.
     pub fn get(&self, index: Index) -> Option<&Entry> {
-        self.entries.get(self.slot(index)?)
+        self.entries.get(self.offset_of(index)?)
     }
 
-    /// At most `limit` entries from `index` on. Empty if `index` was compacted.
+    /// Returns up to `limit` entries starting at `index`. The result is empty if that entry has
+    /// been compacted or is past the end of the log.
     pub fn from(&self, index: Index, limit: usize) -> &[Entry] {
-        let rest = self.slot(index).and_then(|slot| self.entries.get(slot..)).unwrap_or_default();
-        &rest[..rest.len().min(limit)]
+        let Some(offset) = self.offset_of(index) else { return &[] };
+        let suffix = self.entries.get(offset..).unwrap_or_default();
+        &suffix[..suffix.len().min(limit)]
     }
 
-    /// The index of the last entry, compacted or not.
+    /// Returns the index of the last entry, even if that entry has been compacted.
     pub fn last_index(&self) -> Option<Index> {
-        Index::new(count(self.base_index()) + self.entries.len() as u64)
+        self.last_index_of_prefix(self.entries.len())
     }
 
-    /// The last entry's position.
+    /// Returns the position of the last entry, which is the paper's `lastLogTerm` and
+    /// `lastLogIndex`.
     pub fn last(&self) -> Option<Position> {
         self.position(self.last_index())
     }
 
-    /// The term of the entry at `index`, if it is kept or the last that was compacted.
+    /// Returns the term of the entry at `index`. Among compacted entries, only the last one's term
+    /// is still known.
     pub fn term_at(&self, index: Index) -> Option<Term> {
         match self.base {
             Some(base) if base.index == index => Some(base.term),
@@ -82,39 +106,54 @@ impl Log {
         }
     }
 
-    /// The position of the entry at `index`, where [`Log::term_at`] knows it.
+    /// Pairs `index` with the term of its entry. Returns `None` if that term isn't known.
     pub fn position(&self, index: Option<Index>) -> Option<Position> {
-        index.and_then(|index| Some(Position { term: self.term_at(index)?, index }))
+        let index = index?;
+        let term = self.term_at(index)?;
+        Some(Position { term, index })
     }
 
-    /// Whether the log has forgotten the entries up to `index`.
+    /// Whether compaction has erased all trace of `index`. This is false for the last compacted
+    /// entry (the base), because the log still knows its term.
     pub fn is_compacted(&self, index: Option<Index>) -> bool {
         index < self.base_index()
     }
 
-    /// The consistency check (paper, section 5.3): whether the log has the entry at `prev`. `None`
-    /// always passes. So does a compacted entry, which is committed and therefore matches every
-    /// leader's log.
+    /// Performs the AppendEntries consistency check (Figure 2, step 2), which asks whether the log
+    /// has an entry with the index and term of `prev`. Without this check, a follower could append
+    /// the leader's entries after entries that the leader doesn't have.
     pub fn contains(&self, prev: Option<Position>) -> bool {
-        prev.is_none_or(|prev| {
-            self.is_compacted(Some(prev.index)) || self.term_at(prev.index) == Some(prev.term)
-        })
+        // All logs match before their first entry.
+        let Some(prev) = prev else { return true };
+
+        // Compacted entries are committed, so they match the log of every later leader.
+        if self.is_compacted(Some(prev.index)) {
+            return true;
+        }
+
+        self.term_at(prev.index) == Some(prev.term)
     }
 
-    /// The first uncompacted index with the same term as the entry at `index`.
+    /// Returns the first uncompacted index that has the same term as the entry at `index`, or
+    /// `index` itself if that term isn't known. A follower reports this after a conflict so that
+    /// the leader can skip back over the whole term (paper, section 5.3).
     pub fn first_index_of_term_at(&self, index: Index) -> Index {
-        let Some(term) = self.term_at(index) else {
-            return index;
-        };
-        let earlier = self.entries.partition_point(|entry| entry.term < term) as u64;
-        Index::after(Index::new(count(self.base_index()) + earlier))
+        let Some(term) = self.term_at(index) else { return index };
+
+        // Terms never decrease along the log, so we can use binary search.
+        let entries_before_term = self.entries.partition_point(|entry| entry.term < term);
+        Index::after(self.last_index_of_prefix(entries_before_term))
     }
 
-    /// The last index whose entry has `term`, if any has.
+    /// Returns the index of the last entry from `term`, or `None` if the log knows of no such
+    /// entry.
     pub fn last_index_of_term(&self, term: Term) -> Option<Index> {
-        let not_later = self.entries.partition_point(|entry| entry.term <= term) as u64;
-        let index = Index::new(count(self.base_index()) + not_later)?;
-        (self.term_at(index) == Some(term)).then_some(index)
+        // Terms never decrease along the log, so we can use binary search.
+        let entries_through_term = self.entries.partition_point(|entry| entry.term <= term);
+        let index = self.last_index_of_prefix(entries_through_term)?;
+
+        // If the log skips `term`, the search ends on an entry from another term.
+        if self.term_at(index) == Some(term) { Some(index) } else { None }
     }
 
     /// Appends an entry and returns its position.
@@ -125,34 +164,39 @@ impl Log {
         Position { term, index }
     }
 
-    /// Deletes the entry at `index` and all that follow it.
+    /// Deletes the entry at `index` and all that follow it (Figure 2, AppendEntries, step 3).
     pub fn truncate_from(&mut self, index: Index) {
-        let kept = self.slot(index).unwrap_or(0);
-        Arc::make_mut(&mut self.entries).truncate(kept);
+        // If `index` has been compacted, all of the remaining entries follow it.
+        let new_len = self.offset_of(index).unwrap_or(0);
+        Arc::make_mut(&mut self.entries).truncate(new_len);
     }
 
-    /// Discards the entries up to `base`, which a snapshot covers. If the log has no matching entry
-    /// at `base`, discards all entries.
+    /// Compacts the log up to and including `base`, which a snapshot must cover (Figure 13, steps 6
+    /// and 7). Does nothing if the log has already been compacted further.
     pub fn begin_after(&mut self, base: Position) {
         if self.is_compacted(Some(base.index)) {
             return;
         }
+
         if self.term_at(base.index) == Some(base.term) {
-            let gone = base.index.get() - count(self.base_index());
-            let gone = usize::try_from(gone).unwrap_or(usize::MAX);
-            Arc::make_mut(&mut self.entries).drain(..gone);
+            // The log agrees with the snapshot, so the entries after it are still valid.
+            let covered_count = base.index.get() - count(self.base_index());
+            let covered_count = usize::try_from(covered_count).unwrap_or(usize::MAX);
+            Arc::make_mut(&mut self.entries).drain(..covered_count);
         } else {
+            // The log is too short or conflicts with the snapshot, so none of it is worth keeping.
             self.entries = Arc::default();
         }
         self.base = Some(base);
     }
 
-    /// Shares the entries' allocation with an equal log in `known`. Nodes and their disks usually
-    /// have equal logs, so this saves memory when many copies of a cluster are stored.
-    pub fn share(&mut self, known: &mut SharedEntries) {
-        match known.0.iter().find(|entries| **entries == self.entries) {
-            Some(same) => self.entries = Arc::clone(same),
-            None => known.0.push(Arc::clone(&self.entries)),
+    /// Reuses an equal list of entries from `pool`, or adds this log's entries to the pool. Nodes
+    /// and their disks usually have equal logs, so this saves memory when many copies of a cluster
+    /// are stored.
+    pub fn share(&mut self, pool: &mut SharedEntries) {
+        match pool.0.iter().find(|entries| **entries == self.entries) {
+            Some(equal_entries) => self.entries = Arc::clone(equal_entries),
+            None => pool.0.push(Arc::clone(&self.entries)),
         }
     }
 
@@ -171,7 +215,7 @@ mod tests {
     use super::super::message::Payload;
     use super::*;
 
-    fn log(terms: &[u64]) -> Log {
+    fn log_with_terms(terms: &[u64]) -> Log {
         Log::new(None, terms.iter().map(|term| entry(*term)).collect())
     }
 
@@ -183,79 +227,142 @@ mod tests {
         Index::new(number).unwrap()
     }
 
-    #[test]
-    fn an_empty_log_has_no_positions_and_contains_the_beginning() {
-        let log = log(&[]);
-        assert_eq!((log.last_index(), log.last()), (None, None));
-        assert!(log.contains(None));
-        assert!(!log.contains(Some(Position { term: Term(0), index: index(1) })));
-        assert_eq!(log.last_index_of_term(Term(1)), None);
+    fn position(term: u64, index_number: u64) -> Position {
+        Position { term: Term(term), index: index(index_number) }
     }
 
     #[test]
-    fn terms_are_found_at_both_ends() {
-        let log = log(&[1, 1, 3, 3, 3, 6]);
+    fn an_empty_log_matches_only_the_start_of_another_log() {
+        let log = log_with_terms(&[]);
+
+        assert_eq!(log.last_index(), None);
+        assert_eq!(log.last(), None);
+        assert_eq!(log.last_index_of_term(Term(1)), None);
+
+        assert!(log.contains(None));
+        assert!(!log.contains(Some(position(0, 1))));
+    }
+
+    #[test]
+    fn finds_the_first_and_last_index_of_a_term() {
+        let log = log_with_terms(&[1, 1, 3, 3, 3, 6]);
+
         assert_eq!(log.first_index_of_term_at(index(5)), index(3));
         assert_eq!(log.first_index_of_term_at(index(1)), index(1));
-        assert_eq!(log.first_index_of_term_at(index(9)), index(9));
         assert_eq!(log.last_index_of_term(Term(3)), Some(index(5)));
         assert_eq!(log.last_index_of_term(Term(6)), Some(index(6)));
+
+        // The log has no entry at index 9, and none from terms 2 or 9.
+        assert_eq!(log.first_index_of_term_at(index(9)), index(9));
         assert_eq!(log.last_index_of_term(Term(2)), None);
         assert_eq!(log.last_index_of_term(Term(9)), None);
     }
 
     #[test]
-    fn truncating_and_appending_keep_indexes_dense() {
-        let mut log = log(&[1, 2, 2]);
+    fn appending_after_a_truncation_leaves_no_gap() {
+        let mut log = log_with_terms(&[1, 2, 2]);
+
         log.truncate_from(index(2));
-        assert_eq!(log.append(entry(4)), Position { term: Term(4), index: index(2) });
-        assert_eq!(log.last(), Some(Position { term: Term(4), index: index(2) }));
+        assert_eq!(log.append(entry(4)), position(4, 2));
+        assert_eq!(log.last(), Some(position(4, 2)));
+
+        // A slice stops at the end of the log or at the limit, whichever comes first.
         assert_eq!(log.from(index(2), 9).len(), 1);
         assert_eq!(log.from(index(3), 9).len(), 0);
         assert_eq!(log.from(index(1), 1).len(), 1);
     }
 
+    /// This is the paper's definition of "more up-to-date" (section 5.4.1).
     #[test]
-    fn up_to_date_is_later_term_then_longer_log() {
-        let at = |term, number| Some(Position { term: Term(term), index: index(number) });
-        assert!(at(3, 1) > at(2, 9));
-        assert!(at(2, 9) > at(2, 8));
-        assert!(at(1, 1) > None);
+    fn logs_are_compared_by_last_term_and_then_by_length() {
+        let log_ending_at = |term, index| Some(position(term, index));
+        let empty_log = None;
+
+        assert!(log_ending_at(3, 1) > log_ending_at(2, 9));
+        assert!(log_ending_at(2, 9) > log_ending_at(2, 8));
+        assert!(log_ending_at(1, 1) > empty_log);
+    }
+
+    /// Returns a log with the terms `1 1 2 3 3` whose first three entries have been compacted.
+    fn log_compacted_through_index_3() -> Log {
+        let mut log = log_with_terms(&[1, 1, 2, 3, 3]);
+        log.begin_after(position(2, 3));
+        log
     }
 
     #[test]
-    fn a_compacted_log_keeps_its_indexes() {
-        let mut log = log(&[1, 1, 2, 3, 3]);
-        let at = |term, number| Position { term: Term(term), index: index(number) };
-        log.begin_after(at(2, 3));
-        assert_eq!((log.first_index(), log.last_index(), log.len()), (index(4), Some(index(5)), 2));
-        assert_eq!((log.term_at(index(2)), log.term_at(index(3))), (None, Some(Term(2))));
-        assert!(log.contains(Some(at(2, 3))) && log.contains(Some(at(9, 1))), "compacted");
-        assert!(!log.contains(Some(at(9, 3))) && !log.contains(Some(at(9, 5))));
-        assert_eq!((log.from(index(2), 9).len(), log.from(index(4), 9).len()), (0, 2));
+    fn compaction_does_not_renumber_the_remaining_entries() {
+        let log = log_compacted_through_index_3();
+
+        assert_eq!(log.first_index(), index(4));
+        assert_eq!(log.last_index(), Some(index(5)));
+        assert_eq!(log.len(), 2);
         assert_eq!(log.last_index_of_term(Term(3)), Some(index(5)));
-        assert_eq!(log.last_index_of_term(Term(2)), Some(index(3)));
-        assert_eq!(log.last_index_of_term(Term(1)), None);
-        log.begin_after(at(1, 2));
-        assert_eq!(log.base(), Some(at(2, 3)), "it never goes back");
-        log.truncate_from(index(4));
-        assert_eq!((log.last(), log.append(entry(4))), (Some(at(2, 3)), at(4, 4)));
-        log.begin_after(at(7, 4));
-        assert_eq!((log.last(), log.len()), (Some(at(7, 4)), 0), "another entry: all goes");
+
+        assert_eq!(log.from(index(2), 9).len(), 0);
+        assert_eq!(log.from(index(4), 9).len(), 2);
     }
 
     #[test]
-    fn a_shared_log_changes_alone() {
-        let (mut one, mut other, mut known) =
-            (log(&[1, 1, 2]), log(&[1, 1, 2]), SharedEntries::default());
-        one.share(&mut known);
-        other.share(&mut known);
-        assert!(Arc::ptr_eq(&one.entries, &other.entries));
-        other.truncate_from(Index::FIRST);
-        one.append(Entry { term: Term(3), payload: Payload::Noop });
-        assert_eq!((one.len(), other.len()), (4, 0));
-        one.share(&mut known);
-        other.share(&mut known);
-        assert_eq!((one.len(), other.len()), (4, 0), "different ones stay different");
+    fn only_the_last_compacted_entry_keeps_its_term() {
+        let log = log_compacted_through_index_3();
+
+        assert_eq!(log.term_at(index(3)), Some(Term(2)));
+        assert_eq!(log.last_index_of_term(Term(2)), Some(index(3)));
+
+        assert_eq!(log.term_at(index(2)), None);
+        assert_eq!(log.last_index_of_term(Term(1)), None);
+    }
+
+    #[test]
+    fn the_consistency_check_compares_terms_only_where_they_are_known() {
+        let log = log_compacted_through_index_3();
+
+        // The term at index 1 is gone, so any term passes.
+        assert!(log.contains(Some(position(9, 1))));
+
+        // The terms at indexes 3 and 5 are known, so they have to match.
+        assert!(log.contains(Some(position(2, 3))));
+        assert!(!log.contains(Some(position(9, 3))));
+        assert!(!log.contains(Some(position(9, 5))));
+    }
+
+    #[test]
+    fn a_compacted_log_can_be_truncated_extended_and_compacted_again() {
+        let mut log = log_compacted_through_index_3();
+
+        // An older snapshot changes nothing.
+        log.begin_after(position(1, 2));
+        assert_eq!(log.base(), Some(position(2, 3)));
+
+        // With no entries left, the log continues from the last compacted entry.
+        log.truncate_from(index(4));
+        assert_eq!(log.last(), Some(position(2, 3)));
+        assert_eq!(log.append(entry(4)), position(4, 4));
+
+        // A snapshot that conflicts with the log replaces all of it.
+        log.begin_after(position(7, 4));
+        assert_eq!(log.last(), Some(position(7, 4)));
+        assert_eq!(log.len(), 0);
+    }
+
+    #[test]
+    fn logs_that_share_entries_can_change_independently() {
+        let mut pool = SharedEntries::default();
+        let mut first = log_with_terms(&[1, 1, 2]);
+        let mut second = log_with_terms(&[1, 1, 2]);
+
+        first.share(&mut pool);
+        second.share(&mut pool);
+        assert!(Arc::ptr_eq(&first.entries, &second.entries));
+
+        second.truncate_from(Index::FIRST);
+        first.append(entry(3));
+        assert_eq!((first.len(), second.len()), (4, 0));
+
+        // The logs differ now, so sharing them again must not merge them.
+        first.share(&mut pool);
+        second.share(&mut pool);
+        assert_eq!((first.len(), second.len()), (4, 0));
     }
 }

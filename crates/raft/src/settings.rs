@@ -1,4 +1,4 @@
-//! The timing and the limits of a server, and the rules that it keeps.
+//! A node's timeouts, size limits, and enabled rules.
 
 use kvorum_determinism::time::Duration;
 
@@ -6,29 +6,32 @@ use super::behavior::Behavior;
 use super::invariants::Lapses;
 use super::rules::{Rule, Rules};
 
-/// The timing and the limits of a server.
+/// A node's timeouts, size limits, and enabled rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// The behavior that the run was made with.
+    /// The simulation version to follow, so that old recordings replay exactly.
     pub behavior: Behavior,
     /// The shortest election timeout.
     pub election_timeout_min: Duration,
-    /// The longest election timeout (paper, section 5.2: chosen randomly from a fixed interval).
+    /// The longest election timeout. Each timeout is chosen at random between the two limits, which
+    /// makes split votes rare (paper, section 5.2).
     pub election_timeout_max: Duration,
-    /// How often an idle leader sends heartbeats.
+    /// How often a leader sends heartbeats. Unless this is well below the election timeout,
+    /// followers will start elections while the leader is healthy (paper, section 5.6).
     pub heartbeat_interval: Duration,
-    /// The most entries in one AppendEntries.
+    /// The maximum number of entries in one AppendEntries message.
     pub max_batch: usize,
-    /// The most entries that a follower may be sent beyond those it has acknowledged.
+    /// The maximum number of unacknowledged entries that a leader sends to a follower.
     pub max_in_flight: u64,
-    /// The most bytes of a snapshot in one InstallSnapshot.
+    /// The maximum number of snapshot bytes in one InstallSnapshot message.
     pub snapshot_chunk: usize,
-    /// The clock drift that leases allow for, in percent; less than 100.
+    /// How much faster or slower than real time a clock may run without making leases unsafe. This
+    /// must be less than 100.
     pub clock_drift_percent: u8,
-    /// Which rules are in force.
+    /// The rules that are currently turned on.
     pub rules: Rules,
-    /// Which rules were ever off, and whether a disk lost data: invariants that rest on those are
-    /// not asserted any more.
+    /// The assumptions of Raft that this run has broken so far, such as by turning off a rule. The
+    /// node stops asserting the invariants that depend on them.
     pub lapses: Lapses,
 }
 
@@ -39,8 +42,8 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// The settings with which a cluster of this behavior begins: the paper's timing (section 9.3
-    /// recommends 150 to 300 ms).
+    /// Returns the default settings for a simulation version. The election timeouts are those
+    /// recommended in section 9.3 of the paper.
     pub fn of(behavior: Behavior) -> Self {
         Self {
             behavior,
@@ -56,13 +59,21 @@ impl Settings {
         }
     }
 
-    /// How long a lease lasts.
+    /// Returns how long a leader's lease lasts on its own clock (thesis, section 6.4.1).
+    ///
+    /// A follower won't vote for the minimum election timeout after it hears from the leader. The
+    /// lease must expire within that time, or the leader could serve reads after it's been
+    /// replaced.
     pub fn lease(&self) -> Duration {
-        let full = self.election_timeout_min;
+        let timeout = self.election_timeout_min;
         if !self.rules.on(Rule::LeaseDrift) {
-            return full;
+            return timeout;
         }
-        let drift = u64::from(self.clock_drift_percent.min(99));
-        Duration::from_micros(full.as_micros() * (100 - drift) / (100 + drift))
+
+        // In the worst case, the leader's clock runs slow while a follower's clock runs fast.
+        let drift_percent = u64::from(self.clock_drift_percent.min(99));
+        let slowest_rate = 100 - drift_percent;
+        let fastest_rate = 100 + drift_percent;
+        Duration::from_micros(timeout.as_micros() * slowest_rate / fastest_rate)
     }
 }

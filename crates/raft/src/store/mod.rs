@@ -18,40 +18,45 @@ use rpds::RedBlackTreeMapSync;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use clients::Sessions;
-use snapshot::text_size;
+use snapshot::encoded_text_size;
 
 pub use clients::{ClientId, Request, Seq, SessionId, Stamp};
 pub use quoted::Quoted;
 pub use snapshot::{SnapshotError, with_entries};
 
+/// Keeps the digests of key-value pairs distinct from the digests of requests.
+const ENTRY_DIGEST_DOMAIN: u64 = 1;
+
 /// A key: 1 to 256 bytes of UTF-8. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Key(#[serde(deserialize_with = "read_text")] Arc<str>);
+pub struct Key(#[serde(deserialize_with = "deserialize_text")] Arc<str>);
 
 /// A value: up to 64 KiB of UTF-8. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Value(#[serde(deserialize_with = "read_text")] Arc<str>);
+pub struct Value(#[serde(deserialize_with = "deserialize_text")] Arc<str>);
 
-/// Deserializes with one copy; serde's own implementation for `Arc<str>` makes two.
-fn read_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<str>, D::Error> {
+/// Deserializes a string with a single copy. Serde's own implementation for `Arc<str>` makes two.
+fn deserialize_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<str>, D::Error> {
+    // Serde borrows a `Cow` from the input only if it's a field marked with `borrow`.
     #[derive(Deserialize)]
     struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+
     Text::deserialize(deserializer).map(|text| text.0.into())
 }
 
-/// Why a text can't be a key or a value. It is refused before it enters any log.
+/// Why a string isn't a valid key or value. Limits are checked before a request reaches the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LimitError {
-    /// The key has no characters.
+    /// The key is empty.
     EmptyKey,
-    /// The key has this many bytes, over [`Key::MAX_BYTES`].
+    /// The key is this many bytes long, which exceeds [`Key::MAX_BYTES`].
     LongKey(usize),
-    /// The value has this many bytes, over [`Value::MAX_BYTES`].
+    /// The value is this many bytes long, which exceeds [`Value::MAX_BYTES`].
     LongValue(usize),
 }
 
 impl Key {
-    /// The longest key in bytes.
+    /// The maximum length of a key.
     pub const MAX_BYTES: usize = 256;
 
     /// Fails if the text is empty or longer than [`Key::MAX_BYTES`].
@@ -70,7 +75,7 @@ impl Key {
 }
 
 impl Value {
-    /// The longest value in bytes.
+    /// The maximum length of a value.
     pub const MAX_BYTES: usize = 64 * 1024;
 
     /// Fails if the text is longer than [`Value::MAX_BYTES`].
@@ -115,14 +120,15 @@ impl fmt::Display for LimitError {
 
 impl std::error::Error for LimitError {}
 
-/// A write. Its outcome and the state after it depend only on the state before it.
+/// A write to the store. Its result depends only on the store's contents, so it has the same effect
+/// on every node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
-    /// Sets `key` to the value.
+    /// Sets `key` to `value`.
     Set { key: Key, value: Value },
     /// Deletes `key`.
     Delete { key: Key },
-    /// Compare and set: sets `key` to `new` if its value is `old`.
+    /// Compare-and-set, which sets `key` to `new` only if its current value is `old`.
     Cas { key: Key, old: Value, new: Value },
 }
 
@@ -134,7 +140,7 @@ impl Command {
     }
 }
 
-/// As the script language writes it.
+/// Formats the command as it would appear in a script, such as `set city Oslo`.
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -147,69 +153,93 @@ impl fmt::Display for Command {
     }
 }
 
-/// A text as the script language writes it: in quotes if it is not a plain word.
+/// Displays a string as a single word of a script, adding quotes and escapes if it needs them.
 pub struct Word<'a>(pub &'a str);
 
 impl fmt::Display for Word<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let plain =
-            |c: char| c.is_alphanumeric() || (c.is_ascii_punctuation() && !"\"\\#".contains(c));
-        // Users also quote with single quotes or backticks, so a word must not start with one.
-        let is_quote = |c: char| matches!(c, '\'' | '`');
-        if !self.0.is_empty() && !self.0.starts_with(is_quote) && self.0.chars().all(plain) {
-            return f.write_str(self.0);
+        let text = self.0;
+        if !needs_quotes(text) {
+            return f.write_str(text);
         }
-        // The parser reads `"C:\temp"` as a path, not as a text with a tab, so such a text needs
-        // another escape.
-        let looks_like_a_path = |text: &str| match text.as_bytes() {
-            [b'"', _, b':', b'\\', next, ..] => *next != b'\\',
-            _ => false,
-        };
-        let text = Quoted(self.0).to_string();
-        match self.0.get(2..).and_then(|rest| rest.chars().next()) {
-            Some(third) if looks_like_a_path(&text) => {
-                let rest = Quoted(&self.0[2 + third.len_utf8()..]).to_string();
-                write!(f, "\"{}\\u{{{:x}}}{}", &self.0[..2], u32::from(third), &rest[1..])
-            }
-            _ => f.write_str(&text),
+
+        // The parser reads `"C:\temp"` as a Windows path, so `\t` can't stand for a tab there.
+        // Use a Unicode escape for the character after the colon instead.
+        let quoted = Quoted(text).to_string();
+        if looks_like_windows_path(&quoted)
+            && let Some((drive, after_drive)) = text.split_at_checked("C:".len())
+            && let Some(escaped_char) = after_drive.chars().next()
+        {
+            let quoted_rest = Quoted(&after_drive[escaped_char.len_utf8()..]).to_string();
+            let rest_and_closing_quote = &quoted_rest[1..];
+            let code_point = u32::from(escaped_char);
+            return write!(f, "\"{drive}\\u{{{code_point:x}}}{rest_and_closing_quote}");
         }
+
+        f.write_str(&quoted)
+    }
+}
+
+/// Whether the script parser would fail to read `text` back as one word unless it's quoted.
+fn needs_quotes(text: &str) -> bool {
+    // The parser also accepts single quotes and backticks as opening quotes.
+    if text.is_empty() || text.starts_with(['\'', '`']) {
+        return true;
+    }
+
+    let is_script_syntax = |c: char| matches!(c, '"' | '\\' | '#');
+    let is_plain =
+        |c: char| c.is_alphanumeric() || (c.is_ascii_punctuation() && !is_script_syntax(c));
+    !text.chars().all(is_plain)
+}
+
+/// Whether a quoted string starts like `"C:\temp"`, with a single backslash after the colon.
+fn looks_like_windows_path(quoted: &str) -> bool {
+    match quoted.as_bytes() {
+        [b'"', _drive_letter, b':', b'\\', next, ..] => *next != b'\\',
+        _ => false,
     }
 }
 
 /// The outcome of a write.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// The key has the value now.
+    /// The key was set to the new value.
     Written,
     /// The key was deleted.
     Deleted,
-    /// There was no such key to delete.
+    /// The key to delete didn't exist.
     NotFound,
-    /// Compare and set found this value instead of the old one, and changed nothing.
+    /// A compare-and-set changed nothing because it found this value instead of the expected one.
     Mismatch(Option<Value>),
-    /// The client has said that it no longer needs the outcome of this request.
+    /// The request wasn't executed this time, because the client had already said that it no longer
+    /// needs the outcome.
     Forgotten,
-    /// The client's session has expired: the request may have been executed before, and is not
-    /// executed now. Holds the store's time in microseconds; a session opened after that is new.
+    /// The request wasn't executed this time because its session has expired, but an earlier
+    /// attempt may have been. This holds the store's clock in microseconds. A session that's opened
+    /// after that time counts as new.
     Expired(u64),
 }
 
 impl Outcome {
-    /// Whether this is the result of executing the request, now or earlier.
+    /// Whether this outcome tells the client what its command did, either now or on an earlier
+    /// attempt.
     pub fn tells(&self) -> bool {
         !matches!(self, Self::Forgotten | Self::Expired(_))
     }
 }
 
-/// The state machine of one server. A clone shares the keys and values, so it is cheap.
+/// One node's copy of the replicated state. Clones share their keys and values, so they're cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Store {
     entries: RedBlackTreeMapSync<Key, Value>,
     sessions: Sessions,
-    /// The exclusive or of the entries' digests, updated with every change.
+    /// The XOR of `entry_digest` for every entry. XOR lets us add or remove an entry without
+    /// rehashing the others.
     entries_digest: u64,
+    /// The total length of all keys and values.
     bytes: usize,
-    /// The bytes that the keys and values take in a snapshot.
+    /// The space that the keys and values take up in a snapshot, including their length prefixes.
     encoded_bytes: usize,
 }
 
@@ -218,17 +248,21 @@ impl Store {
         Self::default()
     }
 
-    /// Executes a committed request once: a request that was already executed gets its earlier
-    /// outcome (thesis, section 6.3). Returns the outcome, and whether it was executed now.
+    /// Applies a committed request. A retry isn't executed again and gets its original outcome
+    /// instead (thesis, section 6.3). Returns the outcome and whether this call executed the
+    /// command.
     pub fn apply(&mut self, request: &Request) -> (Outcome, bool) {
-        self.sessions.take_note(request);
-        if let Some(outcome) = self.sessions.outcome(request)
-            && request.stamp.once
+        self.sessions.update_for(request);
+
+        let suppresses_duplicates = request.stamp.once;
+        if let Some(outcome) = self.sessions.check_duplicate(request)
+            && suppresses_duplicates
         {
             return (outcome, false);
         }
+
         let outcome = self.execute(&request.command);
-        self.sessions.record(request, outcome.clone());
+        self.sessions.record_outcome(request, outcome.clone());
         (outcome, true)
     }
 
@@ -237,77 +271,87 @@ impl Store {
         self.sessions.len()
     }
 
+    /// Runs a command against the keys and values, without checking whether it's a duplicate.
     fn execute(&mut self, command: &Command) -> Outcome {
         match command {
             Command::Set { key, value } => {
                 self.put(key, value);
                 Outcome::Written
             }
-            Command::Delete { key } => match self.entries.get(key) {
-                Some(value) => {
-                    self.entries_digest ^= entry_digest(key, value);
-                    self.bytes -= key.0.len() + value.0.len();
-                    self.encoded_bytes -= text_size(&key.0) + text_size(&value.0);
-                    self.entries.remove_mut(key);
-                    Outcome::Deleted
+            Command::Delete { key } => self.delete(key),
+            Command::Cas { key, old, new } => {
+                let current = self.entries.get(key);
+                if current != Some(old) {
+                    return Outcome::Mismatch(current.cloned());
                 }
-                None => Outcome::NotFound,
-            },
-            Command::Cas { key, old, new } => match self.entries.get(key) {
-                Some(value) if value == old => {
-                    self.put(key, new);
-                    Outcome::Written
-                }
-                other => Outcome::Mismatch(other.cloned()),
-            },
+                self.put(key, new);
+                Outcome::Written
+            }
         }
     }
 
+    /// Inserts or overwrites an entry, keeping the digest and byte counts up to date.
     fn put(&mut self, key: &Key, value: &Value) {
         self.entries_digest ^= entry_digest(key, value);
         self.bytes += value.0.len();
-        self.encoded_bytes += text_size(&value.0);
-        if let Some(held) = self.entries.get_mut(key) {
-            self.entries_digest ^= entry_digest(key, held);
-            self.bytes -= held.0.len();
-            self.encoded_bytes -= text_size(&held.0);
-            *held = value.clone();
+        self.encoded_bytes += encoded_text_size(&value.0);
+
+        if let Some(old_value) = self.entries.get_mut(key) {
+            // The key is already counted, so only the old value has to be taken out.
+            self.entries_digest ^= entry_digest(key, old_value);
+            self.bytes -= old_value.0.len();
+            self.encoded_bytes -= encoded_text_size(&old_value.0);
+            *old_value = value.clone();
         } else {
             self.bytes += key.0.len();
-            self.encoded_bytes += text_size(&key.0);
+            self.encoded_bytes += encoded_text_size(&key.0);
             self.entries.insert_mut(key.clone(), value.clone());
         }
     }
 
-    /// The value of `key` in this store.
+    /// Removes an entry if it exists, keeping the digest and byte counts up to date.
+    fn delete(&mut self, key: &Key) -> Outcome {
+        let Some(value) = self.entries.get(key) else { return Outcome::NotFound };
+
+        self.entries_digest ^= entry_digest(key, value);
+        self.bytes -= key.0.len() + value.0.len();
+        self.encoded_bytes -= encoded_text_size(&key.0) + encoded_text_size(&value.0);
+        self.entries.remove_mut(key);
+        Outcome::Deleted
+    }
+
+    /// Returns this node's value for `key`, which may be stale if the node is behind.
     pub fn get(&self, key: &Key) -> Option<&Value> {
         self.entries.get(key)
     }
 
-    /// All keys with their values, in the order of the keys.
+    /// Returns all keys and their values, sorted by key.
     pub fn entries(&self) -> impl ExactSizeIterator<Item = (&Key, &Value)> {
         self.entries.iter()
     }
 
-    /// Like [`Self::entries`], without the keys that come before `first`.
+    /// Like [`Self::entries`], but skips the keys that sort before `first`.
     pub fn entries_from(&self, first: &str) -> impl Iterator<Item = (&Key, &Value)> + use<'_> {
         self.entries.range(Key(first.into())..)
     }
 
-    /// The length of all keys and values together.
+    /// Returns the total length of all keys and values.
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// A digest of the entries and the sessions. Servers that applied the same requests have the
-    /// same digest.
+    /// Returns a digest of the entries and sessions. Nodes that have applied the same requests have
+    /// the same digest, so comparing digests reveals whether they've diverged.
     pub fn digest(&self) -> Digest {
         Digest(self.entries_digest ^ self.sessions.digest())
     }
 }
 
+/// Hashes one key-value pair. The store's digest combines these hashes with XOR.
 fn entry_digest(key: &Key, value: &Value) -> u64 {
-    Digester::new(1).bytes(key.0.as_bytes()).bytes(value.0.as_bytes()).finish().0
+    let mut digester = Digester::new(ENTRY_DIGEST_DOMAIN);
+    digester.bytes(key.0.as_bytes()).bytes(value.0.as_bytes());
+    digester.finish().0
 }
 
 #[cfg(test)]

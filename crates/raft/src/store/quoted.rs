@@ -1,36 +1,56 @@
-//! Writes a text in quotes, with escapes only for what a reader could not see.
+//! Quotes strings for display, without escaping the visible characters of any language.
 
 use std::fmt::{self, Write};
 
-/// Like the `Debug` of a string, but accents, vowel signs and the parts of an emoji stay as they
-/// were typed.
+/// Displays a string in double quotes. This is like `Debug`, except that accents, vowel signs, and
+/// the parts of an emoji aren't escaped.
 pub struct Quoted<'a>(pub &'a str);
 
 impl fmt::Display for Quoted<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_char('"')?;
-        let mut base = None;
-        for letter in self.0.chars() {
-            let is_plain = letter == '\''
-                || letter.escape_debug().len() == 1
-                || base.is_some_and(|base| attaches_to(base, letter));
-            if is_plain {
-                f.write_char(letter)?;
+
+        // An accent can attach only to a character that was written as is, not to an escape.
+        let mut previous_unescaped = None;
+        for c in self.0.chars() {
+            if needs_escape(c, previous_unescaped) {
+                c.escape_debug().fmt(f)?;
+                previous_unescaped = None;
             } else {
-                letter.escape_debug().fmt(f)?;
+                f.write_char(c)?;
+                previous_unescaped = Some(c);
             }
-            base = is_plain.then_some(letter);
         }
+
         f.write_char('"')
     }
 }
 
-fn attaches_to(base: char, letter: char) -> bool {
-    match letter {
-        // Joiners, and the tags of a flag. They would hide in a Latin word.
+/// Whether `c` must be escaped in a double-quoted string. `previous` is the preceding character,
+/// unless that was escaped.
+fn needs_escape(c: char, previous: Option<char>) -> bool {
+    // `escape_debug` escapes apostrophes, but they're harmless between double quotes.
+    let is_printable = c == '\'' || c.escape_debug().len() == 1;
+    if is_printable {
+        return false;
+    }
+
+    let is_part_of_previous = previous.is_some_and(|base| attaches_to(base, c));
+    !is_part_of_previous
+}
+
+/// Whether `mark` is displayed as part of the preceding character `base`, as an accent is.
+fn attaches_to(base: char, mark: char) -> bool {
+    match mark {
+        // Zero-width joiners and flag tags belong in emoji and some non-Latin scripts. After an
+        // ASCII character, they would just be invisible.
         '\u{200c}' | '\u{200d}' | '\u{e0020}'..='\u{e007f}' => !base.is_ascii(),
-        // Within a string, the standard library leaves combining marks alone.
-        _ => String::from_iter(['a', letter]).escape_debug().count() == 2,
+        // The standard library has no public test for combining marks, but `str::escape_debug`
+        // leaves them unescaped when they follow a letter.
+        _ => {
+            let after_letter = String::from_iter(['a', mark]);
+            after_letter.escape_debug().count() == 2
+        }
     }
 }
 
@@ -39,13 +59,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_is_invisible_is_escaped() {
-        for typed in ["❤️", "नमस्ते दुनिया", "👩‍👩‍👧", "it's cafe\u{301}", "1️⃣"]
-        {
-            assert_eq!(Quoted(typed).to_string(), format!("\"{typed}\""));
+    fn accents_and_emoji_are_not_escaped() {
+        let examples = ["❤️", "नमस्ते दुनिया", "👩‍👩‍👧", "it's cafe\u{301}", "1️⃣"];
+        for text in examples {
+            assert_eq!(Quoted(text).to_string(), format!("\"{text}\""));
         }
-        for hidden in ["a\u{200d}b", "\u{301}", "é\u{202e}", "a\n\u{301}\"\\\0"] {
-            assert_eq!(Quoted(hidden).to_string(), format!("{hidden:?}"));
+    }
+
+    #[test]
+    fn invisible_characters_are_escaped_as_in_debug_output() {
+        for text in ["a\u{200d}b", "\u{301}", "é\u{202e}", "a\n\u{301}\"\\\0"] {
+            assert_eq!(Quoted(text).to_string(), format!("{text:?}"));
         }
     }
 }

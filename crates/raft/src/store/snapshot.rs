@@ -1,8 +1,9 @@
-//! Snapshots: the store as bytes, and back.
+//! Encodes the store as a snapshot and restores it from one.
 //!
-//! A snapshot is a magic number with a version, the checksum of the rest, and the store encoded
-//! with `postcard`, like log entries. The bytes are untrusted input: a snapshot that is damaged,
-//! truncated or of another version is refused with a reason.
+//! A snapshot consists of a magic number, a version byte, a checksum, and the store's contents. The
+//! checksum covers the contents, which are encoded with `postcard`, like log entries. Snapshots are
+//! untrusted input, so one that's corrupt, truncated, or in another version is rejected with an
+//! error that says why.
 
 use std::fmt;
 
@@ -12,19 +13,24 @@ use serde::{Deserialize, Serialize};
 use super::clients::Sessions;
 use super::{Key, Store, Value};
 
-/// The beginning of every snapshot; the last byte is the version.
-const MAGIC: [u8; 8] = *b"kvorumS\x01";
+/// The bytes that every snapshot starts with.
+const MAGIC: [u8; 7] = *b"kvorumS";
+const VERSION: u8 = 1;
 
-/// Why bytes are not a snapshot of a store.
+/// The length of the magic number and the version byte that follows it.
+const PREFIX_SIZE: usize = MAGIC.len() + 1;
+const CHECKSUM_SIZE: usize = size_of::<Digest>();
+
+/// Why a store couldn't be restored from a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotError {
-    /// They do not begin like a snapshot.
+    /// The bytes don't start with the magic number and a version.
     NoSnapshot,
-    /// Their version is not supported.
+    /// The snapshot uses this version of the format, which isn't supported.
     Version(u8),
-    /// The checksum does not match.
+    /// The checksum is missing or doesn't match the contents.
     Checksum,
-    /// The checksum matches, but the content is not that of a store.
+    /// The checksum matches, but the contents aren't a valid store.
     Content,
 }
 
@@ -32,13 +38,10 @@ impl fmt::Display for SnapshotError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoSnapshot => write!(f, "this is not a snapshot of a store"),
-            Self::Version(version) => {
-                write!(
-                    f,
-                    "this snapshot has version {version}, but only version {} is supported",
-                    MAGIC[7]
-                )
-            }
+            Self::Version(version) => write!(
+                f,
+                "this snapshot has version {version}, but only version {VERSION} is supported"
+            ),
             Self::Checksum => write!(f, "this snapshot is damaged: its checksum does not match"),
             Self::Content => {
                 write!(f, "this snapshot is damaged: its content is not a valid store")
@@ -49,77 +52,101 @@ impl fmt::Display for SnapshotError {
 
 impl std::error::Error for SnapshotError {}
 
-/// The content of a snapshot.
+/// The part of a snapshot that follows the checksum. `Entry` is a key-value pair, which is borrowed
+/// when encoding and owned when decoding.
 #[derive(Serialize, Deserialize)]
 struct Content<Entry> {
-    /// In the order of the keys.
+    /// Sorted by key.
     entries: Vec<Entry>,
     sessions: Sessions,
 }
 
 impl Store {
-    /// The store as bytes. `with_sessions` is `false` only when the rule that keeps sessions in
-    /// snapshots is off.
+    /// Encodes the store as a snapshot.
+    ///
+    /// `with_sessions` should be `true` unless the `sessions-in-snapshots` rule is off. A store
+    /// that's restored without its sessions will execute retried requests a second time.
     pub fn snapshot(&self, with_sessions: bool) -> Vec<u8> {
         let sessions = if with_sessions { self.sessions.clone() } else { Sessions::default() };
         let content = Content { entries: self.entries().collect(), sessions };
-        let content = postcard::to_allocvec(&content).unwrap_or_default();
-        let checksum = Digest::of(&content).0.to_le_bytes();
-        [&MAGIC[..], &checksum, &content].concat()
+
+        let encoded = postcard::to_allocvec(&content).unwrap_or_default();
+        let checksum = Digest::of(&encoded).0.to_le_bytes();
+        [&MAGIC[..], &[VERSION], &checksum, &encoded].concat()
     }
 
-    /// The length of [`Self::snapshot`] with sessions.
+    /// Returns the length of a snapshot that includes the sessions, without encoding the keys and
+    /// values.
     pub(crate) fn snapshot_size(&self) -> usize {
-        let sessions = postcard::to_allocvec(&self.sessions).unwrap_or_default();
-        let entries = varint_size(self.entries.size()) + self.encoded_bytes;
-        MAGIC.len() + size_of::<Digest>() + entries + sessions.len()
+        let sessions_size = postcard::to_allocvec(&self.sessions).unwrap_or_default().len();
+        let entry_count = self.entries.size();
+        let entries_size = varint_size(entry_count) + self.encoded_bytes;
+        PREFIX_SIZE + CHECKSUM_SIZE + entries_size + sessions_size
     }
 
-    /// Restores the store from a snapshot's bytes.
+    /// Restores a store from a snapshot. The bytes are untrusted, so this also checks that the keys
+    /// are sorted and unique and that every key and value is within the size limits.
     #[inline(never)]
     pub fn restore(bytes: &[u8]) -> Result<Self, SnapshotError> {
-        let (mark, rest) = bytes.split_first_chunk::<8>().ok_or(SnapshotError::NoSnapshot)?;
-        if mark[..7] != MAGIC[..7] {
-            return Err(SnapshotError::NoSnapshot);
-        }
-        if mark[7] != MAGIC[7] {
-            return Err(SnapshotError::Version(mark[7]));
-        }
-        let (checksum, content) = rest.split_first_chunk::<8>().ok_or(SnapshotError::Checksum)?;
-        if Digest::of(content).0.to_le_bytes() != *checksum {
-            return Err(SnapshotError::Checksum);
-        }
+        let encoded = verify_header(bytes)?;
         let Content::<(Key, Value)> { entries, sessions } =
-            postcard::from_bytes(content).map_err(|_| SnapshotError::Content)?;
-        if !entries.is_sorted_by(|(one, _), (next, _)| one < next) {
+            postcard::from_bytes(encoded).map_err(|_| SnapshotError::Content)?;
+        if !entries.is_sorted_by(|(key, _), (next_key, _)| key < next_key) {
             return Err(SnapshotError::Content);
         }
+
         let mut store = Self { sessions, ..Self::default() };
         for (key, value) in entries {
-            let (Ok(key), Ok(value)) = (Key::new(key.0), Value::new(value.0)) else {
-                return Err(SnapshotError::Content);
-            };
+            // Deserializing bypasses the constructors, which enforce the limits.
+            let key = Key::new(key.0).map_err(|_| SnapshotError::Content)?;
+            let value = Value::new(value.0).map_err(|_| SnapshotError::Content)?;
             store.put(&key, &value);
         }
         Ok(store)
     }
 }
 
-/// A store with the sessions of another, and these entries: for a format that keeps both apart.
-pub fn with_entries(other: &Store, entries: &[(Key, Value)]) -> Store {
-    let mut store = Store { sessions: other.sessions.clone(), ..Store::default() };
+/// Builds a store from the sessions of `source` and the given entries, ignoring the entries of
+/// `source`. This is for file formats that save sessions and entries separately.
+pub fn with_entries(source: &Store, entries: &[(Key, Value)]) -> Store {
+    let mut store = Store { sessions: source.sessions.clone(), ..Store::default() };
     for (key, value) in entries {
         store.put(key, value);
     }
     store
 }
 
-/// The bytes of a text in postcard's format.
-pub(super) fn text_size(text: &str) -> usize {
+/// Checks a snapshot's magic number, version, and checksum, and returns the bytes after them.
+fn verify_header(snapshot: &[u8]) -> Result<&[u8], SnapshotError> {
+    let Some(([magic @ .., version], rest)) = snapshot.split_first_chunk::<PREFIX_SIZE>() else {
+        return Err(SnapshotError::NoSnapshot);
+    };
+    if *magic != MAGIC {
+        return Err(SnapshotError::NoSnapshot);
+    }
+    if *version != VERSION {
+        return Err(SnapshotError::Version(*version));
+    }
+
+    let (checksum, content) =
+        rest.split_first_chunk::<CHECKSUM_SIZE>().ok_or(SnapshotError::Checksum)?;
+    if Digest::of(content).0.to_le_bytes() != *checksum {
+        return Err(SnapshotError::Checksum);
+    }
+    Ok(content)
+}
+
+/// Returns the number of bytes that `postcard` uses for a string, including its length prefix.
+pub(super) fn encoded_text_size(text: &str) -> usize {
     varint_size(text.len()) + text.len()
 }
 
-/// Postcard writes seven bits of a length in each byte.
+/// Returns the number of bytes that `postcard` uses for a variable-length integer.
 fn varint_size(number: usize) -> usize {
-    (number | 1).ilog2() as usize / 7 + 1
+    // The eighth bit of each byte says whether another byte follows.
+    const DATA_BITS_PER_BYTE: usize = 7;
+
+    // Zero has no logarithm, but it takes one byte, just as 1 does.
+    let highest_bit = number.max(1).ilog2() as usize;
+    highest_bit / DATA_BITS_PER_BYTE + 1
 }

@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use super::*;
 
 fn key(text: &str) -> Key {
@@ -8,10 +10,19 @@ fn value(text: &str) -> Value {
     Value::new(text).unwrap()
 }
 
-fn set(name: &str, to: &str) -> Command {
-    Command::Set { key: key(name), value: value(to) }
+fn set(name: &str, new_value: &str) -> Command {
+    Command::Set { key: key(name), value: value(new_value) }
 }
 
+fn delete(name: &str) -> Command {
+    Command::Delete { key: key(name) }
+}
+
+fn cas(name: &str, old: &str, new: &str) -> Command {
+    Command::Cas { key: key(name), old: value(old), new: value(new) }
+}
+
+/// Creates a request from client 1, in a session that never expires.
 fn request(seq: u64, command: Command) -> Request {
     Request {
         session: SessionId { client: ClientId(1), opened: 0 },
@@ -22,187 +33,259 @@ fn request(seq: u64, command: Command) -> Request {
     }
 }
 
+/// Creates the first request of a session that `client` opened at the time `opened`.
+fn first_request(client: u32, opened: u64, command: Command) -> Request {
+    Request { session: SessionId { client: ClientId(client), opened }, ..request(1, command) }
+}
+
+/// Copies a request as if a leader had appended it at `time`, with a session lifetime of 100.
+fn appended_at(time: u64, request: &Request) -> Request {
+    Request { stamp: Stamp { at: time, session_lasts: 100, once: true }, ..request.clone() }
+}
+
+/// Applies a request and returns its outcome.
+fn apply(store: &mut Store, request: &Request) -> Outcome {
+    let (outcome, _) = store.apply(request);
+    outcome
+}
+
 #[test]
-fn keys_and_values_are_limited_to_the_byte() {
+fn keys_and_values_have_size_limits_in_bytes() {
     assert_eq!(Key::new(""), Err(LimitError::EmptyKey));
     assert!(Key::new("k".repeat(256)).is_ok());
     assert_eq!(Key::new("k".repeat(257)), Err(LimitError::LongKey(257)));
+
+    // Each "ä" takes two bytes.
     assert_eq!(Key::new("ä".repeat(129)), Err(LimitError::LongKey(258)));
+
     assert!(Value::new("").is_ok());
     assert!(Value::new("v".repeat(65_536)).is_ok());
     assert_eq!(Value::new("v".repeat(65_537)), Err(LimitError::LongValue(65_537)));
 }
 
 #[test]
-fn each_command_does_what_it_says() {
+fn a_key_can_be_set_compared_and_deleted() {
     let mut store = Store::new();
-    let cas =
-        |old: &str, new: &str| Command::Cas { key: key("k"), old: value(old), new: value(new) };
-    assert_eq!(store.apply(&request(1, cas("a", "b"))).0, Outcome::Mismatch(None));
-    assert_eq!(store.apply(&request(2, set("k", "a"))).0, Outcome::Written);
-    assert_eq!(store.apply(&request(3, cas("x", "y"))).0, Outcome::Mismatch(Some(value("a"))));
-    assert_eq!(store.apply(&request(4, cas("a", "b"))).0, Outcome::Written);
+    assert_eq!(apply(&mut store, &request(1, cas("k", "a", "b"))), Outcome::Mismatch(None));
+    assert_eq!(apply(&mut store, &request(2, set("k", "a"))), Outcome::Written);
+
+    // A compare-and-set succeeds only if it names the current value.
+    let wrong_guess = request(3, cas("k", "x", "y"));
+    assert_eq!(apply(&mut store, &wrong_guess), Outcome::Mismatch(Some(value("a"))));
+    assert_eq!(apply(&mut store, &request(4, cas("k", "a", "b"))), Outcome::Written);
     assert_eq!(store.get(&key("k")), Some(&value("b")));
-    let delete = || Command::Delete { key: key("k") };
-    assert_eq!(store.apply(&request(5, delete())).0, Outcome::Deleted);
-    assert_eq!(store.apply(&request(6, delete())).0, Outcome::NotFound);
+
+    assert_eq!(apply(&mut store, &request(5, delete("k"))), Outcome::Deleted);
+    assert_eq!(apply(&mut store, &request(6, delete("k"))), Outcome::NotFound);
     assert_eq!(store.get(&key("k")), None);
 }
 
 #[test]
-fn a_retry_is_answered_and_not_executed() {
+fn a_retry_gets_the_original_outcome_without_being_executed() {
     let mut store = Store::new();
-    store.apply(&request(1, set("k", "a")));
+    let first = request(1, set("k", "a"));
+    store.apply(&first);
     store.apply(&request(2, set("k", "b")));
-    assert_eq!(store.apply(&request(1, set("k", "a"))).0, Outcome::Written);
+
+    assert_eq!(apply(&mut store, &first), Outcome::Written);
     assert_eq!(store.get(&key("k")), Some(&value("b")), "the retry must not write again");
 }
 
 #[test]
-fn what_a_client_knows_is_forgotten_and_never_executed_again() {
+fn a_late_duplicate_is_rejected_after_its_outcome_is_discarded() {
     let mut store = Store::new();
-    store.apply(&request(1, set("k", "a")));
-    let later = Request { known_below: Seq(2), ..request(2, set("k", "b")) };
-    store.apply(&later);
-    // A late copy of the first request, with its old `known_below`.
-    let late = Request { known_below: Seq(0), ..request(1, set("k", "a")) };
-    assert_eq!(store.apply(&late).0, Outcome::Forgotten);
+    let first = request(1, set("k", "a"));
+    store.apply(&first);
+
+    // The second request tells the store that the client is done with the first.
+    store.apply(&Request { known_below: Seq(2), ..request(2, set("k", "b")) });
+
+    // A delayed copy of the first request arrives, still carrying its old `known_below`.
+    assert_eq!(apply(&mut store, &first), Outcome::Forgotten);
     assert_eq!(store.get(&key("k")), Some(&value("b")));
 }
 
+/// The digest also covers sequence numbers, so the stores need the same number of requests to
+/// match.
 #[test]
 fn the_digest_depends_on_the_state_and_not_on_its_history() {
-    let mut one = Store::new();
-    let mut two = Store::new();
-    one.apply(&request(1, set("a", "1")));
-    one.apply(&request(2, set("b", "2")));
-    two.apply(&request(1, set("a", "0")));
-    assert_ne!(one.digest(), two.digest());
-    two.apply(&request(2, set("b", "2")));
-    assert_ne!(one.digest(), two.digest());
-    two.apply(&request(3, set("a", "1")));
-    one.apply(&request(3, Command::Delete { key: key("c") }));
-    assert_eq!(one.digest(), two.digest());
-    assert_ne!(one.digest(), Store::new().digest());
+    let mut left = Store::new();
+    let mut right = Store::new();
+
+    // The stores disagree about `a`.
+    left.apply(&request(1, set("a", "1")));
+    left.apply(&request(2, set("b", "2")));
+    right.apply(&request(1, set("a", "0")));
+    assert_ne!(left.digest(), right.digest());
+    right.apply(&request(2, set("b", "2")));
+    assert_ne!(left.digest(), right.digest());
+
+    // An overwritten value leaves no trace.
+    right.apply(&request(3, set("a", "1")));
+    left.apply(&request(3, delete("c")));
+    assert_eq!(left.digest(), right.digest());
+    assert_ne!(left.digest(), Store::new().digest());
+
+    // Only the right store gets `c`. It also gets `d` for a moment.
     for seq in 4..=6 {
-        one.apply(&request(seq, Command::Delete { key: key("c") }));
+        left.apply(&request(seq, delete("c")));
     }
-    two.apply(&request(4, set("c", "3")));
-    two.apply(&request(5, set("d", "4")));
-    two.apply(&request(6, Command::Delete { key: key("d") }));
-    assert_ne!(one.digest(), two.digest());
-    one.apply(&request(7, set("c", "3")));
-    two.apply(&request(7, set("c", "3")));
-    assert_eq!(one.digest(), two.digest(), "what was deleted leaves no trace");
+    right.apply(&request(4, set("c", "3")));
+    right.apply(&request(5, set("d", "4")));
+    right.apply(&request(6, delete("d")));
+    assert_ne!(left.digest(), right.digest());
+
+    // Once both have `c`, they match again, so the deleted key left no trace either.
+    left.apply(&request(7, set("c", "3")));
+    right.apply(&request(7, set("c", "3")));
+    assert_eq!(left.digest(), right.digest());
 }
 
-/// Thesis 6.3: all servers expire a session at the same entry, and never execute its later
-/// requests.
+/// All nodes expire a session at the same log entry and never execute its later requests (thesis,
+/// section 6.3).
 #[test]
-fn a_session_expires_and_its_later_requests_are_refused() {
-    let stamp = |at| Stamp { at, session_lasts: 100, once: true };
-    let session = |client, opened| SessionId { client: ClientId(client), opened };
+fn requests_from_an_expired_session_are_rejected() {
     let mut store = Store::new();
-    let first = Request { stamp: stamp(10), session: session(1, 10), ..request(1, set("k", "a")) };
-    assert_eq!(store.apply(&first), (Outcome::Written, true));
-    let other =
-        Request { stamp: stamp(150), session: session(2, 149), ..request(1, set("k", "b")) };
-    assert_eq!(store.apply(&other), (Outcome::Written, true));
-    assert_eq!(store.sessions(), 1, "the first was not used for more than 100");
-    let retry = Request { stamp: stamp(151), ..first.clone() };
-    assert_eq!(store.apply(&retry), (Outcome::Expired(151), false));
+    let alice = first_request(1, 10, set("k", "a"));
+    let bob = first_request(2, 149, set("k", "b"));
+    let carol = first_request(3, 400, set("k", "c"));
+
+    // By the time Bob's request arrives, Alice has been idle for more than the lifetime of 100.
+    assert_eq!(store.apply(&appended_at(10, &alice)), (Outcome::Written, true));
+    assert_eq!(store.apply(&appended_at(150, &bob)), (Outcome::Written, true));
+    assert_eq!(store.sessions(), 1);
+
+    // Alice's retry must not overwrite Bob's value.
+    assert_eq!(store.apply(&appended_at(151, &alice)), (Outcome::Expired(151), false));
     assert_eq!(store.get(&key("k")), Some(&value("b")));
-    // The session of a client whose clock is ahead lives as long, and then is refused too.
-    let ahead =
-        Request { stamp: stamp(152), session: session(3, 400), ..request(1, set("k", "c")) };
-    assert_eq!(store.apply(&ahead), (Outcome::Written, true));
-    let late = Request { stamp: stamp(400), ..other.clone() };
-    assert_eq!(store.apply(&late).0, Outcome::Expired(400));
-    assert!(!store.apply(&Request { stamp: stamp(499), ..ahead.clone() }).1, "a duplicate");
-    assert_eq!(store.apply(&Request { stamp: stamp(700), ..late }).0, Outcome::Expired(700));
-    assert_eq!(store.apply(&Request { stamp: stamp(700), ..ahead }).0, Outcome::Expired(700));
+
+    // Carol's clock is ahead, so her session's lifetime counts from 400 and outlasts Bob's.
+    assert_eq!(store.apply(&appended_at(152, &carol)), (Outcome::Written, true));
+    assert_eq!(apply(&mut store, &appended_at(400, &bob)), Outcome::Expired(400));
+    let (_, was_executed) = store.apply(&appended_at(499, &carol));
+    assert!(!was_executed, "the retry is a duplicate");
+
+    // Eventually, her session expires too.
+    assert_eq!(apply(&mut store, &appended_at(700, &bob)), Outcome::Expired(700));
+    assert_eq!(apply(&mut store, &appended_at(700, &carol)), Outcome::Expired(700));
 }
 
 #[test]
 fn a_session_expires_after_exactly_its_lifetime() {
-    let session = SessionId { client: ClientId(1), opened: 10 };
-    let first = |at| Request {
-        stamp: Stamp { at, session_lasts: 100, once: true },
-        session,
-        ..request(1, set("k", "a"))
-    };
     let mut store = Store::new();
     assert_eq!(store.sessions(), 0);
-    assert_eq!(store.apply(&first(10)), (Outcome::Written, true));
-    let mut in_time = store.clone();
-    assert_eq!(in_time.apply(&first(109)), (Outcome::Written, false));
-    assert_eq!(in_time.sessions(), 1);
-    assert_eq!(store.apply(&first(110)), (Outcome::Expired(110), false));
+    let write = first_request(1, 10, set("k", "a"));
+    assert_eq!(store.apply(&appended_at(10, &write)), (Outcome::Written, true));
+
+    // After 99 microseconds, a retry still finds the session.
+    let mut just_in_time = store.clone();
+    assert_eq!(just_in_time.apply(&appended_at(109, &write)), (Outcome::Written, false));
+    assert_eq!(just_in_time.sessions(), 1);
+
+    // After 100, it's too late.
+    assert_eq!(store.apply(&appended_at(110, &write)), (Outcome::Expired(110), false));
     assert_eq!(store.sessions(), 0);
 }
 
 #[test]
-fn only_refusals_do_not_tell_what_the_command_did() {
-    let told = [Outcome::Written, Outcome::Deleted, Outcome::NotFound, Outcome::Mismatch(None)];
-    assert!(told.iter().all(Outcome::tells));
-    assert!(![Outcome::Forgotten, Outcome::Expired(1)].iter().any(Outcome::tells));
+fn every_outcome_except_a_rejection_tells_what_the_command_did() {
+    let results = [Outcome::Written, Outcome::Deleted, Outcome::NotFound, Outcome::Mismatch(None)];
+    let rejections = [Outcome::Forgotten, Outcome::Expired(1)];
+
+    assert!(results.iter().all(Outcome::tells));
+    assert!(!rejections.iter().any(Outcome::tells));
 }
 
 #[test]
-fn a_snapshot_holds_the_store_and_its_sessions() {
+fn a_restored_store_detects_retries_only_if_the_snapshot_has_sessions() {
     let mut store = Store::new();
+    let last_request = request(2, set("l", "b"));
     store.apply(&request(1, set("k", "a")));
-    store.apply(&request(2, set("l", "b")));
-    let mut restored = Store::restore(&store.snapshot(true)).unwrap();
-    assert_eq!(restored, store);
-    assert!(!restored.apply(&request(2, set("l", "b"))).1, "a duplicate");
-    let mut forgetful = Store::restore(&store.snapshot(false)).unwrap();
-    assert_ne!(forgetful.digest(), store.digest());
-    assert!(forgetful.apply(&request(2, set("l", "b"))).1);
+    store.apply(&last_request);
+
+    let mut with_sessions = Store::restore(&store.snapshot(true)).unwrap();
+    assert_eq!(with_sessions, store);
+    let (_, was_executed) = with_sessions.apply(&last_request);
+    assert!(!was_executed, "the retry is a duplicate");
+
+    let mut without_sessions = Store::restore(&store.snapshot(false)).unwrap();
+    assert_ne!(without_sessions.digest(), store.digest());
+    let (_, was_executed) = without_sessions.apply(&last_request);
+    assert!(was_executed);
 }
 
 #[test]
-fn a_damaged_snapshot_is_refused_with_a_reason() {
+fn a_damaged_snapshot_is_rejected_with_a_reason() {
     let mut store = Store::new();
     store.apply(&request(1, set("k", "a")));
-    let whole = store.snapshot(true);
+    let snapshot = store.snapshot(true);
+
     assert_eq!(Store::restore(b""), Err(SnapshotError::NoSnapshot));
     assert_eq!(Store::restore(b"something else"), Err(SnapshotError::NoSnapshot));
-    assert_eq!(Store::restore(&whole[..12]), Err(SnapshotError::Checksum));
-    assert_eq!(Store::restore(&whole[..whole.len() - 1]), Err(SnapshotError::Checksum));
-    for at in 0..whole.len() {
-        let mut bytes = whole.clone();
-        bytes[at] ^= 1;
-        assert!(Store::restore(&bytes).is_err(), "byte {at}");
+
+    let cut_in_checksum = &snapshot[..12];
+    let missing_last_byte = &snapshot[..snapshot.len() - 1];
+    assert_eq!(Store::restore(cut_in_checksum), Err(SnapshotError::Checksum));
+    assert_eq!(Store::restore(missing_last_byte), Err(SnapshotError::Checksum));
+
+    // A flipped bit is detected in any byte.
+    for offset in 0..snapshot.len() {
+        let mut corrupted = snapshot.clone();
+        corrupted[offset] ^= 1;
+        assert!(Store::restore(&corrupted).is_err(), "byte {offset}");
     }
-    let mut newer = whole;
-    newer[7] = 9;
+
+    let version_offset = 7;
+    let mut newer = snapshot;
+    newer[version_offset] = 9;
     assert_eq!(Store::restore(&newer), Err(SnapshotError::Version(9)));
 }
 
 #[test]
-fn a_whole_snapshot_of_what_no_store_can_hold_is_refused() {
-    let holding = |key: Key, value: Value| {
+fn an_intact_snapshot_with_an_invalid_key_or_value_is_rejected() {
+    let restore_error = |key: Key, value: Value| {
         let mut store = Store::new();
         store.put(&key, &value);
         Store::restore(&store.snapshot(true)).err()
     };
-    assert_eq!(holding(key("k"), value("v")), None);
-    assert_eq!(holding(Key(String::new().into()), value("v")), Some(SnapshotError::Content));
-    assert_eq!(holding(key("k"), Value("v".repeat(65_537).into())), Some(SnapshotError::Content));
+
+    // Bypass the constructors, which would reject these.
+    let empty_key = Key(String::new().into());
+    let oversized_value = Value("v".repeat(65_537).into());
+
+    assert_eq!(restore_error(key("k"), value("v")), None);
+    assert_eq!(restore_error(empty_key, value("v")), Some(SnapshotError::Content));
+    assert_eq!(restore_error(key("k"), oversized_value), Some(SnapshotError::Content));
+}
+
+fn named_clients() -> Vec<ClientId> {
+    (0..200).filter_map(ClientId::named).collect()
 }
 
 #[test]
 fn no_two_clients_share_an_id_or_a_name() {
-    let named: Vec<ClientId> = (0..200).filter_map(ClientId::named).collect();
-    assert_eq!(named.len(), 100);
-    let of_workloads = (1..=ClientId::LAST_OF_WORKLOADS).map(ClientId);
-    let all: Vec<ClientId> =
-        [ClientId::YOU].into_iter().chain(of_workloads).chain(named.iter().copied()).collect();
-    let ids: std::collections::BTreeSet<ClientId> = all.iter().copied().collect();
-    let names: std::collections::BTreeSet<String> = all.iter().map(ToString::to_string).collect();
-    assert_eq!((ids.len(), names.len()), (all.len(), all.len()));
-    assert!(named.iter().all(|client| client.is_by_hand()) && ClientId::YOU.is_by_hand());
-    assert!(!ClientId(1).is_by_hand() && !ClientId(ClientId::LAST_OF_WORKLOADS).is_by_hand());
+    let mut clients = vec![ClientId::YOU];
+    clients.extend((1..=ClientId::LAST_OF_WORKLOADS).map(ClientId));
+    clients.extend(named_clients());
+
+    let unique_ids: BTreeSet<ClientId> = clients.iter().copied().collect();
+    let unique_names: BTreeSet<String> = clients.iter().map(ToString::to_string).collect();
+
+    assert_eq!(unique_ids.len(), clients.len());
+    assert_eq!(unique_names.len(), clients.len());
+}
+
+#[test]
+fn there_are_100_named_clients_and_each_knows_its_number() {
+    assert_eq!(named_clients().len(), 100);
     assert_eq!(ClientId::named(7).and_then(ClientId::name), Some(7));
+}
+
+#[test]
+fn all_clients_except_workload_clients_are_operated_by_hand() {
+    assert!(ClientId::YOU.is_by_hand());
+    assert!(named_clients().iter().all(|client| client.is_by_hand()));
+
+    assert!(!ClientId(1).is_by_hand());
+    assert!(!ClientId(ClientId::LAST_OF_WORKLOADS).is_by_hand());
 }
