@@ -1,24 +1,22 @@
-//! Log compaction (paper, section 7): takes snapshots, and sends them in chunks to followers that
-//! need compacted entries.
+//! Log compaction and the InstallSnapshot RPC (paper, section 7 and Figure 13).
 //!
-//! The leader finishes sending a snapshot even if it takes newer ones meanwhile; otherwise a slow
-//! transfer might never end. The entries after the snapshot must still be in the leader's log when
-//! it has arrived. So the log retains the entries that such a follower needs, up to a limit and
-//! while the follower responds. (The paper leaves retention to the leader; etcd keeps a fixed
-//! number of entries, and TiKV keeps those that responsive followers lack.)
+//! The host decides when to take a snapshot and supplies the state machine's data. The snapshot
+//! replaces the log up to the last applied entry. If a follower needs entries that have been
+//! compacted, the leader sends it the snapshot in chunks. The follower responds to each chunk with
+//! the number of bytes it has received, and acknowledges the whole snapshot once it's on disk.
 //!
-//! A follower is silent while it writes a snapshot to its disk. If that takes long, the leader
-//! compacts the entries and sends a newer snapshot, which would meet the same fate. So after one
-//! late installation, the log retains the entries even while that follower is silent, up to the
-//! same limit.
+//! # Letting followers catch up
 //!
-//! The host decides when to take a snapshot, and supplies the state machine's bytes. A snapshot
-//! covers the log up to the last applied entry. A follower answers each chunk with the number of
-//! bytes that it has, and continues from the snapshot once all of it is on disk.
+//! The leader finishes sending a snapshot even if it takes newer ones in the meantime, because a
+//! slow transfer might otherwise never end. The follower then needs the entries that follow that
+//! snapshot, so the leader retains them, up to a limit, as long as the follower keeps responding.
+//! The paper leaves this policy open. etcd keeps a fixed number of entries, and TiKV keeps the ones
+//! that responsive followers are missing.
 //!
-//! The leader ignores a response that reports no progress. Such a response is a duplicate, and
-//! answering duplicates could go on forever: the swarm found a run of 22 million events in which no
-//! property was broken.
+//! However, a follower is silent while it writes a snapshot to disk. If that takes too long, the
+//! leader compacts the entries and has to send a newer snapshot, and the cycle could repeat
+//! forever. So after one late installation, the leader retains entries for that follower even while
+//! it's silent, up to the same limit.
 
 use kvorum_determinism::time::Time;
 
@@ -29,232 +27,322 @@ use crate::{
     count,
 };
 
-/// The most entries before a snapshot that a log keeps for followers that catch up.
+/// How many entries covered by a snapshot the log will retain for followers that are catching up.
 const MAX_RETAINED_ENTRIES: u64 = 5_000;
 
-/// A snapshot that is coming in.
+/// The part of a snapshot that a follower has received so far.
 #[derive(Clone, Debug)]
 pub(super) struct IncomingSnapshot {
-    about: SnapshotInfo,
+    info: SnapshotInfo,
     bytes: Vec<u8>,
 }
 
-/// The fields of an InstallSnapshot.
 pub(super) struct InstallSnapshotArgs {
-    pub(super) about: SnapshotInfo,
+    pub(super) info: SnapshotInfo,
     pub(super) offset: u64,
-    pub(super) part: Data,
+    pub(super) chunk: Data,
     pub(super) done: bool,
     pub(super) round: u64,
 }
 
+#[derive(Clone, Copy)]
+pub(super) struct InstallSnapshotReply {
+    /// The last entry that the snapshot covers, which identifies the snapshot.
+    pub(super) last: Position,
+    /// How many bytes the follower has, which is the offset of the chunk that it needs next.
+    pub(super) received: u64,
+    pub(super) installed: bool,
+    pub(super) round: u64,
+}
+
+/// Taking snapshots.
 impl Node {
-    /// The latest snapshot.
+    /// The latest snapshot that this node has taken or installed.
     pub fn snapshot(&self) -> Option<&Snapshot> {
         self.snapshot.as_ref()
     }
 
-    /// The last entry of the snapshot that is being received, and the number of bytes so far.
-    pub fn incoming_snapshot(&self) -> Option<(Position, u64)> {
-        self.incoming.as_ref().map(|incoming| (incoming.about.last, incoming.bytes.len() as u64))
+    /// The number of entries applied since the latest snapshot.
+    pub fn applied_since_snapshot(&self) -> u64 {
+        let snapshot_index = self.snapshot.as_ref().map(|snapshot| snapshot.about.last.index);
+        count(self.last_applied).saturating_sub(count(snapshot_index))
     }
 
-    /// Stores `data` as the snapshot at the last applied entry, and compacts the log. Retains
-    /// `keep` entries for followers that lag a little, and more for followers that are catching up
-    /// by a snapshot.
+    /// Saves `data` as a snapshot of the state machine at the last applied entry, and discards the
+    /// entries that it covers (section 7). The last `keep` of them stay in the log, so that a
+    /// follower that's only slightly behind doesn't need the whole snapshot.
     #[inline(never)]
     pub(super) fn compact(&mut self, now: Time, data: Data, keep: u64, effects: &mut Effects) {
         let Some(last) = self.log.position(self.last_applied) else { return };
+
+        // The snapshot includes the configuration, since the entry that set it may be discarded.
         let config = self.configs.as_of(last.index).clone();
         self.configs.rebase(last.index, config.clone());
         self.snapshot = Some(Snapshot::new(last, config, data));
         self.disk.snapshot_changed();
-        let newest = last.index.get();
-        let needed = self.needed_after(now).max(newest.saturating_sub(MAX_RETAINED_ENTRIES));
-        let base = Index::new(newest.saturating_sub(keep).min(needed));
-        if let Some(base) = self.log.position(base) {
+
+        let discard_through = self.last_discardable_index(now, last.index, keep);
+        if let Some(base) = self.log.position(discard_through) {
             self.log.begin_after(base);
         }
         effects.notes.push(Note::TookSnapshot { last, kept: self.log.len() as u64 });
+
         self.abort_useless_snapshots(now, effects);
     }
 
-    /// The lowest index reached by a responsive or slow follower that is catching up. The log must
-    /// retain all later entries.
-    fn needed_after(&self, now: Time) -> u64 {
-        let Role::Leader(leader) = &self.role else { return u64::MAX };
-        let timeout = self.settings.election_timeout_max;
-        let in_need = leader.followers.values().filter(|progress| {
-            progress.is_slow || (progress.catches_up && progress.is_heard(now, timeout))
-        });
-        in_need.map(|progress| count(progress.reaches())).min().unwrap_or(u64::MAX)
+    /// The last entry that the log can discard after taking a snapshot at `snapshot_index`. At
+    /// least `keep` entries stay, and a leader retains more for followers that are catching up.
+    fn last_discardable_index(&self, now: Time, snapshot_index: Index, keep: u64) -> Option<Index> {
+        let mut retained = keep;
+
+        if let Role::Leader(leader) = &self.role {
+            let timeout = self.settings.election_timeout_max;
+            for progress in leader.followers.values() {
+                // A silent follower has probably crashed, unless we know that its disk is slow.
+                let is_worth_waiting_for = progress.is_slow
+                    || (progress.is_catching_up && progress.has_responded_within(now, timeout));
+                if is_worth_waiting_for {
+                    let follower_index = count(progress.expected_match_index());
+                    let missing = snapshot_index.get().saturating_sub(follower_index);
+                    retained = retained.max(missing.min(MAX_RETAINED_ENTRIES));
+                }
+            }
+        }
+
+        Index::new(snapshot_index.get().saturating_sub(retained))
     }
 
-    /// Aborts snapshot transfers that have become useless: the follower is silent and the entries
-    /// after the snapshot are compacted, so it would need a newer snapshot anyway.
+    /// Stops sending a snapshot to any follower that has gone silent, if the entries after that
+    /// snapshot have been compacted. The follower would need a newer snapshot anyway.
     fn abort_useless_snapshots(&mut self, now: Time, effects: &mut Effects) {
-        let timeout = self.settings.election_timeout_max;
-        let base = self.log.base().map(|base| base.index);
         let Role::Leader(leader) = &mut self.role else { return };
-        for (follower, progress) in leader.followers.iter_mut() {
-            if let Some(last) = progress.sending()
-                && Some(last.index) < base
-                && !progress.is_heard(now, timeout)
+        let timeout = self.settings.election_timeout_max;
+
+        for (&follower, progress) in leader.followers.iter_mut() {
+            if let Some(last) = progress.pending_snapshot()
+                && self.log.is_compacted(Some(last.index))
+                && !progress.has_responded_within(now, timeout)
             {
-                let (follower, why) = (*follower, SnapshotAbort::Silent);
+                let why = SnapshotAbort::Silent;
                 effects.notes.push(Note::GaveUpSnapshot { follower, last, why });
                 progress.state = ProgressState::Probe { waiting: true };
                 progress.is_slow = false;
             }
         }
     }
+}
 
-    /// Sends `to` the next chunk of the snapshot in transfer, or starts sending the latest
-    /// snapshot.
-    pub(super) fn send_snapshot(&mut self, to: NodeId, even_again: bool, effects: &mut Effects) {
-        let chunk = self.settings.snapshot_chunk.max(1);
+/// The leader's side of InstallSnapshot.
+impl Node {
+    /// Sends a follower the next chunk of a snapshot, starting on the latest snapshot if none is in
+    /// progress (section 7). Only one chunk is outstanding at a time, but `force` resends it in
+    /// case it was lost.
+    pub(super) fn send_snapshot(&mut self, to: NodeId, force: bool, effects: &mut Effects) {
         let Role::Leader(leader) = &mut self.role else { return };
         let round = leader.round;
         let Some(progress) = leader.followers.get_mut(&to) else { return };
-        if !matches!(progress.state, ProgressState::Snapshot { .. }) {
+
+        if progress.pending_snapshot().is_none() {
             let Some(snapshot) = self.snapshot.as_ref().map(Snapshot::for_sending) else { return };
             effects.notes.push(Note::SendsSnapshot { follower: to, last: snapshot.about.last });
             progress.state = ProgressState::Snapshot { snapshot, offset: 0, waiting: false };
-            progress.catches_up = true;
+            progress.is_catching_up = true;
         }
+
         let ProgressState::Snapshot { snapshot, offset, waiting } = &mut progress.state else {
             return;
         };
-        if *waiting && !even_again {
+        if *waiting && !force {
             return;
         }
         *waiting = true;
+
         let bytes = snapshot.data.as_bytes();
+        let chunk_size = self.settings.snapshot_chunk.max(1);
         let start = usize::try_from(*offset).unwrap_or(usize::MAX).min(bytes.len());
-        let end = start.saturating_add(chunk).min(bytes.len());
-        let message = Message::InstallSnapshot {
+        let end = start.saturating_add(chunk_size).min(bytes.len());
+        let request = Message::InstallSnapshot {
             about: snapshot.about.clone(),
             offset: *offset,
             part: Data::new(&bytes[start..end]),
             done: end == bytes.len(),
             round,
         };
-        effects.messages.push(self.envelope(to, message));
+        effects.messages.push(self.envelope(to, request));
     }
 
+    /// Handles a follower's response to a snapshot chunk by sending whatever it needs next.
     pub(super) fn on_snapshot_response(
         &mut self,
         now: Time,
         from: NodeId,
-        (last, received, installed, round): (Position, u64, bool, u64),
+        reply: InstallSnapshotReply,
         effects: &mut Effects,
     ) {
+        let InstallSnapshotReply { last, received, installed, round } = reply;
         let Role::Leader(leader) = &mut self.role else { return };
+
+        // A response to a round that we haven't started could confirm reads too early.
         if round > leader.round {
             effects.notes.push(Note::IgnoredAnswer { from, round, begun: leader.round });
             return;
         }
+
         leader.record_response(now, from, round);
         let Some(progress) = leader.followers.get_mut(&from) else { return };
+
         if installed {
-            if progress.record_match(Some(last.index), self.commit_index) {
-                progress.is_slow |= progress.catches_up
-                    && self.log.is_compacted(Some(last.index))
-                    && self.settings.behavior.waits_for_slow_followers();
-                self.advance_commit_index(now, effects);
-                self.go_on_with_transfer(effects);
-                self.pursue_goals(now, effects);
+            self.on_snapshot_installed(now, from, last.index, effects);
+        } else if let ProgressState::Snapshot { snapshot, offset, waiting } = &mut progress.state {
+            // Replying to duplicates could multiply messages forever. The chunk that a duplicate
+            // asks for is either in flight or will be resent with the next heartbeat.
+            let is_duplicate = received == *offset;
+            if snapshot.about.last == last && !is_duplicate {
+                *offset = received;
+                *waiting = false;
+                self.send_snapshot(from, false, effects);
             }
-            self.send_append(from, false, effects);
-        } else if let ProgressState::Snapshot { snapshot, offset, waiting } = &mut progress.state
-            && snapshot.about.last == last
-            && received != *offset
-        {
-            // A response without progress is a duplicate. The chunk that it asks for is in flight,
-            // or will be resent with a heartbeat.
-            (*offset, *waiting) = (received, false);
-            self.send_snapshot(from, false, effects);
         }
+
+        // Any response helps prove to pending reads that we're still the leader.
         self.confirm_reads(now, effects);
     }
 
-    /// Figure 13, InstallSnapshot RPC: the receiver's part.
+    /// Records that a follower now has everything up to `snapshot_index` on disk, and resumes
+    /// replicating from there.
+    fn on_snapshot_installed(
+        &mut self,
+        now: Time,
+        follower: NodeId,
+        snapshot_index: Index,
+        effects: &mut Effects,
+    ) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        let Some(progress) = leader.followers.get_mut(&follower) else { return };
+
+        let has_advanced = progress.record_match(Some(snapshot_index), self.commit_index);
+        if has_advanced {
+            // If we've already compacted the next entries, the follower needs another snapshot.
+            // Mark it as slow so that we retain them next time, or it might never catch up.
+            if progress.is_catching_up
+                && self.log.is_compacted(Some(snapshot_index))
+                && self.settings.behavior.waits_for_slow_followers()
+            {
+                progress.is_slow = true;
+            }
+
+            // A commit, leadership transfer, or membership change may be waiting for this.
+            self.advance_commit_index(now, effects);
+            self.maybe_send_timeout_now(effects);
+            self.advance_membership_changes(now, effects);
+        }
+        self.send_append(follower, false, effects);
+    }
+}
+
+/// The follower's side of InstallSnapshot.
+impl Node {
+    /// If a snapshot is being received, returns the last entry that it covers and the number of
+    /// bytes that have arrived.
+    pub fn incoming_snapshot(&self) -> Option<(Position, u64)> {
+        let incoming = self.incoming_snapshot.as_ref()?;
+        Some((incoming.info.last, incoming.bytes.len() as u64))
+    }
+
+    /// Follows the numbered steps for the receiver of InstallSnapshot in Figure 13. The caller has
+    /// already done step 1, which rejects a leader from an earlier term.
     #[inline(never)]
     pub(super) fn on_install_snapshot(
         &mut self,
         now: Time,
         from: NodeId,
-        install: InstallSnapshotArgs,
+        request: InstallSnapshotArgs,
         effects: &mut Effects,
     ) {
-        let InstallSnapshotArgs { about, offset, part, done, round } = install;
-        self.recognise_leader(now, from, effects);
-        let last = about.last;
+        let InstallSnapshotArgs { info, offset, chunk, done, round } = request;
+        let last = info.last;
+        self.recognize_leader(now, from, effects);
+
+        // We don't need a snapshot of entries that we've committed. They match the leader's log.
         if Some(last.index) <= self.commit_index {
-            // The snapshot has nothing new: this node has committed these entries, so they match
-            // the leader's log.
-            let answer =
+            let response =
                 Message::InstallSnapshotResponse { last, received: 0, installed: true, round };
-            self.disk.promise(self.envelope(from, answer));
+            self.disk.send_when_durable(self.envelope(from, response));
             return;
         }
-        let coming = self.incoming.as_ref().map(|incoming| &incoming.about);
-        if coming.is_some_and(|coming| last.index < coming.last.index) {
-            // A stale chunk of a transfer that the leader has since aborted.
-            return;
+
+        // Steps 2 and 3: Add the chunk to the snapshot, unless it's a duplicate or leaves a gap.
+        let Some(buffer) = self.snapshot_buffer(&info) else { return };
+        let is_next_chunk = offset == buffer.len() as u64;
+        if is_next_chunk {
+            buffer.extend_from_slice(chunk.as_bytes());
         }
-        if coming != Some(&about) {
-            self.incoming = Some(IncomingSnapshot { about: about.clone(), bytes: Vec::new() });
-        }
-        let Some(incoming) = &mut self.incoming else { return };
-        let in_order = offset == incoming.bytes.len() as u64;
-        if in_order {
-            incoming.bytes.extend_from_slice(part.as_bytes());
-        }
-        let received = incoming.bytes.len() as u64;
-        if !in_order || !done {
-            let answer =
+
+        // Step 4: If there's more to come, tell the leader where to continue.
+        let is_complete = is_next_chunk && done;
+        if !is_complete {
+            let received = buffer.len() as u64;
+            let response =
                 Message::InstallSnapshotResponse { last, received, installed: false, round };
-            effects.messages.push(self.envelope(from, answer));
+            effects.messages.push(self.envelope(from, response));
             return;
         }
-        let bytes = self.incoming.take().map(|incoming| incoming.bytes).unwrap_or_default();
-        let snapshot = Snapshot { about, data: Data::new(bytes) };
-        let installed = snapshot.is_whole();
-        if installed {
-            self.install(from, snapshot, effects);
+
+        // Steps 5 to 8: Install the snapshot. If it's corrupt, `received: 0` restarts the transfer.
+        let snapshot = Snapshot { about: info, data: Data::new(std::mem::take(buffer)) };
+        self.incoming_snapshot = None;
+        let is_intact = snapshot.is_whole();
+        if is_intact {
+            self.install_snapshot(from, snapshot, effects);
         } else {
             effects.notes.push(Note::RefusedSnapshot { leader: from, last });
         }
-        let answer = Message::InstallSnapshotResponse { last, received: 0, installed, round };
-        self.disk.promise(self.envelope(from, answer));
+
+        // The leader will count these entries as replicated, so wait until the snapshot is on disk.
+        let response =
+            Message::InstallSnapshotResponse { last, received: 0, installed: is_intact, round };
+        self.disk.send_when_durable(self.envelope(from, response));
     }
 
-    /// Installs a snapshot. If the log has the snapshot's last entry, the later entries stay;
-    /// otherwise the whole log is discarded.
-    fn install(&mut self, from: NodeId, snapshot: Snapshot, effects: &mut Effects) {
+    /// Returns the bytes received so far for the snapshot described by `info`, starting over if a
+    /// different snapshot was in progress. Returns `None` if a newer one is in progress, so that a
+    /// delayed chunk from an aborted transfer can't wipe it out.
+    fn snapshot_buffer(&mut self, info: &SnapshotInfo) -> Option<&mut Vec<u8>> {
+        let in_progress = self.incoming_snapshot.as_ref().map(|incoming| &incoming.info);
+        if in_progress.is_some_and(|other| other.last.index > info.last.index) {
+            return None;
+        }
+
+        if in_progress != Some(info) {
+            let empty = IncomingSnapshot { info: info.clone(), bytes: Vec::new() };
+            self.incoming_snapshot = Some(empty);
+        }
+        self.incoming_snapshot.as_mut().map(|incoming| &mut incoming.bytes)
+    }
+
+    /// Replaces the start of the log with a snapshot from the leader (Figure 13, steps 5 to 8).
+    fn install_snapshot(&mut self, from: NodeId, snapshot: Snapshot, effects: &mut Effects) {
         let SnapshotInfo { last, config, .. } = snapshot.about.clone();
-        let fits = self.log.term_at(last.index) == Some(last.term);
-        if !fits {
+
+        // If we have the snapshot's last entry, `begin_after` keeps the entries that follow, since
+        // we may have acknowledged them. Otherwise, it discards the whole log.
+        let has_last_entry = self.log.term_at(last.index) == Some(last.term);
+        if !has_last_entry {
             self.forget_configs_from(Index::FIRST);
             self.disk.log_changed(last.index.next());
         }
         self.log.begin_after(last);
         self.configs.rebase(last.index, config);
+
+        // Everything in a snapshot is committed. Have the host load it into the state machine.
         self.commit_index = self.commit_index.max(Some(last.index));
         if self.last_applied < Some(last.index) {
             self.last_applied = Some(last.index);
             effects.restore = Some(snapshot.data.clone());
         }
+
         self.snapshot = Some(snapshot);
         self.disk.snapshot_changed();
-        let kept = self.log.len() as u64;
-        effects.notes.push(Note::InstalledSnapshot { from, last, kept });
-    }
-
-    /// The number of entries applied since the latest snapshot.
-    pub fn applied_since_snapshot(&self) -> u64 {
-        let last = self.snapshot.as_ref().map(|snapshot| snapshot.about.last.index);
-        count(self.last_applied).saturating_sub(count(last))
+        effects.notes.push(Note::InstalledSnapshot { from, last, kept: self.log.len() as u64 });
     }
 }

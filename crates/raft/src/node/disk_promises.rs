@@ -14,131 +14,177 @@ use std::collections::VecDeque;
 use super::Node;
 use crate::{Effects, Envelope, Index, Note, Rule, Ticket, Write};
 
-/// A node's pending disk writes, and the messages that wait for them.
+/// A node's pending disk writes, and the messages that are waiting for them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DiskPromises {
-    issued: Ticket,
-    /// Writes on their way, with the last index that is on disk once they are done.
-    in_flight: VecDeque<(Ticket, Option<Index>)>,
-    /// The last index on disk, as far as it is still in the log.
-    durable: Option<Index>,
-    /// The state that the current step changed.
-    term_or_vote_changed: bool,
-    log_changed_from: Option<Index>,
-    snapshot_changed: bool,
-    /// The messages of this step that must wait until its write is on disk.
-    promised: Vec<Envelope>,
-    /// Messages that wait for a write.
-    held: VecDeque<(Ticket, Envelope)>,
+    /// The ticket of the most recently requested write.
+    last_ticket: Ticket,
+    /// The writes that the host hasn't confirmed yet, oldest first.
+    pending_writes: VecDeque<PendingWrite>,
+    /// The index up to which the log on disk is known to match the log in memory.
+    durable_index: Option<Index>,
+
+    // What the current step has changed, and therefore needs to write.
+    is_term_or_vote_dirty: bool,
+    first_dirty_index: Option<Index>,
+    is_snapshot_dirty: bool,
+
+    /// Messages from the current step, which don't know yet which write they'll wait for.
+    new_messages: Vec<Envelope>,
+    /// Messages from earlier steps, each with the ticket of the last write that it's waiting for.
+    held_messages: VecDeque<(Ticket, Envelope)>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct PendingWrite {
+    ticket: Ticket,
+    /// What the durable index will be once this write is done.
+    last_index: Option<Index>,
 }
 
 impl DiskPromises {
-    /// For a node whose log on disk ends at `durable`.
-    pub(super) fn new(durable: Option<Index>) -> Self {
-        Self { durable, ..Self::default() }
+    /// The state of a node that has just started, and whose log on disk ends at `durable_index`.
+    pub(super) fn new(durable_index: Option<Index>) -> Self {
+        Self { durable_index, ..Self::default() }
     }
 
-    /// Records that `current_term` or `voted_for` changed.
-    pub(super) fn hard_state_changed(&mut self) {
-        self.term_or_vote_changed = true;
+    /// Schedules `current_term` and `voted_for` to be written at the end of this step.
+    pub(super) fn term_or_vote_changed(&mut self) {
+        self.is_term_or_vote_dirty = true;
     }
 
-    /// Forgets the promises of earlier terms, since the receivers would ignore them.
-    pub(super) fn forget_promises(&mut self) {
-        self.promised.clear();
-        self.held.clear();
+    /// Schedules the node's new snapshot to be written at the end of this step.
+    pub(super) fn snapshot_changed(&mut self) {
+        self.is_snapshot_dirty = true;
     }
 
-    /// The log changed from `index` on.
+    /// Schedules the log from `index` onward to be written at the end of this step.
     pub(super) fn log_changed(&mut self, index: Index) {
-        let from = self.log_changed_from.map_or(index, |from| from.min(index));
-        self.log_changed_from = Some(from);
-        let kept = from.previous();
-        self.durable = self.durable.min(kept);
-        // The indexes grow along the queue, so search from the back; usually nothing was truncated.
-        for (_, last) in self.in_flight.iter_mut().rev().take_while(|(_, last)| *last > kept) {
-            *last = kept;
+        let first_dirty = self.first_dirty_index.map_or(index, |earlier| earlier.min(index));
+        self.first_dirty_index = Some(first_dirty);
+
+        // If entries were replaced, the old versions on disk or in pending writes must not make the
+        // new ones look durable.
+        let last_unchanged = first_dirty.previous();
+        self.durable_index = self.durable_index.min(last_unchanged);
+
+        // Later writes end at higher indexes, so this loop usually stops right away.
+        for write in self.pending_writes.iter_mut().rev() {
+            if write.last_index <= last_unchanged {
+                break;
+            }
+            write.last_index = last_unchanged;
         }
     }
 
-    /// There is a new snapshot.
-    pub(super) fn snapshot_changed(&mut self) {
-        self.snapshot_changed = true;
+    /// Sends `envelope` once everything that has changed so far is on disk.
+    pub(super) fn send_when_durable(&mut self, envelope: Envelope) {
+        self.new_messages.push(envelope);
     }
 
-    /// Sends `envelope` once all that was changed so far is on disk.
-    pub(super) fn promise(&mut self, envelope: Envelope) {
-        self.promised.push(envelope);
+    /// Drops the messages that are waiting for the disk. They're obsolete once the term changes.
+    pub(super) fn drop_unsent_messages(&mut self) {
+        self.new_messages.clear();
+        self.held_messages.clear();
+    }
+
+    /// Whether the current step has changed any persistent state.
+    fn is_dirty(&self) -> bool {
+        self.is_term_or_vote_dirty || self.first_dirty_index.is_some() || self.is_snapshot_dirty
+    }
+
+    /// Records that the current step's changes are being written, and returns the write's ticket.
+    /// `last_index` is where the log on disk will end afterward.
+    fn start_write(&mut self, last_index: Option<Index>) -> Ticket {
+        self.is_term_or_vote_dirty = false;
+        self.first_dirty_index = None;
+        self.is_snapshot_dirty = false;
+
+        let ticket = Ticket(self.last_ticket.0 + 1);
+        self.last_ticket = ticket;
+        self.pending_writes.push_back(PendingWrite { ticket, last_index });
+        ticket
     }
 }
 
 impl Node {
-    /// The last index of the log that is on this server's disk.
+    /// The index of the last log entry that's on this node's disk.
     pub fn durable_index(&self) -> Option<Index> {
-        self.disk.durable
+        self.disk.durable_index
     }
 
-    /// Whether a write is not yet durable.
+    /// Whether any write is still waiting to become durable.
     pub fn awaits_disk(&self) -> bool {
-        !self.disk.in_flight.is_empty()
+        !self.disk.pending_writes.is_empty()
     }
 
-    /// The messages held back until their state is durable, each with the last write that it waits
-    /// for.
+    /// The messages that are waiting for the disk, each with the ticket that will release it.
     pub fn held_back(&self) -> impl Iterator<Item = &(Ticket, Envelope)> {
-        self.disk.held.iter()
+        self.disk.held_messages.iter()
     }
 
-    /// The last part of every step: asks for the write that makes the step durable, and sends the
-    /// messages that wait for no write.
+    /// Ends a step by requesting a disk write for whatever changed. Messages passed to
+    /// `send_when_durable` are held until all pending writes are done, or sent if there are none.
     pub(super) fn flush_to_disk(&mut self, effects: &mut Effects) {
-        let voted_for = self.voted_for.filter(|_| self.obeys(Rule::VoteOnDisk));
-        let disk = &mut self.disk;
-        if disk.term_or_vote_changed || disk.log_changed_from.is_some() || disk.snapshot_changed {
-            let end = Index::after(self.log.last_index());
-            // Where rules are off, a compacted entry may change. The base of the log takes its
-            // place.
-            let first = disk.log_changed_from.unwrap_or(end).max(self.log.first_index());
-            disk.issued = Ticket(disk.issued.0 + 1);
-            disk.in_flight.push_back((disk.issued, self.log.last_index()));
-            disk.term_or_vote_changed = false;
-            disk.log_changed_from = None;
-            let snapshot = self.snapshot.as_ref().filter(|_| disk.snapshot_changed).cloned();
-            disk.snapshot_changed = false;
-            effects.write = Some(Write {
-                ticket: disk.issued,
-                current_term: self.current_term,
-                voted_for,
-                snapshot,
-                base: self.log.base(),
-                first,
-                entries: self.log.from(first, usize::MAX).to_vec(),
-            });
+        if self.disk.is_dirty() {
+            effects.write = Some(self.prepare_write());
         }
-        if disk.in_flight.is_empty() {
-            effects.messages.append(&mut disk.promised);
+
+        // Even if this step changed nothing, a message may depend on an earlier write. For example,
+        // a duplicate request gets a second acknowledgment for entries that aren't durable yet.
+        let disk = &mut self.disk;
+        if disk.pending_writes.is_empty() {
+            effects.messages.append(&mut disk.new_messages);
         } else {
-            disk.held.extend(disk.promised.drain(..).map(|envelope| (disk.issued, envelope)));
+            for envelope in disk.new_messages.drain(..) {
+                disk.held_messages.push_back((disk.last_ticket, envelope));
+            }
         }
     }
 
-    /// The disk is done with all writes up to `ticket`.
-    pub(super) fn on_durable(&mut self, ticket: Ticket, effects: &mut Effects) {
+    /// Collects the current step's changes into one atomic write, and marks that write as pending.
+    fn prepare_write(&mut self) -> Write {
+        let voted_for = if self.obeys(Rule::VoteOnDisk) { self.voted_for } else { None };
+        let snapshot = if self.disk.is_snapshot_dirty { self.snapshot.clone() } else { None };
+
+        // If the log hasn't changed, start past its end so that no entries are written. With a
+        // safety rule off, the change can start at a compacted entry, which `base` covers instead.
+        let end_of_log = Index::after(self.log.last_index());
+        let first_dirty = self.disk.first_dirty_index.unwrap_or(end_of_log);
+        let first = first_dirty.max(self.log.first_index());
+
+        Write {
+            ticket: self.disk.start_write(self.log.last_index()),
+            current_term: self.current_term,
+            voted_for,
+            snapshot,
+            base: self.log.base(),
+            first,
+            entries: self.log.from(first, usize::MAX).to_vec(),
+        }
+    }
+
+    /// Records that all writes up to and including `ticket` are durable, and sends the messages
+    /// that were waiting for them.
+    pub(super) fn complete_writes(&mut self, ticket: Ticket, effects: &mut Effects) {
         let disk = &mut self.disk;
-        let before = disk.durable;
-        while let Some((done, last)) = disk.in_flight.front().copied()
-            && done <= ticket
+
+        let old_durable_index = disk.durable_index;
+        while let Some(write) = disk.pending_writes.front().copied()
+            && write.ticket <= ticket
         {
-            disk.in_flight.pop_front();
-            disk.durable = last;
+            disk.pending_writes.pop_front();
+            disk.durable_index = write.last_index;
         }
-        if disk.durable != before {
-            effects.notes.push(Note::Persisted { last: disk.durable });
+        if disk.durable_index != old_durable_index {
+            effects.notes.push(Note::Persisted { last: disk.durable_index });
         }
-        while let Some((waits_for, _)) = disk.held.front()
-            && *waits_for <= ticket
+
+        while let Some((awaited_ticket, _)) = disk.held_messages.front()
+            && *awaited_ticket <= ticket
+            && let Some((_, envelope)) = disk.held_messages.pop_front()
         {
-            effects.messages.extend(disk.held.pop_front().map(|(_, envelope)| envelope));
+            effects.messages.push(envelope);
         }
     }
 }
@@ -153,7 +199,7 @@ mod tests {
         Config, DurableState, Entry, Input, Log, Message, NodeId, Payload, Position, Settings, Term,
     };
 
-    /// Without the rules a leader may have another entry where this server's snapshot ends.
+    /// With a safety rule off, a leader may have a different entry where this node's snapshot ends.
     #[test]
     fn the_disk_has_what_the_log_has_whatever_is_broken() {
         let position = |number| Index::new(number).map(|index| Position { term: Term(2), index });

@@ -1,9 +1,15 @@
 //! Leader election, as described in sections 5.2 and 5.4.1 of the paper.
 //!
 //! Start at `on_election_timeout` for the candidate's side of an election, or at `on_request_vote`
-//! for the voter's side.
+//! for the voter's side. The thesis adds two features to the election in Figure 2.
 //!
-//! # Design
+//! # PreVote
+//!
+//! Before it starts a new term, a node asks the others whether they would vote for it (thesis,
+//! section 9.6). Otherwise, a partitioned node would keep incrementing its term, and would force a
+//! healthy leader to step down when the partition healed.
+//!
+//! # Leader stickiness
 //!
 //! After hearing from a leader, a node denies vote requests for the minimum election timeout
 //! (thesis, section 4.2.3). Leases depend on this waiting period, so it also covers some less
@@ -27,114 +33,88 @@ use crate::{
     StepDown, Term,
 };
 
-/// The state of a candidate.
+/// The state that only a candidate keeps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Candidate {
-    /// Whether it is in the PreVote phase (thesis, section 9.6).
-    pre_vote: bool,
-    /// Whether the leader has asked it to start an election (thesis, section 3.10).
-    transfer: bool,
+    is_pre_vote: bool,
+    /// Whether the leader asked for this election (thesis, section 3.10).
+    is_transfer: bool,
+    /// The nodes that have granted a vote, or a pre-vote during the PreVote phase.
     votes: SortedSet<NodeId>,
 }
 
 impl Candidate {
-    /// Whether it is in the PreVote phase, and has not begun a new term.
+    /// Whether the candidate is still collecting pre-votes, and so hasn't started a new term yet
+    /// (thesis, section 9.6).
     pub fn is_pre_vote(&self) -> bool {
-        self.pre_vote
+        self.is_pre_vote
     }
 }
 
-/// The request that a node may refuse because it still has a leader.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ElectionRequest {
-    /// To take a higher term over.
-    HigherTerm,
-    /// To say whether it would vote in the next term.
-    PreVote,
-    /// For its vote in the term that it is in.
-    Vote,
+/// Why a node is starting an election.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ElectionCause {
+    /// Its election timer expired.
+    Timeout,
+    /// The leader is transferring leadership to it (thesis, section 3.10).
+    Transfer,
 }
 
+#[derive(Clone, Copy)]
+pub(super) struct RequestVoteArgs {
+    /// The candidate's last entry, which Figure 2 calls `lastLogIndex` and `lastLogTerm`.
+    pub(super) last_log: Option<Position>,
+    /// Whether the leader asked for this election.
+    pub(super) is_transfer: bool,
+}
+
+/// The candidate's side of an election.
 impl Node {
-    /// Whether this node may start an election. Voters may; learners and nodes without a
-    /// configuration may not.
+    /// Whether this node may start an election. Learners and nodes that haven't joined yet may not.
     pub(super) fn may_start_election(&self) -> bool {
+        // This rule isn't part of Raft. It shows what goes wrong with a fixed leader.
         if self.obeys(Rule::FirstNodeLeads) {
             return self.config().voters().first() == Some(&self.id);
         }
         self.counts_as_voter()
     }
 
-    /// Leader stickiness: the reason to refuse `asked`, if this node has heard (or may have heard)
-    /// from a leader within the minimum election timeout (thesis, section 4.2.3). Leases rely on
-    /// this (section 6.4.1).
-    pub(super) fn stickiness_refusal(
-        &self,
-        now: Time,
-        asked: ElectionRequest,
-    ) -> Option<RefusedVote> {
-        let in_force = self.obeys(Rule::LeaderStickiness);
-        let heard_lately = now < self.sticky_until;
-        let (stays, why) = match (asked, self.leader()) {
-            // The leader of the previous term may still hold a lease.
-            (ElectionRequest::Vote, _) => (in_force && heard_lately, RefusedVote::HeardLately),
-            (ElectionRequest::PreVote, Some(leader)) => {
-                // PreVote demands this by itself: a server that hears a leader needs no election
-                // (section 9.6).
-                (heard_lately || leader == self.id, RefusedVote::HasLeader(leader))
-            }
-            (ElectionRequest::HigherTerm, Some(leader)) if leader == self.id => {
-                let timeout = self.settings.election_timeout_min;
-                (in_force && self.hears_quorum(now, timeout), RefusedVote::HasLeader(leader))
-            }
-            (ElectionRequest::HigherTerm, Some(leader)) => {
-                (in_force && heard_lately, RefusedVote::HasLeader(leader))
-            }
-            (_, None) => (in_force && heard_lately, RefusedVote::JustStarted),
-        };
-        stays.then_some(why)
+    /// Tries to become the leader, either because no leader has been in touch or because the last
+    /// election had no winner (Figure 2, rules for followers and candidates).
+    pub(super) fn on_election_timeout(&mut self, now: Time, effects: &mut Effects) {
+        if self.uses_pre_vote() {
+            self.start_pre_vote(now, effects);
+        } else {
+            self.start_election(now, ElectionCause::Timeout, effects);
+        }
     }
 
-    /// Starts a PreVote round, or an election at once if the rules skip PreVote.
-    pub(super) fn on_election_timeout(&mut self, now: Time, effects: &mut Effects) {
-        if !self.obeys(Rule::PreVote) || self.obeys(Rule::FirstNodeLeads) {
-            self.start_election(now, false, effects);
-            return;
-        }
-        let waited = now.since(self.election.set_at);
-        let term = self.current_term.next();
-        effects.notes.push(Note::AskedForPreVotes { term, waited });
-        self.role = Role::Candidate(Candidate { pre_vote: true, ..Candidate::default() });
+    /// Whether a timeout leads to a PreVote round. A fixed leader needs no votes, so it skips that.
+    fn uses_pre_vote(&self) -> bool {
+        self.obeys(Rule::PreVote) && !self.obeys(Rule::FirstNodeLeads)
+    }
+
+    /// Asks the voters whether they would elect this node, without starting a new term. That way,
+    /// a node that can't win doesn't disrupt the cluster (thesis, section 9.6).
+    fn start_pre_vote(&mut self, now: Time, effects: &mut Effects) {
+        let waited = now.since(self.election_timer.started_at);
+        effects.notes.push(Note::AskedForPreVotes { term: self.current_term.next(), waited });
+
+        self.role = Role::Candidate(Candidate { is_pre_vote: true, ..Candidate::default() });
         self.reset_election_timer(now);
+
+        // No persistent state has changed, so these requests don't have to wait for the disk.
         let last = self.log.last();
         for voter in self.other_voters() {
             effects.messages.push(self.envelope(voter, Message::PreVote { last }));
         }
-        let grants = self.stickiness_refusal(now, ElectionRequest::PreVote).is_none();
-        self.on_pre_vote_response(now, self.id, grants, effects);
+
+        // Count our own pre-vote, unless we're still loyal to a recent leader.
+        let vote_granted = !self.is_sticky(now);
+        self.on_pre_vote_response(now, self.id, vote_granted, effects);
     }
 
-    /// Answers whether this server would vote for the candidate in the next term. The answer
-    /// changes nothing, and the election timer runs on.
-    pub(super) fn on_pre_vote(
-        &mut self,
-        now: Time,
-        candidate: NodeId,
-        term: Term,
-        last: Option<Position>,
-        effects: &mut Effects,
-    ) {
-        let old_term = RefusedVote::OldTerm { current_term: self.current_term };
-        let refused = (term < self.current_term)
-            .then_some(old_term)
-            .or_else(|| self.stickiness_refusal(now, ElectionRequest::PreVote))
-            .or_else(|| self.newer_log(last));
-        effects.notes.push(Note::AnsweredPreVote { candidate, term: term.next(), refused });
-        let response = Message::PreVoteResponse { vote_granted: refused.is_none() };
-        effects.messages.push(self.envelope(candidate, response));
-    }
-
-    /// Counts a pre-vote, and starts the election once a majority has granted one.
+    /// Counts a pre-vote, and starts the real election once a majority has granted one.
     pub(super) fn on_pre_vote_response(
         &mut self,
         now: Time,
@@ -143,108 +123,89 @@ impl Node {
         effects: &mut Effects,
     ) {
         let Role::Candidate(candidate) = &mut self.role else { return };
-        if !candidate.pre_vote || !vote_granted {
+        if !candidate.is_pre_vote || !vote_granted {
             return;
         }
+
         candidate.votes.insert(from);
-        if self.votes().is_some_and(Agreement::decides) {
-            self.start_election(now, false, effects);
+        let has_majority = self.count_votes().is_some_and(Agreement::decides);
+        if has_majority {
+            self.start_election(now, ElectionCause::Timeout, effects);
         }
     }
 
-    fn other_voters(&self) -> Vec<NodeId> {
-        self.config().all_voters().filter(|voter| *voter != self.id).collect()
-    }
+    /// Becomes a candidate in a new term and requests votes (Figure 2, rules for candidates).
+    pub(super) fn start_election(
+        &mut self,
+        now: Time,
+        cause: ElectionCause,
+        effects: &mut Effects,
+    ) {
+        let is_transfer = cause == ElectionCause::Transfer;
 
-    /// Figure 2, candidates: a new term, a vote for itself, a new timeout, and a request for votes,
-    /// which leaves when term and vote are on disk.
-    /// With `transfer` the leader has asked for it.
-    pub(super) fn start_election(&mut self, now: Time, transfer: bool, effects: &mut Effects) {
-        let waited = now.since(self.election.set_at);
+        // The event log shows how long the timer ran, but only if it led directly to this election.
+        let waited = if is_transfer || self.uses_pre_vote() {
+            None
+        } else {
+            Some(now.since(self.election_timer.started_at))
+        };
+
+        // Increment the term. Reusing one would let us vote in it twice, so it could end up with
+        // two leaders (section 5.2). Term 0 never has a leader, even if this rule is off.
         if self.obeys(Rule::TermGrows) || self.current_term == Term::default() {
             self.enter_term(self.current_term.next());
         }
-        self.disk.hard_state_changed();
+
+        // Vote for ourselves. `count_own_vote` counts this vote once it's on disk.
         self.voted_for = Some(self.id);
-        self.role = Role::Candidate(Candidate { transfer, ..Candidate::default() });
+        self.disk.term_or_vote_changed();
+        self.role = Role::Candidate(Candidate { is_transfer, ..Candidate::default() });
+
+        // If the vote is split, this timer starts the next election.
         self.reset_election_timer(now);
-        let asked = self.obeys(Rule::PreVote) && !self.obeys(Rule::FirstNodeLeads) || transfer;
-        let waited = (!asked).then_some(waited);
-        effects.notes.push(Note::StoodForElection { term: self.current_term, waited, transfer });
+
+        let term = self.current_term;
+        effects.notes.push(Note::StoodForElection { term, waited, transfer: is_transfer });
         if self.obeys(Rule::FirstNodeLeads) {
             self.become_leader(now, effects);
             return;
         }
+
+        // The requests wait for the disk, so that a crash can't make us forget this term and vote.
         let last = self.log.last();
         for voter in self.other_voters() {
-            self.disk.promise(self.envelope(voter, Message::RequestVote { last, transfer }));
+            let request = Message::RequestVote { last, transfer: is_transfer };
+            self.disk.send_when_durable(self.envelope(voter, request));
         }
     }
 
-    /// Figure 2, RequestVote RPC: the receiver's part.
-    pub(super) fn on_request_vote(
-        &mut self,
-        now: Time,
-        candidate: NodeId,
-        term: Term,
-        (last, transfer): (Option<Position>, bool),
-        effects: &mut Effects,
-    ) {
-        // Leader stickiness doesn't apply to a candidate that already has this vote, or to a
-        // leadership transfer.
-        let waits = !transfer && self.voted_for != Some(candidate);
-        let refused = self
-            .reason_to_refuse(candidate, term, last)
-            .or_else(|| self.stickiness_refusal(now, ElectionRequest::Vote).filter(|_| waits));
-        if let Some(why) = refused {
-            effects.notes.push(Note::RefusedVote { candidate, term, why });
-            let response = Message::RequestVoteResponse { vote_granted: false };
-            effects.messages.push(self.envelope(candidate, response));
+    /// All voters except this node, including the outgoing voters of a joint configuration.
+    fn other_voters(&self) -> Vec<NodeId> {
+        self.config().all_voters().filter(|voter| *voter != self.id).collect()
+    }
+
+    /// Counts a candidate's vote for itself, under the same conditions as any other node's vote.
+    pub(super) fn count_own_vote(&mut self, now: Time, effects: &mut Effects) {
+        let Role::Candidate(candidate) = &self.role else { return };
+
+        // The previous leader may still hold a lease, unless it asked for this election.
+        if self.is_sticky(now) && !candidate.is_transfer {
             return;
         }
-        if self.voted_for.is_none() {
-            self.voted_for = Some(candidate);
-            self.disk.hard_state_changed();
+
+        // If a crash erased the vote, we could vote for another candidate in the same term.
+        if self.obeys(Rule::VoteOnDisk) && self.awaits_disk() {
+            return;
         }
-        self.reset_election_timer(now);
-        let newer = self.log.last().filter(|own| last < Some(*own));
-        effects.notes.push(Note::Voted { candidate, term, last, newer });
-        let response = Message::RequestVoteResponse { vote_granted: true };
-        let response = self.envelope(candidate, response);
-        if self.obeys(Rule::VoteOnDisk) {
-            self.disk.promise(response);
-        } else {
-            effects.messages.push(response);
-        }
+
+        let vote_granted = true;
+        self.on_vote_response(now, self.id, vote_granted, effects);
     }
 
-    fn reason_to_refuse(
-        &self,
-        candidate: NodeId,
-        term: Term,
-        last: Option<Position>,
-    ) -> Option<RefusedVote> {
-        if term < self.current_term {
-            return Some(RefusedVote::OldTerm { current_term: self.current_term });
-        }
-        if let Some(other) = self.voted_for.filter(|voted_for| *voted_for != candidate) {
-            return Some(RefusedVote::VotedFor(other));
-        }
-        self.newer_log(last)
-    }
-
-    /// Section 5.4.1: the order of positions is "at least as up-to-date".
-    fn newer_log(&self, last: Option<Position>) -> Option<RefusedVote> {
-        match self.log.last() {
-            Some(own) if last < Some(own) && self.obeys(Rule::ElectionRestriction) => {
-                Some(RefusedVote::LogIsNewer { own, candidates: last })
-            }
-            _ => None,
-        }
-    }
-
-    /// A vote of the current term came in, its own included.
-    pub(super) fn on_vote(
+    /// Counts a vote from the current term, and becomes the leader once a majority has granted one
+    /// (Figure 2, rules for candidates). Any two majorities overlap and each node votes only once,
+    /// so a term can't have two winners (section 5.2).
+    pub(super) fn on_vote_response(
         &mut self,
         now: Time,
         from: NodeId,
@@ -252,75 +213,257 @@ impl Node {
         effects: &mut Effects,
     ) {
         let Role::Candidate(candidate) = &mut self.role else { return };
-        if candidate.pre_vote || !vote_granted || !candidate.votes.insert(from) {
+        if !vote_granted {
             return;
         }
-        let Some(votes) = self.votes() else { return };
+        // A late vote from our previous election must not be mixed in with pre-votes.
+        if candidate.is_pre_vote {
+            return;
+        }
+        let is_new_vote = candidate.votes.insert(from);
+        if !is_new_vote {
+            return;
+        }
+
+        let Some(votes) = self.count_votes() else { return };
         effects.notes.push(Note::CountedVote { from, votes });
-        if votes.decides() {
+
+        let has_majority = votes.decides();
+        if has_majority {
             self.become_leader(now, effects);
         }
     }
 
-    /// The votes that a candidate has and needs. In a joint configuration, those of the half that
-    /// lacks the most.
-    pub fn tally(&self) -> Option<(usize, usize)> {
-        let half = self.votes()?.half_that_lacks_most();
-        Some((half.agree, half.needed))
+    /// Takes over as the leader, and contacts the followers right away so that they don't start
+    /// another election (Figure 2, rules for leaders).
+    fn become_leader(&mut self, now: Time, effects: &mut Effects) {
+        if let Some(votes) = self.count_votes() {
+            effects.notes.push(Note::BecameLeader { term: self.current_term, votes });
+        }
+
+        // Assume that every follower's log matches ours until it tells us otherwise (section 5.3).
+        let next_index = Index::after(self.log.last_index());
+        let heartbeat_due = now + self.settings.heartbeat_interval;
+        let mut leader = Leader::new(now, heartbeat_due);
+        leader.track_members(now, self.id, self.config(), next_index);
+        self.role = Role::Leader(leader);
+
+        // We can't commit older entries or serve reads until we commit an entry from our own term.
+        // Without a no-op entry, that would have to wait for a client's next write (section 8).
+        if self.obeys(Rule::NoOp) {
+            let result = self.propose(now, Payload::Noop, effects);
+            assert!(result.is_ok(), "a leader must accept its own no-op");
+        } else {
+            self.heartbeat(now, effects);
+        }
     }
 
-    /// A candidate's votes. Only voters count, so a candidate that is being removed doesn't count
-    /// its own.
-    fn votes(&self) -> Option<Agreement> {
+    /// Returns how many votes a candidate has and how many it needs, or `None` in other roles. A
+    /// joint configuration has two sets of voters, so this reports the one that's further behind.
+    pub fn tally(&self) -> Option<(usize, usize)> {
+        let count = self.count_votes()?.half_that_lacks_most();
+        Some((count.agree, count.needed))
+    }
+
+    /// Counts a candidate's votes, or returns `None` in other roles. Only current voters count, so
+    /// a candidate that's being removed doesn't count its own vote (thesis, section 4.2.2).
+    fn count_votes(&self) -> Option<Agreement> {
         let Role::Candidate(candidate) = &self.role else { return None };
         Some(self.agreement_of(|voter| candidate.votes.contains(&voter)))
     }
 
-    /// How many voters of the configuration in force would agree, if those for which `agrees` holds
-    /// do.
+    /// Counts the current voters for which `agrees` returns true, along with how many are needed
+    /// for a quorum.
     pub fn agreement_of(&self, agrees: impl FnMut(NodeId) -> bool) -> Agreement {
         Agreement::count(self.config(), self.settings.rules, agrees)
     }
+}
 
-    /// A candidate's own vote counts when it is on disk.
-    pub(super) fn count_own_vote(&mut self, now: Time, effects: &mut Effects) {
-        let Role::Candidate(Candidate { transfer, .. }) = self.role else { return };
-        // Leader stickiness applies to the candidate's own vote too.
-        let free = transfer || self.stickiness_refusal(now, ElectionRequest::Vote).is_none();
-        if free && (!self.awaits_disk() || !self.obeys(Rule::VoteOnDisk)) {
-            self.on_vote(now, self.id, true, effects);
+/// The voter's side of an election.
+impl Node {
+    /// Grants or denies a vote (Figure 2, RequestVote RPC).
+    pub(super) fn on_request_vote(
+        &mut self,
+        now: Time,
+        candidate: NodeId,
+        term: Term,
+        request: RequestVoteArgs,
+        effects: &mut Effects,
+    ) {
+        if let Err(why) = self.check_vote_request(now, candidate, term, request) {
+            effects.notes.push(Note::RefusedVote { candidate, term, why });
+            let response = Message::RequestVoteResponse { vote_granted: false };
+            effects.messages.push(self.envelope(candidate, response));
+            return;
+        }
+
+        // If this is a duplicate request, the vote is already recorded.
+        if self.voted_for.is_none() {
+            self.voted_for = Some(candidate);
+            self.disk.term_or_vote_changed();
+        }
+
+        // Give the candidate time to win before we compete with it (Figure 2, rules for followers).
+        self.reset_election_timer(now);
+
+        // With the election restriction off, our log may be newer. The event log points that out.
+        let newer = self.last_entry_if_newer_than(request.last_log);
+        effects.notes.push(Note::Voted { candidate, term, last: request.last_log, newer });
+
+        // Hold the response until the vote is on disk. Otherwise, we could crash, forget the vote,
+        // and help elect a second leader in the same term.
+        let response = Message::RequestVoteResponse { vote_granted: true };
+        let response = self.envelope(candidate, response);
+        if self.obeys(Rule::VoteOnDisk) {
+            self.disk.send_when_durable(response);
+        } else {
+            effects.messages.push(response);
         }
     }
 
-    /// Figure 2, candidates: an AppendEntries from the leader of this term ends the candidacy. A
-    /// higher term has already done so.
-    pub(super) fn recognise_leader(&mut self, now: Time, leader: NodeId, effects: &mut Effects) {
-        assert!(
-            !self.is_leader() || !self.can_assert(Invariant::OneLeader),
-            "{} and {leader} lead the same term",
-            self.id
-        );
-        if !matches!(self.role, Role::Follower { leader: Some(known) } if known == leader) {
-            self.become_follower(Some(leader), StepDown::LeaderExists(leader), effects);
-            self.role = Role::Follower { leader: Some(leader) };
+    /// Checks whether `candidate` may have our vote, following the numbered steps for the receiver
+    /// of RequestVote in Figure 2.
+    fn check_vote_request(
+        &self,
+        now: Time,
+        candidate: NodeId,
+        term: Term,
+        request: RequestVoteArgs,
+    ) -> Result<(), RefusedVote> {
+        // Step 1: Deny a candidate from an earlier term (section 5.1).
+        if term < self.current_term {
+            return Err(RefusedVote::OldTerm { current_term: self.current_term });
         }
+
+        // Step 2: Vote for only one candidate per term, or two could win (section 5.2), and only
+        // for one whose log is up to date.
+        if let Some(voted_for) = self.voted_for
+            && voted_for != candidate
+        {
+            return Err(RefusedVote::VotedFor(voted_for));
+        }
+        self.check_log_is_up_to_date(request.last_log)?;
+
+        // The previous leader may still hold a lease (thesis, sections 4.2.3 and 6.4.1). That's no
+        // concern if it asked for this election, or if we're only repeating a vote.
+        let is_repeat = self.voted_for == Some(candidate);
+        if self.is_sticky(now) && !request.is_transfer && !is_repeat {
+            return Err(RefusedVote::HeardLately);
+        }
+        Ok(())
+    }
+
+    /// Enforces the election restriction: a candidate's log must be at least as up to date as ours
+    /// (section 5.4.1). Otherwise, a node that's missing committed entries could become the leader
+    /// and overwrite them.
+    fn check_log_is_up_to_date(&self, candidate_last: Option<Position>) -> Result<(), RefusedVote> {
+        if self.obeys(Rule::ElectionRestriction)
+            && let Some(own_last) = self.last_entry_if_newer_than(candidate_last)
+        {
+            return Err(RefusedVote::LogIsNewer { own: own_last, candidates: candidate_last });
+        }
+        Ok(())
+    }
+
+    /// Returns our last entry if our log is more up to date than one that ends at `other_last`.
+    /// Positions compare by term and then by index, just as section 5.4.1 requires.
+    fn last_entry_if_newer_than(&self, other_last: Option<Position>) -> Option<Position> {
+        let own_last = self.log.last();
+        if own_last > other_last { own_last } else { None }
+    }
+
+    /// Tells a candidate whether we would vote for it in the next term (thesis, section 9.6).
+    /// Unlike a real vote, this promises nothing, so we don't record it or reset our timer.
+    pub(super) fn on_pre_vote(
+        &mut self,
+        now: Time,
+        candidate: NodeId,
+        term: Term,
+        last_log: Option<Position>,
+        effects: &mut Effects,
+    ) {
+        let refused = self.check_pre_vote_request(now, term, last_log).err();
+        effects.notes.push(Note::AnsweredPreVote { candidate, term: term.next(), refused });
+
+        let response = Message::PreVoteResponse { vote_granted: refused.is_none() };
+        effects.messages.push(self.envelope(candidate, response));
+    }
+
+    /// Checks whether a candidate may have our pre-vote (thesis, section 9.6). `voted_for` doesn't
+    /// matter here, because the candidate is asking about the next term.
+    fn check_pre_vote_request(
+        &self,
+        now: Time,
+        term: Term,
+        last_log: Option<Position>,
+    ) -> Result<(), RefusedVote> {
+        if term < self.current_term {
+            return Err(RefusedVote::OldTerm { current_term: self.current_term });
+        }
+
+        match self.leader() {
+            // An active leader doesn't need replacing. This check is part of PreVote itself, so it
+            // applies even if leader stickiness is off.
+            Some(leader) if leader == self.id || now < self.sticky_until => {
+                Err(RefusedVote::HasLeader(leader))
+            }
+            // We may have heard from a leader just before a restart.
+            None if self.is_sticky(now) => Err(RefusedVote::JustStarted),
+            _ => self.check_log_is_up_to_date(last_log),
+        }
+    }
+
+    /// Follows `leader`, which has just contacted us in the current term. A candidate gives up its
+    /// election, since the term already has a winner (Figure 2, rules for candidates).
+    pub(super) fn recognize_leader(&mut self, now: Time, leader: NodeId, effects: &mut Effects) {
+        if self.is_leader() {
+            // A term can have two leaders only if one of Raft's assumptions was broken.
+            assert!(
+                !self.can_assert(Invariant::OneLeader),
+                "{} and {leader} lead the same term",
+                self.id
+            );
+        }
+
+        let is_already_following =
+            matches!(self.role, Role::Follower { leader: Some(known) } if known == leader);
+        if !is_already_following {
+            self.become_follower(Some(leader), StepDown::LeaderExists(leader), effects);
+        }
+
+        // The leader is alive, so hold off on voting for others or starting our own election.
         self.sticky_until = now + self.settings.election_timeout_min;
         self.reset_election_timer(now);
     }
 
-    fn become_leader(&mut self, now: Time, effects: &mut Effects) {
-        let term = self.current_term;
-        effects.notes.extend(self.votes().map(|votes| Note::BecameLeader { term, votes }));
-        let mut leader = Leader::new(now, now + self.settings.heartbeat_interval);
-        let next_index = Index::after(self.log.last_index());
-        leader.track_members(now, self.id, self.config(), next_index);
-        self.role = Role::Leader(leader);
-        // Section 8: a no-op entry commits the entries left over from earlier terms.
-        if self.obeys(Rule::NoOp) {
-            let proposed = self.propose(now, Payload::Noop, effects);
-            assert!(proposed.is_ok(), "a leader must accept its own no-op");
+    /// Whether leader stickiness keeps this node from voting, because it has heard from a leader
+    /// within the minimum election timeout, or may have before a restart (thesis, section 4.2.3).
+    /// Voting sooner could elect a new leader while the old one is serving reads from its lease.
+    fn is_sticky(&self, now: Time) -> bool {
+        self.obeys(Rule::LeaderStickiness) && now < self.sticky_until
+    }
+
+    /// Returns a reason not to adopt a candidate's higher term if the current leader may still be
+    /// active (thesis, section 4.2.3).
+    pub(super) fn reason_to_keep_term(&self, now: Time) -> Option<RefusedVote> {
+        if !self.obeys(Rule::LeaderStickiness) {
+            return None;
+        }
+
+        // A leader receives no heartbeats, so it goes by its followers' responses instead.
+        let leader = self.leader();
+        let is_leader_active = if leader == Some(self.id) {
+            self.has_recent_quorum(now, self.settings.election_timeout_min)
         } else {
-            self.heartbeat(now, effects);
+            now < self.sticky_until
+        };
+        if !is_leader_active {
+            return None;
+        }
+
+        match leader {
+            Some(leader) => Some(RefusedVote::HasLeader(leader)),
+            None => Some(RefusedVote::JustStarted),
         }
     }
 }

@@ -1,4 +1,9 @@
-//! The state of a leader: Figure 2's volatile state on leaders, and the additions of the thesis.
+//! The state that only a leader keeps: `next_index` and `match_index` from Figure 2, plus what it
+//! needs for reads, snapshots, membership changes, and leadership transfers.
+//!
+//! A leader numbers its *rounds* of heartbeats. Each request carries the current round's number,
+//! and the response echoes it. Once a majority has acknowledged a round, the leader knows that it
+//! hadn't been replaced when that round started. Reads depend on this (thesis, section 6.4).
 
 use std::collections::VecDeque;
 
@@ -6,202 +11,234 @@ use kvorum_determinism::time::{Duration, Time};
 
 use super::reads::PendingRead;
 use super::transfer::Transfer;
-use crate::{ByNode, Change, Config, Index, NodeId, Position, ReadId, Snapshot};
+use crate::{ByNode, Change, Config, Index, NodeId, Position, Snapshot};
 
-/// Figure 2's volatile state on leaders.
+/// How many earlier rounds a leader remembers. A response to an older one can't extend the lease.
+const MAX_EARLIER_ROUNDS: usize = 64;
+
+/// A leader's volatile state, which is reinitialized after each election (Figure 2).
 #[derive(Clone, Debug)]
 pub struct Leader {
     pub(super) followers: ByNode<Progress>,
     pub(super) heartbeat_due: Time,
-    /// The number of the last round of AppendEntries, for reads (thesis, section 6.4).
+    /// The number of the current heartbeat round.
     pub(super) round: u64,
-    /// When that round began.
-    pub(super) round_began: Time,
-    /// Earlier rounds that may still be answered, and when they began.
-    pub(super) earlier_rounds: VecDeque<(u64, Time)>,
-    pub(super) reads: VecDeque<PendingRead>,
+    pub(super) round_started_at: Time,
+    /// The rounds before the current one, oldest first. Responses to them may still arrive.
+    earlier_rounds: VecDeque<EarlierRound>,
+    pub(super) pending_reads: VecDeque<PendingRead>,
     pub(super) transfer: Option<Transfer>,
-    /// Unfinished membership changes, in order of arrival.
-    pub(super) goals: Vec<Change>,
-    /// Set once the leader has sent TimeoutNow in this term, after which it can't rely on a lease.
-    pub(super) lease_is_void: bool,
-    /// A cache; `None` when its inputs have changed and it must be recomputed.
-    pub(super) answered: Option<QuorumAck>,
+    /// Unfinished membership changes, in the order they arrived.
+    pub(super) pending_changes: Vec<Change>,
+    /// Whether the leader has sent TimeoutNow in this term. If so, it can't rely on a lease.
+    pub(super) has_sent_timeout_now: bool,
+    /// A cache. Set it to `None` when its inputs change, and `refresh_quorum_ack` will refill it.
+    pub(super) quorum_ack: Option<QuorumAck>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct EarlierRound {
+    number: u64,
+    started_at: Time,
 }
 
 /// The latest heartbeat round that a majority, including the leader, has acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct QuorumAck {
-    /// The round's number.
     pub(super) round: Option<u64>,
-    /// The round's start time, from which the lease runs (thesis, section 6.4.1).
-    pub(super) sent_at: Option<Time>,
+    /// When the round started. The lease is measured from this time (thesis, section 6.4.1).
+    pub(super) started_at: Option<Time>,
 }
 
 impl Leader {
-    /// The replication progress of each other member.
-    pub fn followers(&self) -> &ByNode<Progress> {
-        &self.followers
-    }
-
-    /// The state at the start of a term, before anything is sent.
+    /// The state at the start of a term, before any followers are tracked or messages are sent.
     pub(super) fn new(now: Time, heartbeat_due: Time) -> Self {
         Self {
             followers: ByNode::new(),
             heartbeat_due,
             round: 0,
-            round_began: now,
+            round_started_at: now,
             earlier_rounds: VecDeque::new(),
-            reads: VecDeque::new(),
+            pending_reads: VecDeque::new(),
             transfer: None,
-            goals: Vec::new(),
-            lease_is_void: false,
-            answered: None,
+            pending_changes: Vec::new(),
+            has_sent_timeout_now: false,
+            quorum_ack: None,
         }
     }
 
-    pub(super) fn into_reads(self) -> impl Iterator<Item = ReadId> {
-        self.reads.into_iter().map(|read| read.id)
+    /// The replication progress of every other member, including learners.
+    pub fn followers(&self) -> &ByNode<Progress> {
+        &self.followers
+    }
+
+    /// Updates `followers` to match `config`, dropping former members and adding new ones. Nothing
+    /// is known about a new member's log, so the leader starts by probing it at `next_index`.
+    pub(super) fn track_members(
+        &mut self,
+        now: Time,
+        leader_id: NodeId,
+        config: &Config,
+        next_index: Index,
+    ) {
+        self.followers.retain(|follower, _| config.contains(*follower));
+        for member in config.members().filter(|member| *member != leader_id) {
+            self.followers.or_insert_with(member, || Progress::new(now, next_index));
+        }
+
+        // A different set of voters has a different majority.
+        self.quorum_ack = None;
+    }
+
+    /// Starts a new heartbeat round. If a majority acknowledges it, that proves this node was still
+    /// the leader at `now`.
+    pub(super) fn begin_round(&mut self, now: Time) {
+        // Remember when the previous round started, since responses to it may still arrive.
+        let previous = EarlierRound { number: self.round, started_at: self.round_started_at };
+        self.earlier_rounds.push_back(previous);
+        if self.earlier_rounds.len() > MAX_EARLIER_ROUNDS {
+            self.earlier_rounds.pop_front();
+        }
+
+        self.round += 1;
+        self.round_started_at = now;
+        self.quorum_ack = None;
+    }
+
+    /// When `round` started, or `None` if it's too old to be remembered.
+    fn start_of_round(&self, round: u64) -> Option<Time> {
+        if round == self.round {
+            return Some(self.round_started_at);
+        }
+
+        // Round numbers are consecutive, so there's no need to search.
+        let oldest = self.earlier_rounds.front()?;
+        let offset = usize::try_from(round.checked_sub(oldest.number)?).ok()?;
+        self.earlier_rounds.get(offset).map(|earlier| earlier.started_at)
+    }
+
+    /// Records that a follower has acknowledged `round`, which must already have started.
+    pub(super) fn record_response(&mut self, now: Time, from: NodeId, round: u64) {
+        let round_start = self.start_of_round(round);
+        let Some(progress) = self.followers.get_mut(&from) else { return };
+        progress.last_response_at = now;
+
+        // Responses can be duplicated or reordered, so only ever move forward.
+        if round <= progress.acked_round && round_start <= progress.acked_round_start {
+            return;
+        }
+        progress.acked_round = progress.acked_round.max(round);
+        progress.acked_round_start = progress.acked_round_start.max(round_start);
+
+        // The cached result can change only if this follower is now ahead of the majority.
+        if let Some(quorum) = self.quorum_ack
+            && (Some(progress.acked_round) > quorum.round
+                || progress.acked_round_start > quorum.started_at)
+        {
+            self.quorum_ack = None;
+        }
     }
 }
 
 /// The leader's record of one follower's replication progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// The next entry to send.
+    /// The index of the next entry to send.
     pub next_index: Index,
-    /// The last entry known to be on the follower's disk.
+    /// The index of the last entry that's known to be on the follower's disk.
     pub match_index: Option<Index>,
-    /// The last round it has answered.
-    pub(super) round: u64,
-    /// When it was last heard of in this term.
-    pub(super) heard_at: Time,
-    /// When the latest round began that it has answered (thesis, section 6.4.1).
-    pub(super) answered_sent_at: Option<Time>,
+    /// The latest heartbeat round that the follower has acknowledged.
+    pub(super) acked_round: u64,
+    /// When the follower last responded or, if it hasn't yet, when the leader started tracking it.
+    last_response_at: Time,
+    /// When `acked_round` started, for computing the lease (thesis, section 6.4.1).
+    pub(super) acked_round_start: Option<Time>,
     pub(super) state: ProgressState,
-    /// Set from the start of a snapshot transfer until the follower has all committed entries.
-    /// Meanwhile the log retains the entries that it needs, as long as it responds or is known to
-    /// be slow.
-    pub(super) catches_up: bool,
-    /// Set while the follower catches up, once it has installed a snapshot only after the log
-    /// compacted the following entries. Its silence then suggests a slow disk, not a crash.
+    /// True from the start of a snapshot transfer until the follower has all committed entries.
+    /// During that time, the log retains the entries that the follower needs, as long as it keeps
+    /// responding or is known to be slow.
+    pub(super) is_catching_up: bool,
+    /// True if, while catching up, the follower took so long to install a snapshot that the next
+    /// entries had already been compacted. Its silence then suggests a slow disk, not a crash.
     pub(super) is_slow: bool,
 }
 
+/// How the leader is currently replicating to a follower.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ProgressState {
+    /// The leader is searching for the point where the logs match, one request at a time. `waiting`
+    /// is true while a request is outstanding.
+    Probe { waiting: bool },
+    /// The leader is sending entries without waiting for responses.
+    Pipeline,
+    /// The leader is sending this snapshot, and will finish even if it takes a newer one. The
+    /// follower has received `offset` bytes, and `waiting` is true while a chunk is outstanding.
+    Snapshot { snapshot: Snapshot, offset: u64, waiting: bool },
+}
+
 impl Progress {
+    /// The progress of a follower whose log is still unknown.
+    fn new(now: Time, next_index: Index) -> Self {
+        Self {
+            next_index,
+            match_index: None,
+            acked_round: 0,
+            // Allow a full timeout for the first response, or a new leader could step down early.
+            last_response_at: now,
+            acked_round_start: None,
+            state: ProgressState::Probe { waiting: false },
+            is_catching_up: false,
+            is_slow: false,
+        }
+    }
+
     pub fn state(&self) -> &ProgressState {
         &self.state
     }
 
-    /// Whether it has answered within this span.
-    pub(super) fn is_heard(&self, now: Time, timeout: Duration) -> bool {
-        now.since(self.heard_at) <= timeout
+    pub(super) fn has_responded_within(&self, now: Time, timeout: Duration) -> bool {
+        now.since(self.last_response_at) <= timeout
     }
 
-    /// The last entry of the snapshot in transfer, if any.
-    pub(super) fn sending(&self) -> Option<Position> {
+    /// The last entry covered by the snapshot that's being sent to this follower, if there is one.
+    pub(super) fn pending_snapshot(&self) -> Option<Position> {
         match &self.state {
             ProgressState::Snapshot { snapshot, .. } => Some(snapshot.about.last),
             ProgressState::Probe { .. } | ProgressState::Pipeline => None,
         }
     }
 
-    /// The follower's last entry, counting a snapshot in transfer.
-    pub(super) fn reaches(&self) -> Option<Index> {
-        self.match_index.max(self.sending().map(|last| last.index))
+    /// What `match_index` will be once the follower has installed any pending snapshot.
+    pub(super) fn expected_match_index(&self) -> Option<Index> {
+        let snapshot_index = self.pending_snapshot().map(|last| last.index);
+        self.match_index.max(snapshot_index)
     }
 
-    /// Records that the follower's durable log matches up to `match_index`. Returns whether that is
-    /// progress.
+    /// Records that the follower's durable log matches the leader's up to `match_index` (Figure 2,
+    /// rules for leaders). Returns whether that's further than was known before.
     pub(super) fn record_match(
         &mut self,
         match_index: Option<Index>,
         commit_index: Option<Index>,
     ) -> bool {
-        let grew = match_index > self.match_index;
+        // A delayed response must not move either index backward.
+        let has_advanced = match_index > self.match_index;
         self.match_index = self.match_index.max(match_index);
         self.next_index = self.next_index.max(Index::after(self.match_index));
-        if self.match_index >= self.reaches() {
+
+        // We know where the logs match, so start pipelining unless a snapshot is still needed.
+        if self.match_index >= self.expected_match_index() {
             self.state = ProgressState::Pipeline;
         }
-        self.catches_up &= self.match_index < commit_index;
-        self.is_slow &= self.catches_up;
-        grew
-    }
-}
 
-/// How the leader sends to a follower.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ProgressState {
-    /// Looks for the place where the logs agree; `waiting` for the answer to the last attempt.
-    Probe { waiting: bool },
-    /// Sends entries without waiting for responses.
-    Pipeline,
-    /// Sends this snapshot, even if a newer one exists. `offset` bytes have arrived; `waiting` for
-    /// the response to the next chunk.
-    Snapshot { snapshot: Snapshot, offset: u64, waiting: bool },
-}
-
-impl Leader {
-    /// Begins a round of AppendEntries. A majority of responses to it proves that this node was
-    /// still leader at `now`.
-    pub(super) fn begin_round(&mut self, now: Time) {
-        const MAX_EARLIER_ROUNDS: usize = 64;
-        self.earlier_rounds.push_back((self.round, self.round_began));
-        if self.earlier_rounds.len() > MAX_EARLIER_ROUNDS {
-            self.earlier_rounds.pop_front();
+        // Once the follower has every committed entry, stop retaining entries for it.
+        if self.match_index >= commit_index {
+            self.is_catching_up = false;
         }
-        self.round += 1;
-        self.round_began = now;
-        self.answered = None;
-    }
-
-    /// Records a follower's response to `round`, which must have begun.
-    pub(super) fn record_response(&mut self, now: Time, from: NodeId, round: u64) {
-        let began = if round == self.round {
-            Some(self.round_began)
-        } else {
-            // Round numbers are consecutive.
-            let first = self.earlier_rounds.front().map_or(0, |(number, _)| *number);
-            let place = round.checked_sub(first).and_then(|place| usize::try_from(place).ok());
-            place.and_then(|place| self.earlier_rounds.get(place)).map(|(_, began)| *began)
-        };
-        if let Some(progress) = self.followers.get_mut(&from) {
-            progress.heard_at = now;
-            if round > progress.round || began > progress.answered_sent_at {
-                progress.round = progress.round.max(round);
-                progress.answered_sent_at = progress.answered_sent_at.max(began);
-                // The cache stays valid if a majority had already acknowledged this round.
-                self.answered = self.answered.filter(|known| {
-                    Some(progress.round) <= known.round
-                        && progress.answered_sent_at <= known.sent_at
-                });
-            }
+        if !self.is_catching_up {
+            self.is_slow = false;
         }
-    }
-
-    /// Keeps the progress of exactly the other members; new ones begin at `next_index`.
-    pub(super) fn track_members(
-        &mut self,
-        now: Time,
-        own: NodeId,
-        config: &Config,
-        next_index: Index,
-    ) {
-        self.answered = None;
-        self.followers.retain(|follower, _| config.contains(*follower));
-        for member in config.members().filter(|member| *member != own) {
-            self.followers.or_insert_with(member, || Progress {
-                next_index,
-                match_index: None,
-                round: 0,
-                heard_at: now,
-                answered_sent_at: None,
-                state: ProgressState::Probe { waiting: false },
-                catches_up: false,
-                is_slow: false,
-            });
-        }
+        has_advanced
     }
 }
 
@@ -218,7 +255,7 @@ mod tests {
         let answered = |leader: &Leader, round| {
             let mut leader = leader.clone();
             leader.record_response(at(999), follower, round);
-            leader.followers[&follower].answered_sent_at
+            leader.followers[&follower].acked_round_start
         };
         for round in 1..=64 {
             leader.begin_round(at(round));

@@ -1,106 +1,161 @@
 //! Membership changes (paper, section 6; thesis, chapter 4).
 //!
-//! A new node is a learner until it has caught up: it receives the log but doesn't vote. A change
-//! of one voter takes a single entry, because the majorities of the two configurations always
-//! intersect (thesis 4.1). A larger change goes through a joint configuration, in which both the
-//! old and the new majority must agree (thesis 4.3); once that is committed, the leader proposes
-//! the new one. Either way, a configuration takes effect as soon as it is in the log. The next
-//! change must wait until the previous one is committed and, by Ongaro's correction of 2015, until
-//! the leader has committed an entry of its own term.
+//! Nodes can't all switch to a new configuration at the same moment, so the danger is that the old
+//! and new voters form separate majorities and elect two leaders. Adding or removing one voter is
+//! safe in a single entry, because the two majorities always overlap (thesis, section 4.1). A
+//! larger change goes through a *joint* configuration, in which every decision needs a majority of
+//! both the old and the new voters (thesis, section 4.3). Once that's committed, the leader
+//! proposes the new configuration.
+//!
+//! Either way, a configuration takes effect as soon as it's in the log. The next change must wait
+//! until the previous one is committed and, following Ongaro's 2015 correction to the thesis, until
+//! the leader has committed an entry from its own term.
+//!
+//! A new node starts as a *learner*, which receives the log but doesn't vote, and is promoted once
+//! it has caught up (thesis, section 4.2.1).
 //!
 //! # Design
 //!
-//! The first configuration comes from a node's configuration file and is no log entry, as in the
-//! paper. A node that joins later starts without a configuration, and stays silent until a log
-//! names the members.
+//! As in the paper, the first configuration is given to each node at startup and isn't a log entry.
+//! A node that joins later starts with no configuration, and doesn't start elections until its log
+//! makes it a voter.
 //!
-//! Changes of one voter and larger changes use different methods, as in etcd, so that each method
-//! has its own rules that can be switched off. The leader continues a change of several steps by
-//! itself, and the client gets its answer after the last step.
-//!
-//! A node that is being removed can start an election until its removal is committed (thesis
-//! 4.2.2). Without this the cluster can be stuck without a leader.
+//! Like etcd, we support both single-voter changes and joint consensus, so that users can turn off
+//! the rules of each method separately. The leader carries out all the steps of a change by itself,
+//! and the client gets its response after the last one.
 
 use kvorum_determinism::time::Time;
 
 use super::leader::ProgressState;
 use super::{Node, Role};
 use crate::{
-    Change, ChangeProgress, Config, Effects, Index, Log, NodeId, Note, Payload, Refusal, Rule,
-    StepDown, TransferEnd,
+    Change, ChangeProgress, Config, Effects, Index, Log, NodeId, Note, Payload, Position, Refusal,
+    Rule, StepDown, TransferEnd,
 };
 
 /// The next step of a membership change.
 enum NextStep {
+    /// Append this configuration to the log.
     Propose(Config),
-    CatchUp(NodeId),
+    /// Wait for this learner to catch up.
+    AwaitLearner(NodeId),
 }
 
-/// The configurations of a server: the one that holds before its log, and those in its log.
+/// The configurations that a node knows about. Earlier ones are kept because truncating the log can
+/// bring them back into effect, and because a snapshot needs the one as of its last entry.
 #[derive(Clone, Debug)]
-pub(super) struct Configs {
-    /// The configuration before the log, with the snapshot's last index if it comes from a
-    /// snapshot.
-    initial: (Option<Index>, Config),
-    in_log: Vec<(Index, Config)>,
+pub(super) struct ConfigHistory {
+    /// The configuration from the snapshot or, if there's no snapshot, the initial one.
+    base: Config,
+    /// The last index that the snapshot covers.
+    base_index: Option<Index>,
+    /// The configurations in the log after `base_index`, oldest first.
+    entries: Vec<ConfigEntry>,
 }
 
-impl Configs {
-    /// Collects the configurations in `log` that follow `initial`.
-    pub(super) fn new(initial: (Option<Index>, Config), log: &Log) -> Self {
-        let mut in_log = Vec::new();
+#[derive(Clone, Debug)]
+struct ConfigEntry {
+    index: Index,
+    config: Config,
+}
+
+impl ConfigHistory {
+    /// Rebuilds the history from `base`, which is the configuration as of `base_index`, and the
+    /// configuration entries that come after that index in `log`.
+    pub(super) fn new(base: Config, base_index: Option<Index>, log: &Log) -> Self {
+        let mut entries = Vec::new();
         let mut index = log.first_index();
         for entry in log.entries() {
             if let Payload::Config(config) = &entry.payload
-                && Some(index) > initial.0
+                && Some(index) > base_index
             {
-                in_log.push((index, config.clone()));
+                entries.push(ConfigEntry { index, config: config.clone() });
             }
             index = index.next();
         }
-        Self { initial, in_log }
+        Self { base, base_index, entries }
     }
 
-    /// The configuration in force: the latest in the log.
+    /// The latest configuration, which is in effect whether or not it's committed.
     pub(super) fn current(&self) -> &Config {
-        self.in_log.last().map_or(&self.initial.1, |(_, config)| config)
+        self.entries.last().map_or(&self.base, |entry| &entry.config)
     }
 
-    /// The configuration that was in force before the current one.
-    fn previous(&self) -> &Config {
-        let before = self.in_log.len().checked_sub(2).and_then(|at| self.in_log.get(at));
-        before.map_or(&self.initial.1, |(_, config)| config)
-    }
-
-    /// The configuration that was in force at `index`.
-    pub(super) fn as_of(&self, index: Index) -> &Config {
-        let before = self.in_log.iter().rev().find(|(at, _)| *at <= index);
-        before.map_or(&self.initial.1, |(_, config)| config)
-    }
-
-    /// A snapshot has taken the place of the log up to `index`, where `config` was in force.
-    pub(super) fn rebase(&mut self, index: Index, config: Config) {
-        self.in_log.retain(|(at, _)| *at > index);
-        self.initial = (Some(index), config);
-    }
-
-    /// The index of the configuration in force.
+    /// The log index of the current configuration, or the snapshot's last index if it came from a
+    /// snapshot. The initial configuration has no index.
     fn current_index(&self) -> Option<Index> {
-        self.in_log.last().map_or(self.initial.0, |(index, _)| Some(*index))
+        self.entries.last().map_or(self.base_index, |entry| Some(entry.index))
+    }
+
+    /// The configuration before the current one, or the base if there's nothing earlier.
+    fn previous(&self) -> &Config {
+        match self.entries.as_slice() {
+            [.., previous, _current] => &previous.config,
+            _ => &self.base,
+        }
+    }
+
+    /// The configuration that was in effect at `index`.
+    pub(super) fn as_of(&self, index: Index) -> &Config {
+        let latest = self.entries.iter().rev().find(|entry| entry.index <= index);
+        latest.map_or(&self.base, |entry| &entry.config)
+    }
+
+    /// Replaces the history up to `snapshot_index` with the `config` stored in a new snapshot.
+    pub(super) fn rebase(&mut self, snapshot_index: Index, config: Config) {
+        self.entries.retain(|entry| entry.index > snapshot_index);
+        self.base = config;
+        self.base_index = Some(snapshot_index);
     }
 }
 
+/// Tracking the configuration, which every node does.
 impl Node {
-    /// The leader's unfinished membership changes; empty on other nodes.
+    /// Switches to a configuration that was just appended to the log at `index`. It takes effect
+    /// without waiting to be committed (section 6).
+    pub(super) fn adopt_config(&mut self, index: Index, config: Config) {
+        self.configs.entries.push(ConfigEntry { index, config });
+    }
+
+    /// Falls back to an earlier configuration after the log is truncated from `index` onward.
+    pub(super) fn forget_configs_from(&mut self, index: Index) {
+        self.configs.entries.retain(|entry| entry.index < index);
+    }
+
+    /// Whether this node knows that its current configuration is committed.
+    fn is_config_committed(&self) -> bool {
+        self.configs.current_index() <= self.commit_index
+    }
+
+    /// The log index of the current configuration, or `None` if it's known to be committed.
+    pub fn pending_config(&self) -> Option<Index> {
+        if self.is_config_committed() { None } else { self.configs.current_index() }
+    }
+
+    /// Whether this node is a voter, or was one before a change that isn't committed yet. A node
+    /// that's being removed must still be able to start an election, because it may be the only one
+    /// whose log is recent enough to win (thesis, section 4.2.2).
+    pub(super) fn counts_as_voter(&self) -> bool {
+        if self.config().is_voter(self.id) {
+            return true;
+        }
+        !self.is_config_committed() && self.configs.previous().is_voter(self.id)
+    }
+}
+
+/// Carrying out membership changes, which only the leader does.
+impl Node {
+    /// The membership changes that this leader has accepted but not finished. The list is empty in
+    /// other roles.
     pub fn goals(&self) -> &[Change] {
         match &self.role {
-            Role::Leader(leader) => &leader.goals,
+            Role::Leader(leader) => &leader.pending_changes,
             _ => &[],
         }
     }
 
-    /// Takes the first step of a change, and remembers the change until it is complete. A refused
-    /// change has no effect, now or later. An accepted one ends pending changes that contradict it.
+    /// Handles a client's request to change the membership. The leader takes the first step now and
+    /// remembers the change until it's finished. A rejected change has no effect, now or later.
     #[inline(never)]
     pub(super) fn change(
         &mut self,
@@ -109,189 +164,241 @@ impl Node {
         effects: &mut Effects,
     ) -> Result<ChangeProgress, Refusal> {
         let Role::Leader(leader) = &self.role else { return Err(self.not_leader()) };
-        if leader.goals.contains(change) {
+        if leader.pending_changes.contains(change) {
             return Err(Refusal::ChangeInProgress);
         }
-        let handed_over = leader.transfer.is_some();
-        let accepted = self.next_step(now, change, effects)?;
-        if let Role::Leader(leader) = &mut self.role {
-            leader.goals.retain(|goal| {
-                let ends = goal.contradicts(change);
-                if ends {
-                    let (ended, by) = (goal.clone(), change.clone());
-                    effects.notes.push(Note::ChangeEnded { ended, by });
-                }
-                !ends
-            });
-            leader.goals.push(change.clone());
+        let had_transfer = leader.transfer.is_some();
+
+        let progress = self.take_membership_step(now, change, effects)?;
+        self.add_pending_change(change, effects);
+        self.remove_finished_changes();
+
+        // If this change aborted a leadership transfer, other changes may have been waiting for it.
+        if had_transfer {
+            self.resume_reconfiguration(now, effects);
         }
-        self.forget_reached_goals();
-        if handed_over {
-            // The change may have ended the transfer, for which other changes were waiting.
-            self.after_commit(now, effects);
-        }
-        Ok(accepted)
+        Ok(progress)
     }
 
-    /// Proposes the next step of `change`, or returns the learner that it waits for.
-    fn next_step(
+    /// Queues an accepted change, and abandons any earlier ones that contradict it. Otherwise, an
+    /// unfinished request to add a node could bring the node back after a later request removed it.
+    fn add_pending_change(&mut self, change: &Change, effects: &mut Effects) {
+        let Role::Leader(leader) = &mut self.role else { return };
+
+        leader.pending_changes.retain(|earlier| {
+            let is_superseded = earlier.contradicts(change);
+            if is_superseded {
+                let note = Note::ChangeEnded { ended: earlier.clone(), by: change.clone() };
+                effects.notes.push(note);
+            }
+            !is_superseded
+        });
+        leader.pending_changes.push(change.clone());
+    }
+
+    /// Drops the pending changes whose last step is in the log, even if it isn't committed yet.
+    fn remove_finished_changes(&mut self) {
+        let config = self.configs.current();
+        if let Role::Leader(leader) = &mut self.role {
+            leader.pending_changes.retain(|change| !change.is_done(config));
+        }
+    }
+
+    /// Continues whatever was waiting for a configuration to be committed or for a leadership
+    /// transfer to end. Does nothing unless this node is the leader.
+    pub(super) fn resume_reconfiguration(&mut self, now: Time, effects: &mut Effects) {
+        if !self.is_leader() || !self.is_config_committed() {
+            return;
+        }
+
+        // This may propose another configuration, which then has to be committed first.
+        self.advance_membership_changes(now, effects);
+        if !self.is_config_committed() {
+            return;
+        }
+
+        if self.config().is_joint() {
+            // The old voters can no longer decide alone, so it's safe to drop them (section 6). If
+            // a transfer blocks this proposal, we'll try again when the transfer ends.
+            let new_config = self.config().after_joint();
+            let _ = self.propose_config(now, new_config, effects);
+        } else if !self.config().is_voter(self.id) {
+            // We stayed on only to commit the configuration in which we no longer vote (thesis,
+            // section 4.2.2).
+            let is_learner = self.config().is_learner(self.id);
+            let why = if is_learner { StepDown::Demoted } else { StepDown::Removed };
+            self.become_follower(None, why, effects);
+        }
+    }
+
+    /// Takes the next step of the oldest pending change that isn't waiting for a learner. That way,
+    /// a slow learner doesn't block unrelated changes.
+    pub(super) fn advance_membership_changes(&mut self, now: Time, effects: &mut Effects) {
+        let Role::Leader(leader) = &self.role else { return };
+        if leader.pending_changes.is_empty() {
+            return;
+        }
+        if leader.transfer.is_some() || !self.is_config_committed() {
+            return;
+        }
+
+        for change in leader.pending_changes.clone() {
+            match self.take_membership_step(now, &change, effects) {
+                Ok(ChangeProgress::CatchingUp(_)) => {}
+                Ok(ChangeProgress::Proposed(_)) | Err(_) => break,
+            }
+        }
+        self.remove_finished_changes();
+    }
+
+    /// Proposes the next configuration on the way to completing `change`, or reports which learner
+    /// has to catch up first.
+    fn take_membership_step(
         &mut self,
         now: Time,
         change: &Change,
         effects: &mut Effects,
     ) -> Result<ChangeProgress, Refusal> {
-        let waits = !self.config_is_committed() && self.obeys(Rule::OneChangeAtATime)
-            || !self.has_committed_own_term() && self.obeys(Rule::CommitBeforeChange);
-        if waits {
+        // Only consecutive configurations are sure to have overlapping majorities. With two changes
+        // in flight, the cluster could elect two leaders (thesis, section 4.1).
+        if self.obeys(Rule::OneChangeAtATime) && !self.is_config_committed() {
             return Err(Refusal::ChangeInProgress);
         }
+
+        // An earlier leader may have left an uncommitted change on other nodes. Committing an entry
+        // from our term ensures that it can't compete with ours (2015 correction to the thesis).
+        if self.obeys(Rule::CommitBeforeChange) && !self.has_committed_own_term() {
+            return Err(Refusal::ChangeInProgress);
+        }
+
         let step = self.next_config(change)?;
-        // Abort a transfer to a node that is about to lose its vote.
-        let names = |to| change.wants_vote_of(to) == Some(false);
-        if self.transfer().is_some_and(|transfer| names(transfer.to)) {
+
+        // Don't hand leadership to a node that's about to stop being a voter.
+        if let Some(transfer) = self.transfer()
+            && change.wants_vote_of(transfer.to) == Some(false)
+        {
             self.end_transfer(TransferEnd::LosesVote, effects);
         }
-        self.check_open()?;
+        self.check_can_propose()?;
+
         match step {
-            NextStep::CatchUp(id) => Ok(ChangeProgress::CatchingUp(id)),
+            NextStep::AwaitLearner(id) => Ok(ChangeProgress::CatchingUp(id)),
             NextStep::Propose(config) => {
-                let position = self.propose(now, Payload::Config(config.clone()), effects)?;
-                effects.notes.push(Note::ProposedConfig { config, position });
-                Ok(ChangeProgress::Proposed(position))
+                self.propose_config(now, config, effects).map(ChangeProgress::Proposed)
             }
         }
     }
 
-    /// Advances the pending changes as far as possible. A change that waits for a learner doesn't
-    /// block the others.
-    pub(super) fn pursue_goals(&mut self, now: Time, effects: &mut Effects) {
-        let Role::Leader(leader) = &self.role else { return };
-        if leader.goals.is_empty() || leader.transfer.is_some() || !self.config_is_committed() {
-            return;
-        }
-        for goal in leader.goals.clone() {
-            if !matches!(self.next_step(now, &goal, effects), Ok(ChangeProgress::CatchingUp(_))) {
-                break;
-            }
-        }
-        self.forget_reached_goals();
+    /// Appends a configuration to the log and starts replicating it.
+    fn propose_config(
+        &mut self,
+        now: Time,
+        config: Config,
+        effects: &mut Effects,
+    ) -> Result<Position, Refusal> {
+        let position = self.propose(now, Payload::Config(config.clone()), effects)?;
+        effects.notes.push(Note::ProposedConfig { config, position });
+        Ok(position)
     }
 
-    /// Forgets the changes whose last step is in the log.
-    fn forget_reached_goals(&mut self) {
-        let config = self.configs.current();
-        if let Role::Leader(leader) = &mut self.role {
-            leader.goals.retain(|goal| !goal.is_done(config));
-        }
-    }
-
+    /// Works out the next step from the current configuration toward `change`, without taking it.
+    #[inline(never)]
     fn next_config(&self, change: &Change) -> Result<NextStep, Refusal> {
         let config = self.config();
-        // `NoChange` is only true of a committed configuration: an uncommitted one can still be
-        // undone.
+
+        // An uncommitted configuration can still be undone, so callers must check that this one is
+        // committed before they report `NoChange` to a client.
         if change.is_done(config) {
             return Err(Refusal::NoChange);
         }
-        if config.is_joint() && self.obeys(Rule::OneChangeAtATime) {
+        // A joint configuration is only the first half of an earlier change.
+        if self.obeys(Rule::OneChangeAtATime) && config.is_joint() {
             return Err(Refusal::ChangeInProgress);
         }
-        let target = match change {
-            Change::Learn(id) => return Ok(NextStep::Propose(config.with_learners([*id]))),
+
+        match change {
+            // Learners don't affect majorities, so adding or removing one takes a single step.
+            Change::Learn(id) => Ok(NextStep::Propose(config.with_learners([*id]))),
             Change::Remove(id) if config.is_learner(*id) => {
-                return Ok(NextStep::Propose(config.without(*id)));
+                Ok(NextStep::Propose(config.without(*id)))
             }
-            Change::Demote(id) if !config.is_voter(*id) => return Err(Refusal::NotVoter(*id)),
-            // One voter less: the two majorities intersect (thesis 4.1).
-            Change::Demote(id) => match config.demoted(*id) {
-                config if config.voters().is_empty() => return Err(Refusal::LastServer),
-                config => return Ok(NextStep::Propose(config)),
-            },
-            Change::Add(id) => config.with_voter(*id),
-            Change::Remove(id) => config.without(*id),
-            Change::Members(voters) => Config::new(voters.clone()),
-        };
-        if target.voters().is_empty() {
+
+            Change::Demote(id) => demote_voter(config, *id).map(NextStep::Propose),
+            Change::Add(id) => self.next_step_toward(config.with_voter(*id).voters()),
+            Change::Remove(id) => self.next_step_toward(config.without(*id).voters()),
+            Change::Members(voters) => self.next_step_toward(Config::new(voters.clone()).voters()),
+        }
+    }
+
+    /// Works out the next step toward making `new_voters` the cluster's voters.
+    fn next_step_toward(&self, new_voters: &[NodeId]) -> Result<NextStep, Refusal> {
+        let config = self.config();
+        if new_voters.is_empty() {
             return Err(Refusal::LastServer);
         }
-        let strangers: Vec<NodeId> =
-            target.voters().iter().copied().filter(|id| !config.contains(*id)).collect();
-        if !strangers.is_empty() {
-            return Ok(NextStep::Propose(config.with_learners(strangers)));
+
+        // New nodes join as learners and catch up before they vote. Otherwise, commits could stall
+        // because the new majority depends on a node with an empty log (thesis, section 4.2.1).
+        let newcomers: Vec<NodeId> =
+            new_voters.iter().copied().filter(|id| !config.contains(*id)).collect();
+        if !newcomers.is_empty() {
+            return Ok(NextStep::Propose(config.with_learners(newcomers)));
         }
-        if let Some(behind) = target.voters().iter().find(|id| !self.has_caught_up(**id)) {
-            return Ok(NextStep::CatchUp(*behind));
+        if let Some(learner) = new_voters.iter().find(|id| !self.is_ready_to_vote(**id)) {
+            return Ok(NextStep::AwaitLearner(*learner));
         }
-        let changed =
-            |one: &[NodeId], other: &[NodeId]| one.iter().filter(|id| !other.contains(id)).count();
-        let (old, new) = (config.voters(), target.voters());
-        let one_at_most = changed(old, new) + changed(new, old) <= 1;
-        let next = config.joint_with(new.iter().copied());
-        let direct = one_at_most || !self.obeys(Rule::JointConsensus);
-        Ok(NextStep::Propose(if direct { next.after_joint() } else { next }))
+
+        // If more than one voter changes, the old and new voters could form separate majorities and
+        // elect two leaders. A joint configuration prevents that by requiring both (section 6).
+        let old_voters = config.voters();
+        let added = new_voters.iter().filter(|id| !old_voters.contains(id)).count();
+        let removed = old_voters.iter().filter(|id| !new_voters.contains(id)).count();
+        let joint_config = config.joint_with(new_voters.iter().copied());
+        if self.obeys(Rule::JointConsensus) && added + removed > 1 {
+            return Ok(NextStep::Propose(joint_config));
+        }
+
+        // With a difference of one voter, the majorities always overlap (thesis, section 4.1).
+        Ok(NextStep::Propose(joint_config.after_joint()))
     }
 
-    /// Whether the server votes already, or could without slowing the others down (thesis 4.2.1).
-    fn has_caught_up(&self, id: NodeId) -> bool {
+    /// Whether node `id` is already a voter, or has caught up enough to become one without delaying
+    /// commits (thesis, section 4.2.1).
+    fn is_ready_to_vote(&self, id: NodeId) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
-        self.config().is_voter(id)
-            || leader.followers.get(&id).is_some_and(|progress| {
-                progress.state == ProgressState::Pipeline
-                    && progress.match_index >= self.commit_index
-            })
+        if self.config().is_voter(id) {
+            return true;
+        }
+
+        let Some(progress) = leader.followers.get(&id) else { return false };
+        progress.state == ProgressState::Pipeline && progress.match_index >= self.commit_index
     }
 
-    /// The learner that must catch up before the leader's next membership step (thesis, section
-    /// 4.2.1). `None` while the current configuration is uncommitted.
+    /// The learner that has to catch up before a pending membership change can continue (thesis,
+    /// section 4.2.1). Returns `None` while the current configuration is uncommitted.
     pub fn awaits_to_catch_up(&self) -> Option<NodeId> {
-        self.goals().iter().find_map(|goal| match self.next_config(goal) {
-            Ok(NextStep::CatchUp(id)) if self.config_is_committed() => Some(id),
-            _ => None,
-        })
-    }
-
-    /// The index of the configuration in force, while it is not known to be committed.
-    pub fn pending_config(&self) -> Option<Index> {
-        self.configs.current_index().filter(|_| !self.config_is_committed())
-    }
-
-    /// Whether the configuration in force is known to be committed.
-    pub(super) fn config_is_committed(&self) -> bool {
-        self.configs.current_index() <= self.commit_index
-    }
-
-    /// Whether the server votes, or did until a change that is not committed yet (thesis, section
-    /// 4.2.2: the others may need it until then, since its log may be the newest).
-    pub(super) fn counts_as_voter(&self) -> bool {
-        self.config().is_voter(self.id)
-            || !self.config_is_committed() && self.configs.previous().is_voter(self.id)
-    }
-
-    /// A configuration has come into the log at `index`, and is in force.
-    pub(super) fn adopt_config(&mut self, index: Index, config: Config) {
-        self.configs.in_log.push((index, config));
-    }
-
-    /// The log lost its entries from `index` on, so an earlier configuration is in force again.
-    pub(super) fn forget_configs_from(&mut self, index: Index) {
-        self.configs.in_log.retain(|(at, _)| *at < index);
-    }
-
-    /// The commit index grew. A leader goes on from a committed joint configuration to the new one,
-    /// and steps down once a configuration without it is committed (thesis, section 4.2.2).
-    pub(super) fn after_commit(&mut self, now: Time, effects: &mut Effects) {
-        if !self.is_leader() || !self.config_is_committed() {
-            return;
-        }
-        self.pursue_goals(now, effects);
-        if self.config().is_joint() && self.config_is_committed() {
-            let config = self.config().after_joint();
-            if let Ok(position) = self.propose(now, Payload::Config(config.clone()), effects) {
-                effects.notes.push(Note::ProposedConfig { config, position });
+        let pending_changes = self.goals();
+        for change in pending_changes {
+            if let Ok(NextStep::AwaitLearner(learner)) = self.next_config(change)
+                && self.is_config_committed()
+            {
+                return Some(learner);
             }
-        } else if self.config_is_committed() && !self.config().is_voter(self.id) {
-            let learns = self.config().is_learner(self.id);
-            let why = if learns { StepDown::Demoted } else { StepDown::Removed };
-            self.become_follower(None, why, effects);
         }
+        None
     }
+}
+
+/// Returns `config` with voter `id` turned into a learner. Only one voter changes, so this needs no
+/// joint configuration (thesis, section 4.1).
+fn demote_voter(config: &Config, id: NodeId) -> Result<Config, Refusal> {
+    if !config.is_voter(id) {
+        return Err(Refusal::NotVoter(id));
+    }
+
+    let new_config = config.demoted(id);
+    if new_config.voters().is_empty() {
+        return Err(Refusal::LastServer);
+    }
+    Ok(new_config)
 }

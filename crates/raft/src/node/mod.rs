@@ -1,8 +1,27 @@
-//! A Raft node's state and the rules that apply in every role.
+//! A Raft node's state, and Figure 2's rules for all servers.
 //!
 //! The fields of [`Node`] use the names from Figure 2 of the paper. Start reading at
-//! [`Node::step`], which dispatches each input to its handler. The handlers for elections,
-//! replication, and the rest of the protocol are in the other files in this folder.
+//! [`Node::step`], which dispatches each input to its handler. The rest of Figure 2 is here:
+//!
+//! | Figure 2 | Function | File |
+//! |---|---|---|
+//! | All servers: apply committed entries | `apply_next` | this one |
+//! | All servers: adopt a higher term | `on_higher_term` | this one |
+//! | Followers and candidates: time out | `on_election_timeout` | `election.rs` |
+//! | Candidates: start an election | `start_election` | `election.rs` |
+//! | Candidates: win a majority | `on_vote_response` | `election.rs` |
+//! | Candidates: hear from a new leader | `recognize_leader` | `election.rs` |
+//! | RequestVote receiver | `on_request_vote` | `election.rs` |
+//! | Leaders: send heartbeats | `heartbeat` | `replication.rs` |
+//! | Leaders: append a client's command | `propose` | `replication.rs` |
+//! | Leaders: replicate and retry | `send_append`, `on_append_response` | `replication.rs` |
+//! | Leaders: commit | `advance_commit_index` | `replication.rs` |
+//! | AppendEntries receiver | `on_append_entries` | `replication.rs` |
+//! | Persist state before responding | `flush_to_disk` | `disk_promises.rs` |
+//!
+//! Users can turn off Raft's rules to see what breaks, so on a first reading, assume that
+//! `self.obeys(..)` is true for every rule except `FirstNodeLeads`. Section numbers refer to the
+//! paper unless they mention the thesis.
 
 mod compaction;
 mod disk_promises;
@@ -11,6 +30,7 @@ mod leader;
 mod membership;
 mod reads;
 mod replication;
+mod timers;
 mod transfer;
 mod volatile;
 
@@ -22,125 +42,124 @@ use super::{
     Config, DurableState, Effects, Entry, Envelope, Index, Input, Log, Message, NodeId, Note,
     Payload, ReadAnswer, Refusal, Rule, Settings, SharedEntries, Snapshot, StepDown, Term,
 };
-use compaction::{IncomingSnapshot, InstallSnapshotArgs};
+use compaction::{IncomingSnapshot, InstallSnapshotArgs, InstallSnapshotReply};
 use disk_promises::DiskPromises;
-use election::{Candidate, ElectionRequest};
-use membership::Configs;
+use election::{Candidate, RequestVoteArgs};
+use membership::ConfigHistory;
 use replication::AppendEntriesArgs;
+use timers::ElectionTimer;
 
 pub use leader::{Leader, Progress, ProgressState};
 pub use transfer::Transfer;
 pub use volatile::VolatileState;
 
-/// A node's role, with the state that only this role has.
+/// A node's role, along with the state that only this role needs (section 5.1, Figure 4).
 #[derive(Clone, Debug)]
 pub enum Role {
-    /// Answers to leaders and candidates; knows its leader once it has heard from it.
-    Follower {
-        leader: Option<NodeId>,
-    },
+    /// Responds to leaders and candidates. `leader` is `None` until the node hears from one.
+    Follower { leader: Option<NodeId> },
+    /// Collects votes to become the leader.
     Candidate(Candidate),
+    /// Accepts proposals and replicates them to the other nodes.
     Leader(Leader),
 }
 
-/// The Raft state machine of one node.
+/// One member of a Raft cluster.
 #[derive(Clone, Debug)]
 pub struct Node {
     id: NodeId,
     settings: Settings,
     rng: Rng,
-    // Persistent state on all servers.
+
+    // Figure 2: Persistent state on all servers. The snapshot comes from section 7.
     current_term: Term,
     voted_for: Option<NodeId>,
     log: Log,
     snapshot: Option<Snapshot>,
-    // Volatile state on all servers.
+
+    // Figure 2: Volatile state on all servers.
     commit_index: Option<Index>,
     last_applied: Option<Index>,
+
     role: Role,
-    configs: Configs,
-    election: ElectionTimer,
-    /// Caches [`Node::deadline`]: the host reads it for every node after every event, and it rarely
-    /// changes.
+    configs: ConfigHistory,
+    election_timer: ElectionTimer,
+    /// Caches [`Node::deadline`], which rarely changes but which the host reads for every node
+    /// after every event.
     deadline: Option<Time>,
-    /// The node grants no vote before this time, because it has heard from a leader, or may have.
+    /// Until this time, the node denies votes because a leader may still be active (thesis, section
+    /// 4.2.3).
     sticky_until: Time,
-    /// A snapshot that is coming in.
-    incoming: Option<IncomingSnapshot>,
+    incoming_snapshot: Option<IncomingSnapshot>,
     disk: DiskPromises,
 }
 
-/// The election timer: when it was set and when it runs out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct ElectionTimer {
-    set_at: Time,
-    deadline: Time,
-}
-
-impl ElectionTimer {
-    /// Restarts the timer with its previous timeout, which went unused while the node was leader.
-    fn restart(&mut self, now: Time) {
-        let timeout = self.deadline.since(self.set_at);
-        *self = Self { set_at: now, deadline: now + timeout };
-    }
-}
-
 impl Node {
-    /// Starts a node from the state on its disk. `initial` applies until the log has a
-    /// configuration: the founding members, or an empty configuration for a node that will be
-    /// added.
+    /// Starts a node as a follower, using the state from its disk.
+    ///
+    /// `initial_config` applies until the snapshot or the log provides a configuration. Pass the
+    /// cluster's founding members, or an empty configuration for a node that will be added later.
     pub fn start(
         id: NodeId,
         settings: Settings,
-        initial: Config,
+        initial_config: Config,
         durable: DurableState,
         rng: Rng,
         now: Time,
     ) -> Self {
         let DurableState { current_term, voted_for, snapshot, log } = durable;
-        assert!(
-            !settings.lapses.preserves(Invariant::SortedTerms)
-                || log.entries().is_sorted_by_key(|entry: &Entry| entry.term),
-            "{id}: terms never decrease along a log"
-        );
-        let last_included = snapshot.as_ref().map(|snapshot| snapshot.about.last.index);
-        let known = snapshot.as_ref().map(|snapshot| snapshot.about.config.clone());
-        let configs = Configs::new((last_included, known.unwrap_or(initial)), &log);
-        // A restarted node may have heard from a leader just before it stopped.
+        if settings.lapses.preserves(Invariant::SortedTerms) {
+            assert!(
+                log.entries().is_sorted_by_key(|entry: &Entry| entry.term),
+                "{id}: terms never decrease along a log"
+            );
+        }
+
+        // The commit index isn't saved, but everything in a snapshot is committed and applied.
+        let snapshot_index = snapshot.as_ref().map(|snapshot| snapshot.about.last.index);
+        let base_config = match &snapshot {
+            Some(snapshot) => snapshot.about.config.clone(),
+            None => initial_config,
+        };
+        let configs = ConfigHistory::new(base_config, snapshot_index, &log);
+
+        // A restarted node may have heard from a leader just before it stopped. Voting right away
+        // could elect a new leader while the old one still holds a lease.
         let is_new = current_term == Term::default();
-        let silence = if is_new { Duration::ZERO } else { settings.election_timeout_min };
+        let voting_delay = if is_new { Duration::ZERO } else { settings.election_timeout_min };
+
         let mut node = Self {
             id,
             settings,
             rng,
             current_term,
             voted_for,
-            commit_index: last_included,
-            last_applied: last_included,
+            commit_index: snapshot_index,
+            last_applied: snapshot_index,
             role: Role::Follower { leader: None },
             configs,
-            election: ElectionTimer { set_at: now, deadline: now },
+            election_timer: ElectionTimer { started_at: now, deadline: now },
             deadline: None,
-            sticky_until: now + silence,
-            incoming: None,
+            sticky_until: now + voting_delay,
+            incoming_snapshot: None,
             disk: DiskPromises::new(log.last_index()),
             log,
             snapshot,
         };
         node.reset_election_timer(now);
-        node.deadline = node.find_deadline();
+        node.refresh_deadline();
         node
     }
 
-    /// Handles one input at time `now` by this node's clock, and fills `effects`, which must be
-    /// empty.
+    /// Handles one input and fills in `effects`, which must be empty. `now` is the time on this
+    /// node's own clock.
     pub fn step(&mut self, now: Time, input: Input, effects: &mut Effects) {
         match input {
             Input::Receive(envelope) => self.receive(now, envelope, effects),
             Input::Tick => self.tick(now, effects),
             Input::Durable(ticket) => {
-                self.on_durable(ticket, effects);
-                self.after_own_write(now, effects);
+                self.complete_writes(ticket, effects);
+                self.on_write_durable(now, effects);
             }
             Input::Propose(data) => {
                 effects.proposed = Some(self.propose(now, Payload::Command(data), effects));
@@ -151,107 +170,52 @@ impl Node {
             Input::Snapshot { data, keep } => self.compact(now, data, keep, effects),
             Input::Transfer(to) => effects.transfer = Some(self.begin_transfer(now, to, effects)),
         }
+
+        // The handlers change only memory, so that a whole step needs at most one disk write.
         self.flush_to_disk(effects);
+
+        // Update the cached values that the host reads between steps.
         self.refresh_quorum_ack();
-        self.deadline = self.find_deadline();
+        self.refresh_deadline();
     }
 
-    /// When the node wants `Input::Tick`; `None` while it waits for nothing.
-    pub fn deadline(&self) -> Option<Time> {
-        debug_assert_eq!(
-            self.deadline,
-            self.find_deadline(),
-            "{}: must be updated after each change",
-            self.id
-        );
-        self.deadline
-    }
-
-    fn find_deadline(&self) -> Option<Time> {
-        match &self.role {
-            Role::Leader(leader) => {
-                let transfer = leader.transfer.map(|transfer| transfer.deadline);
-                Some(transfer.map_or(leader.heartbeat_due, |at| at.min(leader.heartbeat_due)))
-            }
-            _ if self.may_start_election() => Some(self.election.deadline),
-            _ => None,
-        }
-    }
-
-    /// Sets the election timer to run out at `now`; the next `Input::Tick` acts on it. Returns
-    /// `false` for a leader and for a server outside its configuration, which have no election
-    /// timer.
-    pub fn expire_election_timer(&mut self, now: Time) -> bool {
-        if matches!(self.role, Role::Leader(_)) || !self.may_start_election() {
-            return false;
-        }
-        self.election.deadline = now;
-        self.deadline = self.find_deadline();
-        true
-    }
-
-    /// Sets the node's timer to run out at `now`: a leader's heartbeat, or the election timer of
-    /// any other node.
-    pub fn expire_timer(&mut self, now: Time) {
-        match &mut self.role {
-            Role::Leader(leader) => leader.heartbeat_due = now,
-            _ => self.election.deadline = now,
-        }
-        self.deadline = self.find_deadline();
-    }
-
-    /// Starts the election timer again if its host has kept it from running out.
-    pub fn restart_overdue_timer(&mut self, now: Time) {
-        if self.election.deadline <= now {
-            self.reset_election_timer(now);
-            self.deadline = self.find_deadline();
-        }
-    }
-
-    /// The next committed entry that the state machine has not seen. The entry counts as applied
-    /// from now on (Figure 2, all servers: commitIndex > lastApplied).
+    /// Returns the next committed entry for the host to apply to its state machine, and counts it
+    /// as applied (Figure 2, rules for all servers). Returns `None` once there are no more.
     pub fn apply_next(&mut self) -> Option<(Index, &Entry)> {
+        // An uncommitted entry could still be overwritten, and applying it can't be undone.
         if self.last_applied >= self.commit_index {
             return None;
         }
+
         let index = Index::after(self.last_applied);
-        let entry = self.log.get(index);
-        assert!(
-            entry.is_some() || !self.can_assert(Invariant::CommittedStays),
-            "{}: entry {index} is committed and must be in the log",
-            self.id
-        );
-        if entry.is_some() {
-            self.last_applied = Some(index);
-        }
-        entry.map(|entry| (index, entry))
+        let Some(entry) = self.log.get(index) else {
+            // A committed entry can go missing only if one of Raft's assumptions was broken.
+            assert!(
+                !self.can_assert(Invariant::CommittedStays),
+                "{}: entry {index} is committed and must be in the log",
+                self.id
+            );
+            return None;
+        };
+
+        self.last_applied = Some(index);
+        Some((index, entry))
     }
 
-    fn tick(&mut self, now: Time, effects: &mut Effects) {
-        if self.deadline().is_none_or(|deadline| now < deadline) {
-            return;
-        }
-        match &self.role {
-            Role::Leader(leader) => {
-                let due = leader.heartbeat_due <= now;
-                self.abort_late_transfer(now, effects);
-                if due {
-                    self.heartbeat(now, effects);
-                }
-            }
-            _ => self.on_election_timeout(now, effects),
-        }
-    }
-
+    /// Handles a message from another node, first adopting the sender's term if it's higher
+    /// (Figure 2, rules for all servers).
     fn receive(&mut self, now: Time, envelope: Envelope, effects: &mut Effects) {
         let Envelope { from, term, message, .. } = envelope;
+
+        // The exception is a candidate that's challenging an active leader. Adopting its term would
+        // let a removed node depose the leader again and again (thesis, section 4.2.3).
         if term > self.current_term
-            && let Some(why) = self.stickiness_refusal(now, ElectionRequest::HigherTerm)
+            && let Some(why) = self.reason_to_keep_term(now)
         {
-            // The server does not even take over the term (thesis, section 4.2.3).
             match message {
                 Message::PreVote { last } => {
-                    return self.on_pre_vote(now, from, term, last, effects);
+                    self.on_pre_vote(now, from, term, last, effects);
+                    return;
                 }
                 Message::RequestVote { transfer: false, .. } => {
                     effects.notes.push(Note::RefusedVote { candidate: from, term, why });
@@ -260,109 +224,124 @@ impl Node {
                 _ => {}
             }
         }
-        // Figure 2, all servers: a higher term converts to follower (section 5.1).
+
         if term > self.current_term {
-            self.enter_term(term);
-            if self.obeys(Rule::StepDown) || !self.is_leader() {
-                if self.is_leader() {
-                    self.election.restart(now);
-                }
-                self.become_follower(None, StepDown::HigherTerm { from }, effects);
-            }
+            self.on_higher_term(now, from, term, effects);
         }
+        self.dispatch_message(now, from, term, message, effects);
+    }
+
+    /// Adopts a higher term and becomes a follower (section 5.1). A leader that carried on instead
+    /// would compete with the node that wins the new term.
+    fn on_higher_term(&mut self, now: Time, from: NodeId, term: Term, effects: &mut Effects) {
+        self.enter_term(term);
+
+        if self.is_leader() {
+            if !self.obeys(Rule::StepDown) {
+                return;
+            }
+            // A leader doesn't run its election timer, so the old deadline may be long past.
+            self.election_timer.restart(now);
+        }
+        self.become_follower(None, StepDown::HigherTerm { from }, effects);
+    }
+
+    /// Passes a message to its handler. The message's `term` must not be higher than ours.
+    fn dispatch_message(
+        &mut self,
+        now: Time,
+        from: NodeId,
+        term: Term,
+        message: Message,
+        effects: &mut Effects,
+    ) {
+        let is_stale = term < self.current_term;
         match message {
+            // These requests get a response even if they're stale, so the sender learns our term.
             Message::PreVote { last } => self.on_pre_vote(now, from, term, last, effects),
-            Message::PreVoteResponse { vote_granted } => {
-                if term == self.current_term {
-                    self.on_pre_vote_response(now, from, vote_granted, effects);
-                }
-            }
             Message::RequestVote { last, transfer } => {
-                self.on_request_vote(now, from, term, (last, transfer), effects);
-            }
-            Message::RequestVoteResponse { vote_granted } => {
-                if term == self.current_term {
-                    self.on_vote(now, from, vote_granted, effects);
-                }
+                let request = RequestVoteArgs { last_log: last, is_transfer: transfer };
+                self.on_request_vote(now, from, term, request, effects);
             }
             Message::AppendEntries { prev, entries, leader_commit, round } => {
-                let append = AppendEntriesArgs { prev, entries, leader_commit, round };
-                self.on_append_entries(now, from, term, append, effects);
+                let request = AppendEntriesArgs { prev, entries, leader_commit, round };
+                self.on_append_entries(now, from, term, request, effects);
             }
-            Message::AppendEntriesResponse { result, round } => {
-                if term == self.current_term {
-                    self.on_append_response(now, from, result, round, effects);
-                }
+            Message::InstallSnapshot { round, .. } if is_stale => {
+                self.reject_stale_leader(from, round, effects);
             }
             Message::InstallSnapshot { about, offset, part, done, round } => {
-                if term < self.current_term {
-                    self.answer_old_leader(from, round, effects);
-                    return;
-                }
-                let install = InstallSnapshotArgs { about, offset, part, done, round };
-                self.on_install_snapshot(now, from, install, effects);
+                let request = InstallSnapshotArgs { info: about, offset, chunk: part, done, round };
+                self.on_install_snapshot(now, from, request, effects);
+            }
+
+            // Drop all other stale messages. An old vote must not count in a new election, and an
+            // old acknowledgment may describe entries that have since been replaced.
+            _ if is_stale => {}
+
+            Message::PreVoteResponse { vote_granted } => {
+                self.on_pre_vote_response(now, from, vote_granted, effects);
+            }
+            Message::RequestVoteResponse { vote_granted } => {
+                self.on_vote_response(now, from, vote_granted, effects);
+            }
+            Message::AppendEntriesResponse { result, round } => {
+                self.on_append_response(now, from, result, round, effects);
             }
             Message::InstallSnapshotResponse { last, received, installed, round } => {
-                if term == self.current_term {
-                    let answer = (last, received, installed, round);
-                    self.on_snapshot_response(now, from, answer, effects);
-                }
+                let reply = InstallSnapshotReply { last, received, installed, round };
+                self.on_snapshot_response(now, from, reply, effects);
             }
-            Message::TimeoutNow => {
-                if term == self.current_term {
-                    self.on_timeout_now(now, effects);
-                }
-            }
+            Message::TimeoutNow => self.on_timeout_now(now, effects),
         }
     }
 
-    /// Whether the rule is in force.
-    fn obeys(&self, rule: Rule) -> bool {
-        self.settings.rules.on(rule)
-    }
-
-    /// Whether the invariant can be asserted: none of its assumptions was ever broken.
-    fn can_assert(&self, invariant: Invariant) -> bool {
-        self.settings.lapses.preserves(invariant)
-    }
-
-    /// Moves on to a later term, in which no vote is cast yet.
+    /// Advances to a later term, in which this node hasn't voted yet. Any partly received snapshot
+    /// and any messages waiting for the disk belong to the old term, so they're dropped.
     fn enter_term(&mut self, term: Term) {
         assert!(term > self.current_term, "{}: terms only grow", self.id);
         self.current_term = term;
         self.voted_for = None;
-        self.incoming = None;
-        self.disk.hard_state_changed();
-        self.disk.forget_promises();
+        self.disk.term_or_vote_changed();
+
+        self.incoming_snapshot = None;
+        self.disk.drop_unsent_messages();
     }
 
-    /// Becomes a follower of `leader`. A former leader fails its pending reads.
+    /// Becomes a follower of `leader`. A former leader rejects its pending reads, because it can no
+    /// longer prove that its data is current.
     fn become_follower(&mut self, leader: Option<NodeId>, why: StepDown, effects: &mut Effects) {
-        let before = std::mem::replace(&mut self.role, Role::Follower { leader });
-        let led = match before {
+        let old_role = std::mem::replace(&mut self.role, Role::Follower { leader });
+        let was_leader = match old_role {
             Role::Follower { .. } => return,
             Role::Candidate(_) => false,
-            Role::Leader(old) => {
-                let fail = |id| ReadAnswer::NotLeader { id, leader };
-                effects.reads.extend(old.into_reads().map(fail));
+            Role::Leader(leader_state) => {
+                for read in leader_state.pending_reads {
+                    effects.reads.push(ReadAnswer::NotLeader { id: read.id, leader });
+                }
                 true
             }
         };
-        effects.notes.push(Note::SteppedDown { led, term: self.current_term, why });
+        effects.notes.push(Note::SteppedDown { led: was_leader, term: self.current_term, why });
     }
 
-    fn reset_election_timer(&mut self, now: Time) {
-        let Settings { election_timeout_min: min, election_timeout_max: max, .. } = self.settings;
-        let max = if self.obeys(Rule::RandomTimeouts) { max.max(min) } else { min };
-        let timeout = self.rng.range(min.as_micros()..=max.as_micros());
-        let deadline = now + Duration::from_micros(timeout);
-        self.election = ElectionTimer { set_at: now, deadline };
+    /// Whether `rule` is turned on. Users can turn off Raft's rules to see what breaks.
+    fn obeys(&self, rule: Rule) -> bool {
+        self.settings.rules.on(rule)
     }
 
+    /// Whether `invariant` is still guaranteed. It isn't once the run has broken an assumption that
+    /// it depends on, for example by turning off a rule or wiping a disk.
+    fn can_assert(&self, invariant: Invariant) -> bool {
+        self.settings.lapses.preserves(invariant)
+    }
+
+    /// Addresses a message to `to` and stamps it with the current term.
     fn envelope(&self, to: NodeId, message: Message) -> Envelope {
         Envelope { from: self.id, to, term: self.current_term, message }
     }
 
+    /// The error that redirects a client to the leader, if we know who that is (section 8).
     fn not_leader(&self) -> Refusal {
         Refusal::NotLeader { leader: self.leader() }
     }
@@ -378,17 +357,19 @@ impl Node {
         &self.settings
     }
 
-    /// Changes its timing and limits. A running timer runs on as it was set.
+    /// Replaces the node's timing, limits, and rules. A running timer keeps its deadline.
     pub fn set_settings(&mut self, settings: Settings) {
         self.settings = settings;
+
+        // The rules affect the quorum size and who may start an election, so both caches are stale.
         if let Role::Leader(leader) = &mut self.role {
-            leader.answered = None;
+            leader.quorum_ack = None;
         }
         self.refresh_quorum_ack();
-        self.deadline = self.find_deadline();
+        self.refresh_deadline();
     }
 
-    /// Shares the log's memory with equal logs; see [`Log::share`].
+    /// Saves memory by sharing the log's entries with identical logs. See [`Log::share`].
     pub fn share_log(&mut self, known: &mut SharedEntries) {
         self.log.share(known);
     }
@@ -397,7 +378,7 @@ impl Node {
         &self.role
     }
 
-    /// The leader it knows of; itself, if it leads.
+    /// The node that this one believes is the leader, which may be itself.
     pub fn leader(&self) -> Option<NodeId> {
         match self.role {
             Role::Follower { leader } => leader,
@@ -406,28 +387,29 @@ impl Node {
         }
     }
 
-    /// Whether it leads its term.
+    /// Whether this node is the leader of its term. A later term may already have another leader.
     pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// Whether the node may be waiting for others: a candidate for votes, or a leader for the
-    /// replication of its last entries or the next step of a membership change.
+    /// Whether this node has work that may depend on other nodes. A candidate needs votes, and a
+    /// leader needs its followers in order to commit entries or finish a membership change.
     pub fn may_wait_for_others(&self) -> bool {
         match &self.role {
             Role::Follower { .. } => false,
             Role::Candidate(_) => true,
-            Role::Leader(_) => {
-                self.commit_index < self.log.last_index() || !self.goals().is_empty()
+            Role::Leader(leader) => {
+                self.commit_index < self.log.last_index() || !leader.pending_changes.is_empty()
             }
         }
     }
 
-    /// The latest term it has seen.
+    /// The latest term that this node has seen.
     pub fn current_term(&self) -> Term {
         self.current_term
     }
 
+    /// The candidate that received this node's vote in the current term, if any.
     pub fn voted_for(&self) -> Option<NodeId> {
         self.voted_for
     }
@@ -436,24 +418,19 @@ impl Node {
         &self.log
     }
 
-    /// The last entry it knows to be committed.
+    /// The index of the last entry that this node knows is committed.
     pub fn commit_index(&self) -> Option<Index> {
         self.commit_index
     }
 
-    /// The last entry that was given to the state machine.
+    /// The index of the last entry that was handed to the state machine.
     pub fn last_applied(&self) -> Option<Index> {
         self.last_applied
     }
 
-    /// The configuration in force: the latest in its log, committed or not.
+    /// The configuration in effect, which is the latest one in the log even if it isn't committed
+    /// yet (section 6).
     pub fn config(&self) -> &Config {
         self.configs.current()
-    }
-
-    /// When its election timer was set, and when it runs out; `None` where it has none.
-    pub fn election_timer(&self) -> Option<(Time, Time)> {
-        let running = !self.is_leader() && self.may_start_election();
-        running.then_some((self.election.set_at, self.election.deadline))
     }
 }

@@ -1,15 +1,18 @@
-//! Reads without the log (thesis, section 6.4).
+//! Serves reads without adding them to the log (paper, section 8; thesis, section 6.4).
 //!
-//! *ReadIndex*: the leader notes its commit index, confirms its leadership with one round of
-//! heartbeats, and lets the read be served once the state machine has reached that index. A new
-//! leader doesn't know the commit index until it has committed an entry of its own term, so reads
-//! wait for that.
+//! A leader can't simply read its own state machine, because it may have been replaced without
+//! knowing it and would then return stale data. There are two ways to rule that out.
 //!
-//! *Leases* (section 6.4.1) save the round. A node grants no vote for the minimum election timeout
-//! after it has heard from the leader (the rule `leader-stickiness`). So the leader may answer at
-//! once for that long after it *sent* a round that a majority has acknowledged. The lease is
-//! shortened for clock drift: if each clock runs at a rate between 1 - d and 1 + d, the factor is
-//! (1 - d) / (1 + d).
+//! With *ReadIndex*, the leader records its commit index and confirms its leadership with a round
+//! of heartbeats. The read can be served once the state machine has reached that index. A new
+//! leader doesn't know the true commit index until it has committed an entry from its own term, so
+//! reads wait for that first.
+//!
+//! A *lease* avoids the extra round (thesis, section 6.4.1). After hearing from the leader, a node
+//! denies votes for the minimum election timeout (the `leader-stickiness` rule). So once a majority
+//! has acknowledged a round, no other leader can be elected for that long after the round was
+//! *sent*, and reads can be served immediately. The lease is shortened to allow for clock drift. If
+//! every clock runs at a rate between 1 - d and 1 + d, it's scaled by (1 - d) / (1 + d).
 
 use kvorum_determinism::time::Time;
 
@@ -22,159 +25,198 @@ use crate::{Effects, Index, Note, ReadAnswer, ReadId, ReadMode, ReadProof, Rule}
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PendingRead {
     pub(super) id: ReadId,
-    pub(super) mode: ReadMode,
-    pub(super) phase: ReadPhase,
+    mode: ReadMode,
+    phase: ReadPhase,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ReadPhase {
-    /// Waits for the first commit of the leader's term.
-    Waiting,
-    /// Waits for a majority to answer this round or a later one.
-    Confirming { read_index: Option<Index>, round: u64 },
+enum ReadPhase {
+    /// The read can't get a read index until the leader has committed an entry from its own term.
+    AwaitingIndex,
+    /// The read is waiting for a majority to acknowledge `round` or a later one.
+    AwaitingQuorum { read_index: Option<Index>, round: u64 },
 }
 
 impl Node {
-    /// Accepts a read, or redirects it if this node is not the leader.
+    /// Accepts a client's read, or redirects it if this node isn't the leader.
     pub(super) fn read(&mut self, now: Time, id: ReadId, mode: ReadMode, effects: &mut Effects) {
-        let (leader, last_applied) = (self.leader(), self.last_applied);
-        let Role::Leader(state) = &mut self.role else {
-            effects.reads.push(ReadAnswer::NotLeader { id, leader });
+        let Role::Leader(leader) = &mut self.role else {
+            effects.reads.push(ReadAnswer::NotLeader { id, leader: self.leader() });
             return;
         };
+
+        // This mode skips all checks, so a leader that has been replaced can return stale data.
         if mode == ReadMode::Leader {
-            effects.reads.push(ReadAnswer::Ready { id, read_index: last_applied });
+            effects.reads.push(ReadAnswer::Ready { id, read_index: self.last_applied });
             return;
         }
-        state.reads.push_back(PendingRead { id, mode, phase: ReadPhase::Waiting });
+
+        leader.pending_reads.push_back(PendingRead { id, mode, phase: ReadPhase::AwaitingIndex });
         self.confirm_reads(now, effects);
     }
 
-    /// Until when this leader's lease lasts by its own clock; `None` without one.
+    /// Releases the pending reads that are now safe to serve, and starts a heartbeat round for any
+    /// that need one (thesis, section 6.4).
+    pub(super) fn confirm_reads(&mut self, now: Time, effects: &mut Effects) {
+        // This runs after every response from a follower, and there's usually nothing to do.
+        let Role::Leader(leader) = &self.role else { return };
+        if leader.pending_reads.is_empty() {
+            return;
+        }
+
+        self.refresh_quorum_ack();
+        self.release_lease_reads(now, effects);
+
+        let needs_new_round = self.assign_read_indexes();
+        if needs_new_round {
+            self.heartbeat(now, effects);
+            // In a single-node cluster, the leader alone is enough to confirm the new round.
+            self.refresh_quorum_ack();
+        }
+
+        self.release_confirmed_reads(effects);
+    }
+
+    /// Releases the reads that asked to use the lease, provided that it's valid (thesis, section
+    /// 6.4.1). Otherwise, they stay in the queue and are confirmed by heartbeats like any other.
+    fn release_lease_reads(&mut self, now: Time, effects: &mut Effects) {
+        let Role::Leader(leader) = &self.role else { return };
+        if !leader.pending_reads.iter().any(|read| read.mode == ReadMode::Lease) {
+            return;
+        }
+        // A new leader's commit index may be missing writes that the previous leader acknowledged.
+        if !self.has_committed_own_term() {
+            return;
+        }
+        let has_valid_lease = self.lease_end().is_some_and(|end| now < end);
+        if !has_valid_lease {
+            return;
+        }
+
+        let read_index = self.commit_index;
+        let Role::Leader(leader) = &mut self.role else { return };
+        for read in leader.pending_reads.iter().filter(|read| read.mode == ReadMode::Lease) {
+            effects.notes.push(Note::ConfirmedRead { read_index, by: ReadProof::Lease });
+            effects.reads.push(ReadAnswer::Ready { id: read.id, read_index });
+        }
+        leader.pending_reads.retain(|read| read.mode != ReadMode::Lease);
+    }
+
+    /// Gives each new read the current commit index as its read index (thesis, section 6.4).
+    /// Returns whether there were any, in which case the caller must start a heartbeat round.
+    fn assign_read_indexes(&mut self) -> bool {
+        // A new leader's commit index may be missing writes that the previous leader acknowledged.
+        if !self.has_committed_own_term() {
+            return false;
+        }
+        let Role::Leader(leader) = &mut self.role else { return false };
+
+        // The current round started before these reads arrived, and we could have been replaced
+        // since then. Only the next round can prove otherwise.
+        let round = leader.round + 1;
+
+        let mut has_assigned = false;
+        for read in &mut leader.pending_reads {
+            if read.phase == ReadPhase::AwaitingIndex {
+                read.phase = ReadPhase::AwaitingQuorum { read_index: self.commit_index, round };
+                has_assigned = true;
+            }
+        }
+        has_assigned
+    }
+
+    /// Releases the reads whose heartbeat round a majority has acknowledged. Without this check, a
+    /// partitioned leader would keep serving stale data after it was replaced (section 8).
+    fn release_confirmed_reads(&mut self, effects: &mut Effects) {
+        let needs_quorum = self.obeys(Rule::ReadConfirmation);
+        let proof = if needs_quorum { ReadProof::Round } else { ReadProof::None };
+        let Role::Leader(leader) = &mut self.role else { return };
+        let confirmed_round = leader.quorum_ack.and_then(|quorum| quorum.round);
+
+        // Reads are queued in order of their rounds, so stop at the first one that has to wait.
+        while let Some(read) = leader.pending_reads.front().copied() {
+            let ReadPhase::AwaitingQuorum { read_index, round } = read.phase else { break };
+            if needs_quorum && confirmed_round < Some(round) {
+                break;
+            }
+
+            leader.pending_reads.pop_front();
+            effects.notes.push(Note::ConfirmedRead { read_index, by: proof });
+            effects.reads.push(ReadAnswer::Ready { id: read.id, read_index });
+        }
+    }
+
+    /// When the leader's lease expires according to its own clock, or `None` if this node has no
+    /// lease (thesis, section 6.4.1). The time may already have passed.
     pub fn lease_end(&self) -> Option<Time> {
         let Role::Leader(leader) = &self.role else { return None };
-        // A program does not promise to withhold its vote while it hears a leader.
-        if leader.lease_is_void || self.settings.lapses.has_programs() {
+
+        // The target of a leadership transfer can be elected without waiting for the lease to end.
+        if leader.has_sent_timeout_now {
             return None;
         }
+        // Nodes that run a user's program may not implement leader stickiness, which leases need.
+        if self.settings.lapses.has_programs() {
+            return None;
+        }
+
         debug_assert_eq!(
-            leader.answered,
+            leader.quorum_ack,
             self.compute_quorum_ack(),
             "{}: must be updated after each change",
             self.id
         );
-        let since = leader.answered?.sent_at?;
-        Some(since + self.settings.lease())
+        let lease_start = leader.quorum_ack?.started_at?;
+        Some(lease_start + self.settings.lease())
     }
 
-    /// Computes the latest round that a majority has acknowledged.
+    /// Recomputes the leader's cached `quorum_ack` if it has been invalidated.
+    pub(super) fn refresh_quorum_ack(&mut self) {
+        let Role::Leader(leader) = &self.role else { return };
+        if leader.quorum_ack.is_some() {
+            return;
+        }
+
+        let quorum_ack = self.compute_quorum_ack();
+        if let Role::Leader(leader) = &mut self.role {
+            leader.quorum_ack = quorum_ack;
+        }
+    }
+
+    /// Finds the latest heartbeat round that a majority has acknowledged, and when it started.
+    /// Returns `None` if this node isn't the leader.
     fn compute_quorum_ack(&self) -> Option<QuorumAck> {
         let Role::Leader(leader) = &self.role else { return None };
-        let (config, rules) = (self.config(), self.settings.rules);
-        let round = |id| match leader.followers.get(&id) {
-            Some(progress) => Some(progress.round),
-            None => (id == self.id).then_some(u64::MAX),
+
+        // The leader counts as having acknowledged every round.
+        let acked_round = |voter| match leader.followers.get(&voter) {
+            Some(progress) => Some(progress.acked_round),
+            None if voter == self.id => Some(u64::MAX),
+            None => None,
         };
-        let sent_at = |id| match leader.followers.get(&id) {
-            Some(progress) => progress.answered_sent_at,
-            None => (id == self.id).then_some(leader.round_began),
+        let acked_round_start = |voter| match leader.followers.get(&voter) {
+            Some(progress) => progress.acked_round_start,
+            None if voter == self.id => Some(leader.round_started_at),
+            None => None,
         };
+
+        let config = self.config();
         Some(QuorumAck {
-            round: reached_by_majority(config, rules, round),
-            sent_at: reached_by_majority(config, rules, sent_at),
+            round: reached_by_majority(config, self.settings.rules, acked_round),
+            started_at: reached_by_majority(config, self.settings.rules, acked_round_start),
         })
     }
 
-    /// Refills the cache `Leader::answered` if it was invalidated.
-    pub(super) fn refresh_quorum_ack(&mut self) {
-        if matches!(&self.role, Role::Leader(leader) if leader.answered.is_none()) {
-            let answered = self.compute_quorum_ack();
-            if let Role::Leader(leader) = &mut self.role {
-                leader.answered = answered;
-            }
-        }
-    }
-
-    /// Moves all reads on as far as they can go.
-    pub(super) fn confirm_reads(&mut self, now: Time, effects: &mut Effects) {
-        // This is called after every answer of a follower, and mostly there are no reads.
-        if matches!(&self.role, Role::Leader(leader) if leader.reads.is_empty()) {
-            return;
-        }
-        self.refresh_quorum_ack();
-        self.serve_by_lease(now, effects);
-        if self.start_confirming() {
-            self.heartbeat(now, effects);
-            self.refresh_quorum_ack();
-        }
-        let unasked = !self.obeys(Rule::ReadConfirmation);
-        let Role::Leader(leader) = &mut self.role else {
-            return;
-        };
-        while let Some(PendingRead { id, phase, .. }) = leader.reads.front().copied() {
-            let ReadPhase::Confirming { read_index, round } = phase else {
-                break;
-            };
-            let answered = leader.answered.and_then(|answered| answered.round);
-            let confirmed = unasked || answered >= Some(round);
-            if !confirmed {
-                break;
-            }
-            leader.reads.pop_front();
-            let by = if unasked { ReadProof::None } else { ReadProof::Round };
-            effects.notes.push(Note::ConfirmedRead { read_index, by });
-            effects.reads.push(ReadAnswer::Ready { id, read_index });
-        }
-    }
-
-    /// Answers the reads for which a lease is enough, while there is a lease.
-    fn serve_by_lease(&mut self, now: Time, effects: &mut Effects) {
-        let read_index = self.commit_index;
-        let Role::Leader(leader) = &self.role else { return };
-        let asked = leader.reads.iter().any(|read| read.mode == ReadMode::Lease);
-        if !asked || !self.has_committed_own_term() || self.lease_end().is_none_or(|end| end <= now)
-        {
-            return;
-        }
-        let Role::Leader(leader) = &mut self.role else { return };
-        leader.reads.retain(|read| {
-            let served = read.mode == ReadMode::Lease;
-            if served {
-                effects.notes.push(Note::ConfirmedRead { read_index, by: ReadProof::Lease });
-                effects.reads.push(ReadAnswer::Ready { id: read.id, read_index });
-            }
-            !served
-        });
-    }
-
-    /// Whether an entry of the current term is known to be committed.
+    /// Whether this node knows that an entry from the current term is committed. Until then, a new
+    /// leader can't tell which of the earlier entries are committed (section 8).
     pub fn has_committed_own_term(&self) -> bool {
-        let committed = self.log.position(self.commit_index);
-        committed.is_some_and(|last| last.term == self.current_term)
+        let last_committed = self.log.position(self.commit_index);
+        last_committed.is_some_and(|entry| entry.term == self.current_term)
     }
 
-    /// Whether it leads without an entry of its own term, as only a leader that writes no no-op
-    /// entry does. Until a client writes, it can neither commit older entries nor answer a read.
+    /// Whether this node is a leader with no entry from its own term, which happens only if the
+    /// `no-op` rule is off. Until a client writes, it can't commit older entries or confirm reads.
     pub fn awaits_write(&self) -> bool {
         self.is_leader() && self.log.last().is_none_or(|last| last.term < self.current_term)
-    }
-
-    /// Assigns a read index and a round to waiting reads; returns whether there were any. They get
-    /// the next round, because only messages sent after the read prove leadership.
-    fn start_confirming(&mut self) -> bool {
-        let read_index = self.commit_index;
-        if !self.has_committed_own_term() {
-            return false;
-        }
-        let Role::Leader(leader) = &mut self.role else {
-            return false;
-        };
-        let round = leader.round + 1;
-        let mut any = false;
-        for read in leader.reads.iter_mut().filter(|read| read.phase == ReadPhase::Waiting) {
-            read.phase = ReadPhase::Confirming { read_index, round };
-            any = true;
-        }
-        any
     }
 }
