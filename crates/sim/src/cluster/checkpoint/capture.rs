@@ -1,4 +1,4 @@
-//! Takes the checkpoint of a cluster.
+//! Captures a checkpoint of a cluster.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::Store;
@@ -13,28 +13,43 @@ use crate::cluster::machine::server::Process;
 use crate::cluster::machine::wal::{ConfigRecord, EntryRecord};
 use crate::cluster::{Cluster, Server};
 
-/// A node that is ahead of another by at most this many bytes of entries shares its snapshot.
-const MAX_LEAD_BYTES: usize = 64_000;
+/// A node shares another node's snapshot if it has applied at most this many bytes of entries
+/// beyond it.
+const MAX_BYTES_PAST_SHARED_SNAPSHOT: usize = 64_000;
 
-/// The bytes of entries that stay before a snapshot, for the cards and for followers that lag a
-/// little.
-const TAIL_BYTES: usize = 2_000;
+/// How many bytes of entries stay in a log even though its snapshot covers them. They give the
+/// cards something to show, and let a follower that's slightly behind catch up without a snapshot.
+const MAX_RETAINED_BYTES: usize = 2_000;
+
+/// The size that we assume for a no-op or configuration entry, in bytes.
+const NON_COMMAND_ENTRY_BYTES: usize = 32;
 
 impl Checkpoint {
-    /// `None` if a node runs a program, whose memory only a replay brings back.
+    /// Captures the state of `cluster`. Returns `None` if any node runs a program, because the only
+    /// way to restore a program's memory is to replay the run.
     pub fn of(cluster: &Cluster) -> Option<Self> {
         if cluster.has_programs() {
             return None;
         }
-        let mut snapshots = Snapshots::default();
+
+        // A node can't use a snapshot that's ahead of it, so start with the one furthest behind.
         let mut servers: Vec<&Server> = cluster.servers().collect();
-        // A node can share only the snapshot of one that is not ahead of it.
         servers.sort_by_key(|server| last_applied(server));
-        let most_applied = last_applied(servers.last()?);
+        let highest_applied = last_applied(servers.last()?);
+
+        let mut snapshots = SnapshotPool::default();
         let mut machines: Vec<Machine> =
-            servers.iter().map(|server| snapshots.capture(server, cluster.now())).collect();
+            servers.iter().map(|server| snapshots.capture_machine(server, cluster.now())).collect();
         machines.sort_by_key(|machine| machine.id);
-        let ended_store = cluster.latest_store().filter(|(index, _)| Some(*index) > most_applied);
+
+        // A process that has crashed may have applied writes that no running node has yet.
+        let ended_store = match cluster.latest_store() {
+            Some((applied, store)) if Some(applied) > highest_applied => {
+                Some((applied, snapshots.add_store(store)))
+            }
+            _ => None,
+        };
+
         let membership = &cluster.membership;
         let state = State {
             machines,
@@ -44,11 +59,12 @@ impl Checkpoint {
             retired: membership.retired.iter().copied().collect(),
             clients: ClientsRecord::of(&cluster.clients, cluster.now()),
             lapses: cluster.settings.lapses,
-            ended_store: ended_store.map(|(index, store)| (index, snapshots.add_store(store))),
+            ended_store,
         };
-        let sizes = snapshots.stored.iter().map(Data::size);
-        let setup = setup::actions(cluster, sizes.max().unwrap_or_default());
-        Some(Self { setup, state, snapshots: snapshots.stored })
+
+        let largest_snapshot_bytes = snapshots.data.iter().map(Data::size).max().unwrap_or(0);
+        let setup = setup::actions(cluster, largest_snapshot_bytes);
+        Some(Self { setup, state, snapshots: snapshots.data })
     }
 }
 
@@ -56,24 +72,29 @@ fn last_applied(server: &Server) -> Option<Index> {
     server.node()?.last_applied()
 }
 
-/// The distinct snapshots of the machines so far.
+/// Collects the snapshots for a checkpoint, so that machines can share them.
 #[derive(Default)]
-struct Snapshots {
-    stored: Vec<Data>,
-    /// The snapshot that a running node has taken last.
+struct SnapshotPool {
+    /// The contents of each distinct snapshot. A snapshot's *slot* is its index in this list.
+    data: Vec<Data>,
+    /// The latest snapshot that we took of a running node. The next node may be able to share it.
     latest: Option<Snapshot>,
 }
 
-impl Snapshots {
-    fn capture(&mut self, server: &Server, now: Time) -> Machine {
+impl SnapshotPool {
+    /// Captures one machine, and adds its snapshot to the pool.
+    fn capture_machine(&mut self, server: &Server, now: Time) -> Machine {
         let DurableState { current_term, voted_for, snapshot, log } = match &server.process {
-            Some(process) => self.compact(process, server.clock.steady(now)),
+            Some(process) => self.compacted_state(process, server.clock.steady(now)),
             None => {
+                // A checkpoint has no place for a torn write, so capture what a restart would
+                // recover. Using a copy leaves the real disk as it is.
                 let mut disk = server.disk.clone();
                 disk.recover();
                 disk.durable().clone()
             }
         };
+
         Machine {
             id: server.id,
             initial: ConfigRecord::of(&server.initial),
@@ -82,7 +103,7 @@ impl Snapshots {
             snapshot: snapshot.map(|Snapshot { about, data }| SnapshotRef {
                 last: about.last,
                 config: ConfigRecord::of(&about.config),
-                place: self.add(data),
+                slot: self.add(data),
             }),
             log_base: log.base(),
             entries: log.entries().iter().map(EntryRecord::of).collect(),
@@ -92,20 +113,20 @@ impl Snapshots {
         }
     }
 
-    /// The disk of a running node, once it has taken a snapshot and finished its writes.
-    fn compact(&mut self, Process { node, store, .. }: &Process, now: Time) -> DurableState {
-        let shares = self.latest.as_ref().is_some_and(|snapshot| is_just_behind(snapshot, node));
-        if !shares && node.last_applied().is_some() {
-            let place = self.add_store(store);
-            let input = Input::Snapshot { data: self.stored[place].clone(), keep: 0 };
-            let mut copy = node.clone();
-            copy.step(now, input, &mut Effects::default());
-            self.latest = copy.snapshot().cloned();
+    /// What a running node's disk would contain if it took a snapshot and finished all its writes.
+    /// The node shares the previous node's snapshot if it's only slightly ahead of it.
+    fn compacted_state(&mut self, process: &Process, now: Time) -> DurableState {
+        let node = &process.node;
+        let can_share = self.latest.as_ref().is_some_and(|latest| can_share_snapshot(node, latest));
+        if !can_share && node.last_applied().is_some() {
+            self.latest = self.take_snapshot(process, now);
         }
+
         let mut log = node.log().clone();
         if let Some(snapshot) = &self.latest {
-            keep_tail(&mut log, snapshot.about.last.index);
+            compact_log(&mut log, snapshot.about.last.index);
         }
+
         DurableState {
             current_term: node.current_term(),
             voted_for: node.voted_for(),
@@ -114,49 +135,69 @@ impl Snapshots {
         }
     }
 
-    /// Returns the place of the snapshot.
-    fn add(&mut self, data: Data) -> usize {
-        if let Some(place) = self.stored.iter().position(|known| *known == data) {
-            return place;
-        }
-        self.stored.push(data);
-        self.stored.len() - 1
+    /// Takes a snapshot of a process's store and adds it to the pool. This steps a copy of the
+    /// node, which fills in the snapshot's position and configuration without affecting the run.
+    fn take_snapshot(&mut self, process: &Process, now: Time) -> Option<Snapshot> {
+        let slot = self.add_store(&process.store);
+        let input = Input::Snapshot { data: self.data[slot].clone(), keep: 0 };
+
+        let mut node = process.node.clone();
+        node.step(now, input, &mut Effects::default());
+        node.snapshot().cloned()
     }
 
+    /// Adds a snapshot's data unless the pool already contains it, and returns its slot.
+    fn add(&mut self, data: Data) -> usize {
+        if let Some(slot) = self.data.iter().position(|existing| *existing == data) {
+            return slot;
+        }
+        self.data.push(data);
+        self.data.len() - 1
+    }
+
+    /// Adds a snapshot of `store` without encoding it yet, and returns its slot.
     fn add_store(&mut self, store: &Store) -> usize {
         self.add(Data::deferred(store.clone()))
     }
 }
 
-/// Whether a few entries of the node's log lead from the snapshot to its own state.
-fn is_just_behind(snapshot: &Snapshot, node: &Node) -> bool {
-    let last = snapshot.about.last;
-    let lead = (last.index.get() + 1..).map_while(Index::new);
-    let lead = lead.take_while(|index| Some(*index) <= node.last_applied());
-    node.log().term_at(last.index) == Some(last.term)
-        && lead.filter_map(|index| node.log().get(index)).map(bytes).sum::<usize>()
-            <= MAX_LEAD_BYTES
+/// Whether `node` could rebuild its store from `snapshot` by replaying just a few of its entries.
+fn can_share_snapshot(node: &Node, snapshot: &Snapshot) -> bool {
+    let snapshot_end = snapshot.about.last;
+    if node.log().term_at(snapshot_end.index) != Some(snapshot_end.term) {
+        return false;
+    }
+
+    let bytes_to_replay: usize = (snapshot_end.index.get() + 1..)
+        .map_while(Index::new)
+        .take_while(|index| Some(*index) <= node.last_applied())
+        .filter_map(|index| node.log().get(index))
+        .map(approximate_size)
+        .sum();
+    bytes_to_replay <= MAX_BYTES_PAST_SHARED_SNAPSHOT
 }
 
-/// Drops the entries up to `last`, except for [`TAIL_BYTES`] of them.
-fn keep_tail(log: &mut Log, last: Index) {
-    let mut base = Some(last);
-    let mut kept = 0;
-    while let Some(entry) = base.and_then(|index| log.get(index))
-        && kept + bytes(entry) <= TAIL_BYTES
+/// Drops the entries that a snapshot covers, except for the last [`MAX_RETAINED_BYTES`] of them.
+fn compact_log(log: &mut Log, snapshot_index: Index) {
+    // Walk backward from the snapshot until the next entry no longer fits.
+    let mut last_dropped = Some(snapshot_index);
+    let mut retained_bytes = 0;
+    while let Some(entry) = last_dropped.and_then(|index| log.get(index))
+        && retained_bytes + approximate_size(entry) <= MAX_RETAINED_BYTES
     {
-        kept += bytes(entry);
-        base = base.and_then(Index::previous);
+        retained_bytes += approximate_size(entry);
+        last_dropped = last_dropped.and_then(Index::previous);
     }
-    if let Some(base) = log.position(base) {
-        log.begin_after(base);
+
+    if let Some(new_base) = log.position(last_dropped) {
+        log.begin_after(new_base);
     }
 }
 
-/// Roughly the size of an entry.
-fn bytes(entry: &Entry) -> usize {
+/// The approximate size of an entry, in bytes.
+fn approximate_size(entry: &Entry) -> usize {
     match &entry.payload {
         Payload::Command(data) => data.as_bytes().len(),
-        Payload::Noop | Payload::Config(_) => 32,
+        Payload::Noop | Payload::Config(_) => NON_COMMAND_ENTRY_BYTES,
     }
 }

@@ -1,12 +1,14 @@
-//! The data that a run inherits at its checkpoint, as a judge of the clients' history must know it.
+//! Describes the data that a run inherits from its checkpoint. Without it, the linearizability
+//! checker would see clients read values that nobody in this run has written.
 
 use std::collections::BTreeMap;
 
-use kvorum_raft::store::{Command, Key, Request, Store, Value};
+use kvorum_raft::store::{Command, Key, Request, Seq, SessionId, Store, Value};
 use kvorum_raft::{Index, Payload};
 
 use crate::cluster::{Cluster, RequestId};
 
+/// The values and unfinished writes that earlier runs have left in a cluster.
 #[derive(Debug)]
 pub struct InheritedData {
     values: Store,
@@ -14,33 +16,48 @@ pub struct InheritedData {
 }
 
 impl InheritedData {
-    /// The data of a cluster at the beginning of its run.
+    /// Collects the data in a cluster that's at the start of its run.
     pub fn of(cluster: &Cluster) -> Self {
-        let (applied, values) = cluster.latest_store().unzip();
-        let mut requests = BTreeMap::new();
-        for server in cluster.servers() {
-            for entry in server.disk.durable().log.from(Index::after(applied), usize::MAX) {
-                if let Payload::Command(data) = &entry.payload
-                    && let Some(request) = Request::decode(data.as_bytes())
-                {
-                    requests.insert((request.session, request.seq), request.command);
-                }
-            }
-        }
+        let (last_applied, store) = cluster.latest_store().unzip();
+
+        // The run numbers its own requests upward from 1, so count down to avoid collisions.
+        let unused_ids = (0..u64::MAX).rev().map(RequestId);
+        let commands = unapplied_writes(cluster, last_applied).into_values();
+
         let mut open_writes: BTreeMap<Key, Vec<_>> = BTreeMap::new();
-        // The run's own requests count up from 1.
-        for (id, command) in (0..u64::MAX).rev().map(RequestId).zip(requests.into_values()) {
+        for (id, command) in unused_ids.zip(commands) {
             open_writes.entry(command.key().clone()).or_default().push((id, command));
         }
-        Self { values: values.cloned().unwrap_or_default(), open_writes }
+        Self { values: store.cloned().unwrap_or_default(), open_writes }
     }
 
+    /// The value that `key` had when the run started.
     pub fn value(&self, key: &Key) -> Option<&Value> {
         self.values.get(key)
     }
 
-    /// The writes that are in a log, but that no node has applied. They may still take effect.
+    /// The writes to `key` that were in some node's log when the run started, but that no node had
+    /// applied. They may still take effect.
     pub fn open_writes(&self, key: &Key) -> &[(RequestId, Command)] {
         self.open_writes.get(key).map_or(&[], Vec::as_slice)
     }
+}
+
+/// Finds the writes after `last_applied` on all disks. They're keyed by session and sequence
+/// number, so a write that's in several logs appears only once.
+fn unapplied_writes(
+    cluster: &Cluster,
+    last_applied: Option<Index>,
+) -> BTreeMap<(SessionId, Seq), Command> {
+    let mut writes = BTreeMap::new();
+    for server in cluster.servers() {
+        for entry in server.disk.durable().log.from(Index::after(last_applied), usize::MAX) {
+            if let Payload::Command(data) = &entry.payload
+                && let Some(request) = Request::decode(data.as_bytes())
+            {
+                writes.insert((request.session, request.seq), request.command);
+            }
+        }
+    }
+    writes
 }

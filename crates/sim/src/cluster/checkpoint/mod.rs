@@ -1,14 +1,17 @@
-//! A checkpoint: the state with which a new run continues a cluster, so that the history can be
-//! dropped.
+//! Checkpoints, which let a new run continue a cluster so that its history can be discarded.
 //!
-//! It has each node's own disk, so a node that is down or behind stays so. Taking it does only what
-//! Raft allows at any time: running nodes finish their writes and take snapshots, the network loses
-//! the messages in flight, and clients give their open requests up. Leaders keep their terms.
+//! A checkpoint contains each node's own disk, so a node that's down or behind stays that way.
+//! Continuing from one is safe because it involves only things that Raft allows at any time.
+//! Running nodes finish their writes and take snapshots, the network loses the messages in flight,
+//! and clients give up on their pending requests. Leaders stay in office in the same term.
 //!
-//! Its snapshots are deferred ([`SnapshotData`]), so its cost does not grow with the store.
+//! Snapshots are encoded only when they're needed (see [`SnapshotData`]), so the cost of taking a
+//! checkpoint doesn't grow with the store.
 //!
-//! `capture.rs` takes a checkpoint, `setup.rs` writes the settings and faults down as actions, and
-//! `restore.rs` builds the next run's cluster.
+//! * `capture.rs` takes a checkpoint.
+//! * `setup.rs` expresses the cluster's settings and faults as actions.
+//! * `restore.rs` builds the cluster for the next run.
+//! * `inherited.rs` tells the checkers what data that run starts with.
 
 mod capture;
 mod inherited;
@@ -26,60 +29,78 @@ use super::clients::ClientsRecord;
 use super::machine::wal::{ConfigRecord, EntryRecord};
 use super::{Action, MAX_NODES};
 
+/// A loaded log must start below this index, which leaves it room to grow without overflowing.
+const LOG_BASE_LIMIT: u64 = u64::MAX / 2;
+
 /// The state of a cluster that runs the built-in Raft.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Checkpoint {
     setup: Vec<Action>,
     state: State,
-    /// The distinct snapshots, to which `state` refers by their places.
+    /// The distinct snapshots. `state` refers to each by its *slot*, which is its index here.
     snapshots: Vec<Data>,
 }
 
-/// Data folders and files contain this type in postcard's format, so its fields must not change.
+/// Everything in a checkpoint except its setup and the contents of its snapshots.
+///
+/// Data directories and saved files contain this type encoded with `postcard`, so don't add,
+/// remove, or reorder fields in it or in the types that it contains.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct State {
+    /// The machines, sorted by ID.
     machines: Vec<Machine>,
+    /// The latest configuration that any node has applied.
     members: ConfigRecord,
+    /// The log index of `members`, or `None` for the original configuration.
     members_index: Option<Index>,
+    /// The ID that was most recently given to a new machine.
     last_name: NodeId,
+    /// Nodes that have been removed from the cluster, but whose machines are still there.
     retired: Vec<NodeId>,
     clients: ClientsRecord,
     lapses: Lapses,
-    /// The last index and the snapshot of an ended process that was ahead of all running ones.
+    /// The last applied index and snapshot slot of a crashed process's store, if it was ahead of
+    /// every running node's.
     ended_store: Option<(Index, usize)>,
 }
 
+/// One machine's disk, and the state of its process.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Machine {
     id: NodeId,
+    /// The configuration that applies until the snapshot or the log provides one.
     initial: ConfigRecord,
     current_term: Term,
     voted_for: Option<NodeId>,
     snapshot: Option<SnapshotRef>,
+    /// The position just before the first of `entries`, if the log has been compacted.
     log_base: Option<Position>,
     entries: Vec<EntryRecord>,
     known_committed: Option<Index>,
-    /// `None` while it is down.
+    /// `None` if the machine is down.
     process: Option<VolatileState>,
     is_paused: bool,
 }
 
+/// A machine's snapshot, without its contents.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct SnapshotRef {
+    /// The last entry that the snapshot covers.
     last: Position,
     config: ConfigRecord,
-    place: usize,
+    /// The index of the contents in [`Checkpoint::snapshots`].
+    slot: usize,
 }
 
 impl Checkpoint {
-    /// The actions that bring the settings and the faults back.
+    /// The actions that restore the cluster's settings and ongoing faults.
     pub fn setup(&self) -> &[Action] {
         &self.setup
     }
 
-    /// The encoded state, without the setup and the snapshots.
+    /// Encodes everything except the setup and the snapshots.
     pub fn state(&self) -> Vec<u8> {
-        // Can't fail: postcard supports all types of the state.
+        // This can't fail, because `postcard` supports every type in the state.
         postcard::to_allocvec(&self.state).unwrap_or_default()
     }
 
@@ -87,30 +108,36 @@ impl Checkpoint {
         self.snapshots.iter()
     }
 
-    /// The place of the snapshot that covers the most entries.
+    /// The index in [`Self::snapshots`] of the snapshot that covers the most log entries.
     pub fn latest_snapshot(&self) -> Option<usize> {
-        let on_disks = self.state.machines.iter().flat_map(|machine| &machine.snapshot);
-        let on_disks = on_disks.map(|snapshot| (snapshot.last.index, snapshot.place));
-        on_disks.chain(self.state.ended_store).max().map(|(_, place)| place)
+        let machine_snapshots = self.state.machines.iter().flat_map(|machine| &machine.snapshot);
+        let (_last_index, slot) = machine_snapshots
+            .map(|snapshot| (snapshot.last.index, snapshot.slot))
+            .chain(self.state.ended_store)
+            .max()?;
+        Some(slot)
     }
 
-    /// Puts the three parts together again; `None` if they don't describe a cluster.
+    /// Reassembles a checkpoint from its setup, its encoded state, and its snapshots. Returns
+    /// `None` if they don't describe a valid cluster.
     pub fn from_parts(setup: Vec<Action>, state: &[u8], snapshots: Vec<Store>) -> Option<Self> {
         let state: State = postcard::from_bytes(state).ok()?;
-        if !state.is_valid(snapshots.len()) || !setup.iter().all(setup::is_setting) {
+        if !state.is_valid(snapshots.len()) || !setup.iter().all(setup::is_setup_action) {
             return None;
         }
+
         let snapshots = snapshots.into_iter().map(Data::deferred).collect();
         Some(Self { setup, state, snapshots })
     }
 }
 
 impl State {
-    fn is_valid(&self, snapshots: usize) -> bool {
+    /// Whether this state, which may come from an untrusted file, is safe to restore.
+    fn is_valid(&self, snapshot_count: usize) -> bool {
         (1..=MAX_NODES).contains(&self.machines.len())
-            && self.machines.is_sorted_by(|one, next| one.id < next.id)
-            && self.machines.iter().all(|machine| machine.is_valid(snapshots, self.lapses))
-            && self.ended_store.is_none_or(|(_, place)| place < snapshots)
+            && self.machines.is_sorted_by(|machine, next| machine.id < next.id)
+            && self.machines.iter().all(|machine| machine.is_valid(snapshot_count, self.lapses))
+            && self.ended_store.is_none_or(|(_, slot)| slot < snapshot_count)
     }
 }
 
@@ -119,22 +146,38 @@ impl Machine {
         Log::new(self.log_base, self.entries.iter().map(EntryRecord::to_entry).collect())
     }
 
-    fn is_valid(&self, snapshots: usize, lapses: Lapses) -> bool {
+    /// Whether this machine, which may come from an untrusted file, is safe to restore.
+    fn is_valid(&self, snapshot_count: usize, lapses: Lapses) -> bool {
+        // Node IDs start at 1.
+        if self.id == NodeId(0) {
+            return false;
+        }
+        if self.snapshot.as_ref().is_some_and(|snapshot| snapshot.slot >= snapshot_count) {
+            return false;
+        }
+        let base_index = self.log_base.map(|base| base.index);
+        if count(base_index) >= LOG_BASE_LIMIT {
+            return false;
+        }
+
+        // Applying a command that isn't a request would panic.
         let log = self.log();
-        let has_requests = log.entries().iter().all(|entry| match &entry.payload {
+        let all_commands_decode = log.entries().iter().all(|entry| match &entry.payload {
             Payload::Command(data) => Request::decode(data.as_bytes()).is_some(),
             Payload::Noop | Payload::Config(_) => true,
         });
+        if !all_commands_decode {
+            return false;
+        }
+
+        // Raft's invariants needn't hold if a rule was ever turned off or a disk has lost data.
+        if !lapses.is_standard() {
+            return true;
+        }
+
+        // Terms never decrease, and the log continues from the snapshot without a gap.
         let snapshot_index = self.snapshot.as_ref().map(|snapshot| snapshot.last.index);
-        let base_index = self.log_base.map(|base| base.index);
-        let is_log_of_raft = || {
-            log.entries().is_sorted_by_key(|entry| entry.term)
-                && (base_index..=log.last_index()).contains(&snapshot_index)
-        };
-        self.id > NodeId(0)
-            && has_requests
-            && count(base_index) < u64::MAX / 2
-            && self.snapshot.as_ref().is_none_or(|snapshot| snapshot.place < snapshots)
-            && (!lapses.is_standard() || is_log_of_raft())
+        log.entries().is_sorted_by_key(|entry| entry.term)
+            && (base_index..=log.last_index()).contains(&snapshot_index)
     }
 }

@@ -1,4 +1,4 @@
-//! Builds the cluster with which a run continues from a checkpoint.
+//! Builds a cluster from a checkpoint, so that a new run can continue from it.
 
 use std::sync::Arc;
 
@@ -10,76 +10,95 @@ use super::{Checkpoint, Machine};
 use crate::cluster::{Cluster, ClusterConfig, Disk, Server, server_rng};
 
 impl Checkpoint {
-    /// The cluster at time zero of the next run; `None` if it refuses the setup.
+    /// Builds the cluster as it is at time zero of the next run. Returns `None` if the cluster
+    /// rejects a setup action or a snapshot can't be decoded.
     pub(crate) fn restore(&self, config: ClusterConfig, behavior: Behavior) -> Option<Cluster> {
         let state = &self.state;
-        // Otherwise each run would repeat the latencies and the random faults of the first.
-        let seed = config.seed.wrapping_add(state.clients.epoch.as_micros());
-        let mut cluster = Cluster::with_behavior(ClusterConfig { seed, ..config }, behavior);
+
+        // Vary the seed, or every run would repeat the first one's latencies and random faults. The
+        // cluster still reports the original seed.
+        let run_seed = config.seed.wrapping_add(state.clients.epoch.as_micros());
+        let run_config = ClusterConfig { seed: run_seed, ..config };
+        let mut cluster = Cluster::with_behavior(run_config, behavior);
         cluster.cluster_config.seed = config.seed;
+
         cluster.is_continued = true;
         cluster.settings.lapses = state.lapses;
         cluster.clients = state.clients.to_clients();
         cluster.ended_store = match state.ended_store {
-            Some((index, place)) => Some((index, Arc::new(self.store(place)?))),
+            Some((applied, slot)) => Some((applied, Arc::new(self.decode_store(slot)?))),
             None => None,
         };
+
+        // The setup refers to the machines, so they have to exist first. Their processes start
+        // afterward, so that they use the restored settings and clocks.
         cluster.servers = ByNode::new();
         for machine in &state.machines {
-            cluster.servers.insert(machine.id, self.server(machine));
+            cluster.servers.insert(machine.id, self.build_server(machine));
         }
         for action in &self.setup {
             cluster.apply(action).ok()?;
         }
+
         cluster.membership.config = state.members.to_config();
         cluster.membership.index = state.members_index;
         cluster.membership.last_name = state.last_name;
         for machine in &state.machines {
-            self.resume(&mut cluster, machine, seed)?;
+            self.resume_process(&mut cluster, machine, run_seed)?;
         }
+        // Do this last, or replaying a configuration entry could remove a machine too early.
         cluster.membership.retired.extend(state.retired.iter().copied());
-        // None of this has happened in the new run.
+
+        // Restoring isn't part of the new run, so hide it from the event log and the checkers.
         cluster.env.facts.clear();
         cluster.forget_deeds();
         Some(cluster)
     }
 
-    /// The machine with its disk, and without a process.
-    fn server(&self, machine: &Machine) -> Server {
+    /// Rebuilds a machine and its disk, without starting its process.
+    fn build_server(&self, machine: &Machine) -> Server {
         let snapshot = machine.snapshot.as_ref().map(|snapshot| {
-            let data = self.snapshots[snapshot.place].clone();
+            let data = self.snapshots[snapshot.slot].clone();
             Snapshot::new(snapshot.last, snapshot.config.to_config(), data)
         });
-        let Machine { id, current_term, voted_for, known_committed, .. } = *machine;
+        let durable = DurableState {
+            current_term: machine.current_term,
+            voted_for: machine.voted_for,
+            snapshot,
+            log: machine.log(),
+        };
+
         Server {
-            disk: Disk::holding(DurableState {
-                current_term,
-                voted_for,
-                snapshot,
-                log: machine.log(),
-            }),
-            known_committed,
+            disk: Disk::with_contents(durable),
+            known_committed: machine.known_committed,
+            // Count the machine as having started once, like those in a new cluster.
             incarnation: 1,
-            ..Server::new(id, machine.initial.to_config(), Time::ZERO)
+            ..Server::new(machine.id, machine.initial.to_config(), Time::ZERO)
         }
     }
 
-    /// Lets the machine's process continue, if it has one.
-    fn resume(&self, cluster: &mut Cluster, machine: &Machine, seed: u64) -> Option<()> {
-        let Some(volatile) = &machine.process else { return Some(()) };
+    /// Resumes a machine's process where it left off, unless the machine was down. Returns `None`
+    /// if the process can't be restored.
+    fn resume_process(&self, cluster: &mut Cluster, machine: &Machine, seed: u64) -> Option<()> {
+        let Some(volatile_state) = &machine.process else { return Some(()) };
+
         let store = match &machine.snapshot {
-            Some(snapshot) => self.store(snapshot.place)?,
+            Some(snapshot) => self.decode_store(snapshot.slot)?,
             None => Store::new(),
         };
-        cluster.start_node_with(machine.id, store, server_rng(seed, cluster.server(machine.id)?));
+        let rng = server_rng(seed, cluster.server(machine.id)?);
+        cluster.start_node_with_store(machine.id, store, rng);
+
         let server = cluster.servers.get_mut(&machine.id)?;
         server.paused = machine.is_paused;
-        volatile.restore(&mut server.process.as_mut()?.node, Time::ZERO);
-        cluster.apply_all(machine.id);
+        volatile_state.restore(&mut server.process.as_mut()?.node, Time::ZERO);
+
+        // The snapshot may be shared with a node that was further behind, so catch the store up.
+        cluster.apply_committed(machine.id);
         Some(())
     }
 
-    fn store(&self, place: usize) -> Option<Store> {
-        self.snapshots[place].to_store().ok()
+    fn decode_store(&self, slot: usize) -> Option<Store> {
+        self.snapshots[slot].to_store().ok()
     }
 }

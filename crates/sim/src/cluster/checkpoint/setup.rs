@@ -1,64 +1,85 @@
-//! The settings and the lasting faults of a cluster, as the actions that make them.
+//! Expresses a cluster's settings and ongoing faults as the actions that would recreate them.
 
 use kvorum_raft::{NodeId, Rule};
 
 use crate::cluster::{Action, ClockChange, Cluster, Hold, Server, SnapshotPolicy, Timing};
 
-/// A node takes a snapshot after one entry for this many bytes of the store. So a write's share of
-/// the work does not grow with the store.
+/// The snapshot interval grows by one entry for every this many bytes in the store. That keeps the
+/// cost of snapshots per write constant as the store grows.
 const SNAPSHOT_BYTES_PER_ENTRY: usize = 32;
 
-/// Each chunk of a snapshot takes a round trip, so the chunks grow with the store.
+/// Sending each chunk of a snapshot takes a round trip, so chunks grow along with the store.
 const CHUNKS_PER_SNAPSHOT: usize = 16;
 const MIN_CHUNK_BYTES: usize = 32_768;
 
-/// The actions for a cluster whose largest snapshot has `store_bytes`.
+/// Lists the actions that recreate a cluster's settings and ongoing faults. `store_bytes` is the
+/// size of its largest snapshot.
 pub(super) fn actions(cluster: &Cluster, store_bytes: usize) -> Vec<Action> {
     let settings = cluster.settings;
-    let mut actions = vec![
-        Action::Timing(Timing {
-            election: Some((settings.election_timeout_min, settings.election_timeout_max)),
-            heartbeat: Some(settings.heartbeat_interval),
-            batch: settings.max_batch.try_into().ok(),
-            session: Some(cluster.session_lasts),
-            drift: Some(settings.clock_drift_percent),
-        }),
-        Action::Snapshots {
-            every: SnapshotPolicy::default()
-                .every
-                .max(Some((store_bytes / SNAPSHOT_BYTES_PER_ENTRY) as u64)),
-            chunk: (store_bytes / CHUNKS_PER_SNAPSHOT).max(MIN_CHUNK_BYTES).try_into().ok(),
-        },
-    ];
-    for rule in Rule::TABLE.map(|about| about.rule) {
+    let timing = Timing {
+        election: Some((settings.election_timeout_min, settings.election_timeout_max)),
+        heartbeat: Some(settings.heartbeat_interval),
+        batch: settings.max_batch.try_into().ok(),
+        session: Some(cluster.session_lasts),
+        drift: Some(settings.clock_drift_percent),
+    };
+    let mut actions = vec![Action::Timing(timing), snapshot_action(store_bytes)];
+
+    for rule in Rule::TABLE.map(|row| row.rule) {
         let on = settings.rules.on(rule);
         if on != rule.on_by_default() {
             actions.push(Action::Rule { rule, on });
         }
     }
-    actions.extend(of_network(cluster));
-    actions.extend(cluster.servers().flat_map(of_machine));
+
+    actions.extend(network_actions(cluster));
+    actions.extend(cluster.servers().flat_map(machine_actions));
     actions.push(Action::Clients(cluster.workload().copied()));
     actions.push(Action::Chaos(cluster.chaos()));
     actions.push(cluster.hold.action());
     actions
 }
 
-/// Whether an action is of a kind that [`actions`] returns.
-pub(super) fn is_setting(action: &Action) -> bool {
-    use Action::{
-        Chaos, Clients, Clock, Cpu, Cut, Disk, Link, Mend, Network, Partition, Rule, SetDisk,
-        Snapshots, Timing,
-    };
-    matches!(action, Timing(_) | Snapshots { .. } | Rule { .. } | Clients(_) | Chaos(_))
-        || matches!(action, Network(_) | Link { .. } | Partition(_) | Cut { .. } | Mend { .. })
-        || matches!(action, Disk { .. } | SetDisk { .. } | Cpu { .. } | Clock { .. })
-        || Hold::of(action).is_some()
+/// Chooses a snapshot interval and chunk size that suit a store of the given size. These replace
+/// the cluster's current snapshot settings.
+fn snapshot_action(store_bytes: usize) -> Action {
+    let scaled_interval = (store_bytes / SNAPSHOT_BYTES_PER_ENTRY) as u64;
+    let chunk_bytes = (store_bytes / CHUNKS_PER_SNAPSHOT).max(MIN_CHUNK_BYTES);
+    Action::Snapshots {
+        every: SnapshotPolicy::default().every.max(Some(scaled_interval)),
+        chunk: chunk_bytes.try_into().ok(),
+    }
 }
 
-fn of_network(cluster: &Cluster) -> Vec<Action> {
+/// Whether an action is one of the kinds that [`actions`] produces. A loaded checkpoint must not
+/// contain any other kind.
+pub(super) fn is_setup_action(action: &Action) -> bool {
+    match action {
+        Action::Timing(_)
+        | Action::Snapshots { .. }
+        | Action::Rule { .. }
+        | Action::Clients(_)
+        | Action::Chaos(_)
+        | Action::Network(_)
+        | Action::Link { .. }
+        | Action::Partition(_)
+        | Action::Cut { .. }
+        | Action::Mend { .. }
+        | Action::Disk { .. }
+        | Action::SetDisk { .. }
+        | Action::Cpu { .. }
+        | Action::Clock { .. } => true,
+        _ => Hold::of(action).is_some(),
+    }
+}
+
+/// Lists the actions that recreate the network: first the defaults and the partition, and then
+/// every link that differs from them.
+fn network_actions(cluster: &Cluster) -> Vec<Action> {
     let network = cluster.network();
     let mut actions = vec![Action::Network((*network.default_link()).into())];
+
+    // The partition may still list machines that have since been removed.
     let mut sides = network.sides().to_vec();
     for side in &mut sides {
         side.retain(|node| cluster.server(*node).is_some());
@@ -67,14 +88,18 @@ fn of_network(cluster: &Cluster) -> Vec<Action> {
     if sides.len() > 1 {
         actions.push(Action::Partition(sides.clone()));
     }
+
     let side_of = |node: NodeId| sides.iter().position(|side| side.contains(&node));
     for &from in cluster.servers.keys() {
         for &to in cluster.servers.keys() {
-            match (network.is_cut(from, to), side_of(from) != side_of(to)) {
-                (true, false) => actions.push(Action::Cut { from, to }),
-                (false, true) => actions.push(Action::Mend { from, to }),
-                _ => {}
+            let is_cut = network.is_cut(from, to);
+            let crosses_partition = side_of(from) != side_of(to);
+            if is_cut && !crosses_partition {
+                actions.push(Action::Cut { from, to });
+            } else if !is_cut && crosses_partition {
+                actions.push(Action::Mend { from, to });
             }
+
             let link = network.link(from, to);
             if link != network.default_link() {
                 actions.push(Action::Link { from, to, change: (*link).into() });
@@ -84,13 +109,15 @@ fn of_network(cluster: &Cluster) -> Vec<Action> {
     actions
 }
 
-fn of_machine(server: &Server) -> [Action; 4] {
-    let Server { id: node, ref disk, clock, cpu, .. } = *server;
-    let change = ClockChange { rate: Some(clock.rate()), offset: Some(clock.offset()) };
+/// Lists the actions that recreate a machine's disk speed and health, CPU speed, and clock.
+fn machine_actions(server: &Server) -> [Action; 4] {
+    let node = server.id;
+    let change =
+        ClockChange { rate: Some(server.clock.rate()), offset: Some(server.clock.offset()) };
     [
-        Action::Disk { node, fsync: disk.fsync() },
-        Action::SetDisk { node, state: disk.state() },
-        Action::Cpu { node, takes: cpu },
+        Action::Disk { node, fsync: server.disk.fsync() },
+        Action::SetDisk { node, state: server.disk.state() },
+        Action::Cpu { node, takes: server.cpu },
         Action::Clock { node, change },
     ]
 }

@@ -1,30 +1,25 @@
 //! Connects the built-in Raft implementation to a simulated machine.
 //!
 //! This module plays the role of the *host* described in the `kvorum_raft` documentation. It passes
-//! client requests and other inputs to `Node::step`, carries out the resulting effects, and applies
-//! committed entries to the store.
+//! inputs to `Node::step`, carries out the resulting effects, and applies committed entries to the
+//! store. Client requests come in through `serve.rs`.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::sorted::SortedMap;
-use kvorum_raft::store::{Request, Stamp, Store};
+use kvorum_raft::store::Store;
 use kvorum_raft::{
-    Change, ChangeProgress, Data, Effects, Envelope, Input, Message, Node, NodeId, Note, Payload,
-    ReadId, ReadMode, Refusal, Rule, SnapshotData,
+    Data, Effects, Envelope, Input, Message, Node, NodeId, Note, Payload, Rule, SnapshotData,
 };
 
-use super::responder::Responder;
-use super::server::{PendingRead, Process, ReadTarget, Requester};
-use super::translation::{self, carried};
-use crate::cluster::clients::client::{Call, ClientRequest};
-use crate::cluster::{
-    Answer, BlockedOn, Body, Cluster, Consistency, Endpoint, Fact, FactKind, Hop, Postponement,
-    Reply, ServerEvent, Topic,
-};
+use super::responder::{EntryResult, Responder};
+use super::server::Process;
+use super::translation::decode_opaque_entry;
+use crate::cluster::{BlockedOn, Body, Cluster, Endpoint, Fact, FactKind, ServerEvent, Topic};
 
 /// How often nodes take snapshots automatically.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotPolicy {
-    /// After so many applied entries; `None` for never.
+    /// The number of applied entries between snapshots, or `None` to never take one.
     pub every: Option<u64>,
 }
 
@@ -35,193 +30,243 @@ impl Default for SnapshotPolicy {
 }
 
 impl SnapshotPolicy {
-    /// How many entries before a snapshot stay in the log, for followers that are a little behind.
-    fn keep(self) -> u64 {
+    /// How many of a snapshot's entries stay in the log: a quarter of the snapshot interval. They
+    /// let a follower that's slightly behind catch up without being sent the whole snapshot.
+    fn entries_to_keep(self) -> u64 {
         self.every.unwrap_or_default() / 4
     }
 }
 
 impl Cluster {
-    /// Starts the built-in Raft on a machine, with the state on its disk.
+    /// Starts the built-in Raft on a machine, using the state on its disk.
     pub(in crate::cluster) fn start_node(&mut self, id: NodeId, rng: Rng) {
         let snapshot = self.server(id).and_then(|server| server.disk.durable().snapshot.as_ref());
-        let store = snapshot.map(|snapshot| snapshot.data.to_store());
-        assert!(!matches!(store, Some(Err(_))), "{id}: the snapshot on disk must contain a store");
-        self.start_node_with(id, store.and_then(Result::ok).unwrap_or_default(), rng);
+        let store = match snapshot {
+            Some(snapshot) => {
+                let decoded = snapshot.data.to_store();
+                assert!(decoded.is_ok(), "{id}: the snapshot on disk must contain a store");
+                decoded.unwrap_or_default()
+            }
+            None => Store::default(),
+        };
+        self.start_node_with_store(id, store, rng);
     }
 
-    /// The same, given the store of the snapshot on its disk.
-    pub(in crate::cluster) fn start_node_with(&mut self, id: NodeId, store: Store, rng: Rng) {
+    /// Starts the built-in Raft on a machine. `store` must match the snapshot on its disk.
+    pub(in crate::cluster) fn start_node_with_store(&mut self, id: NodeId, store: Store, rng: Rng) {
         let Some(server) = self.servers.get_mut(&id) else { return };
         let durable = server.disk.durable().clone();
-        let steady = server.clock.steady(self.env.now);
-        let node = Node::start(id, self.settings, server.initial.clone(), durable, rng, steady);
-        let (proposals, changing, reads) = (SortedMap::new(), Vec::new(), SortedMap::new());
-        server.process = Some(Process { node, store, proposals, changing, reads });
+        let steady_now = server.clock.steady(self.env.now);
+
+        server.process = Some(Process {
+            node: Node::start(id, self.settings, server.initial.clone(), durable, rng, steady_now),
+            store,
+            proposals: SortedMap::new(),
+            ongoing_changes: Vec::new(),
+            reads: SortedMap::new(),
+        });
     }
 
-    /// Steps a node and carries out its effects.
+    /// Passes an input to a node and carries out the effects. Returns the node's ID, or `None` if
+    /// it isn't running the built-in Raft.
     pub(in crate::cluster) fn step_node(&mut self, id: NodeId, input: Input) -> Option<NodeId> {
-        self.step_node_and(id, input, |_, _| ()).map(|()| id)
+        self.step_node_and(id, input, |_, _| ())?;
+        Some(id)
     }
 
-    /// Steps a node, and lets `inspect` read the effects before they are carried out.
+    /// Like [`Self::step_node`], but calls `inspect` on the effects before carrying them out, and
+    /// returns its result.
     pub(in crate::cluster) fn step_node_and<T>(
         &mut self,
         id: NodeId,
         input: Input,
         inspect: impl FnOnce(&mut Self, &mut Effects) -> T,
     ) -> Option<T> {
+        // Reuse one buffer for all steps, to avoid allocating on every event.
         let mut effects = self.effects.take().unwrap_or_default();
+
         let server = self.servers.get_mut(&id)?;
-        let steady = server.clock.steady(self.env.now);
-        server.process.as_mut()?.node.step(steady, input, &mut effects);
-        let is_blocked = server.may_be_blocked(self.env.now, self.settings.election_timeout_min);
+        let steady_now = server.clock.steady(self.env.now);
+        server.process.as_mut()?.node.step(steady_now, input, &mut effects);
+        let may_be_blocked =
+            server.may_be_blocked(self.env.now, self.settings.election_timeout_min);
+
         let result = inspect(self, &mut effects);
-        self.carry_out(id, &mut effects);
+        self.apply_effects(id, &mut effects);
         effects.clear();
         self.effects = Some(effects);
-        if is_blocked {
+
+        if may_be_blocked {
             self.report_blocked(id);
         }
         Some(result)
     }
 
-    fn carry_out(&mut self, id: NodeId, effects: &mut Effects) {
-        let at = self.env.now;
+    /// Carries out the effects of one step of a node.
+    fn apply_effects(&mut self, id: NodeId, effects: &mut Effects) {
         self.report_notes(id, &mut effects.notes);
+
         if let Some(write) = effects.write.take()
             && let Some(server) = self.servers.get_mut(&id)
-            && server.disk.submit(at, write)
         {
-            server.schedule_fsync(&mut self.env);
-        }
-        for envelope in effects.messages.drain(..) {
-            let Envelope { from: by, to, term, .. } = envelope;
-            let vote = |candidate| ServerEvent::Voted { by, term, candidate };
-            match envelope.message {
-                Message::RequestVoteResponse { vote_granted: true } => {
-                    self.server_events.push(vote(to))
-                }
-                Message::RequestVote { .. } => self.server_events.push(vote(by)),
-                _ => {}
+            let started_fsync = server.disk.submit(self.env.now, write);
+            if started_fsync {
+                server.schedule_fsync(&mut self.env);
             }
-            self.env.send(Endpoint::Node(id), Endpoint::Node(to), Body::Raft(envelope));
         }
-        if let Some(data) = effects.restore.take() {
-            self.restore_store(id, &data);
+
+        // These don't have to wait for the write above. The node itself holds back any message that
+        // depends on a write until the disk has confirmed it.
+        for envelope in effects.messages.drain(..) {
+            self.record_vote(&envelope);
+            self.env.send(Endpoint::Node(id), Endpoint::Node(envelope.to), Body::Raft(envelope));
         }
-        self.apply_committed(id);
+
+        // Install a snapshot before applying entries, since the entries come after it in the log.
+        if let Some(snapshot_data) = effects.restore.take() {
+            self.restore_store(id, &snapshot_data);
+        }
+        let applied_since_snapshot = self.apply_committed(id);
+        self.maybe_take_snapshot(id, applied_since_snapshot);
+
+        // Reads come after applying, or they could miss a committed write.
         let Some(mut responder) = self.responder(id) else { return };
-        for answer in effects.reads.drain(..) {
-            responder.finish_read(answer);
+        for read_result in effects.reads.drain(..) {
+            responder.finish_read(read_result);
         }
-        responder.redirect_waiting_clients();
+        responder.redirect_clients_if_deposed();
     }
 
-    /// Reports a step's notes as facts. A node that has lost entries, or whose responses are lost,
-    /// rejects the leader's entries again and again; that is reported only once.
+    /// Tells the checkers if an outgoing message casts a vote. A candidate that requests votes has
+    /// voted for itself.
+    fn record_vote(&mut self, envelope: &Envelope) {
+        let Envelope { from, to, term, .. } = *envelope;
+        let candidate = match envelope.message {
+            Message::RequestVoteResponse { vote_granted: true } => to,
+            Message::RequestVote { .. } => from,
+            _ => return,
+        };
+        self.server_events.push(ServerEvent::Voted { by: from, term, candidate });
+    }
+
+    /// Adds the notes from a node's step to the event log.
     fn report_notes(&mut self, id: NodeId, notes: &mut Vec<Note>) {
-        let refuses = notes.iter().any(|note| matches!(note, Note::Conflicted { .. }));
-        if refuses && self.has_reported_refusals(id) {
-            notes.retain(|note| !matches!(note, Note::Conflicted { .. }));
+        // A follower that has lost entries, or whose responses are being dropped, rejects the
+        // leader's entries over and over. Once the event log has explained why, skip the repeats.
+        let is_conflict = |note: &Note| matches!(note, Note::Conflicted { .. });
+        let has_conflict = notes.iter().any(is_conflict);
+        if has_conflict && self.has_explained_conflicts(id) {
+            notes.retain(|note| !is_conflict(note));
         }
+
         if !self.env.is_quiet {
-            let at = self.env.now;
-            let fact = |note| Fact { at, what: FactKind::Server(id, note) };
-            self.env.facts.extend(notes.drain(..).map(fact));
+            let now = self.env.now;
+            let to_fact = |note| Fact { at: now, what: FactKind::Server(id, note) };
+            self.env.facts.extend(notes.drain(..).map(to_fact));
         }
-        if refuses {
+
+        if has_conflict {
             self.report_blocked(id);
         }
     }
 
-    /// Reports why a node is blocked. Each reason is reported once, until the node is unblocked.
+    /// If a node is blocked, explains why in the event log. The same reason isn't reported again
+    /// until the node has been unblocked.
     pub(in crate::cluster) fn report_blocked(&mut self, id: NodeId) {
-        let blocked = self.blocked(id);
+        let blockage = self.blocked(id);
         let Some(server) = self.servers.get_mut(&id) else { return };
-        let Some(blocked) = blocked else {
-            // Elections repeat while there is no leader, so don't report their obstacles again.
-            let goes_on = server.node().is_some_and(|node| node.leader().is_none());
-            server.reported_blockages.retain(|on| goes_on && on.topic() == Topic::Election);
+
+        let Some(blockage) = blockage else {
+            // Elections repeat until there's a leader, so remember their obstacles until then.
+            let is_leaderless = server.node().is_some_and(|node| node.leader().is_none());
+            if is_leaderless {
+                server.reported_blockages.retain(|reason| reason.topic() == Topic::Election);
+            } else {
+                server.reported_blockages.clear();
+            }
             return;
         };
+
         // A membership change was already reported when it was proposed.
-        let is_reported = matches!(blocked.on, BlockedOn::Change(_))
-            || server.reported_blockages.contains(&blocked.on);
-        if !is_reported {
-            server.reported_blockages.push(blocked.on.clone());
-            self.env.report(FactKind::Blocked(Box::new(blocked)));
+        let is_already_reported = matches!(blockage.on, BlockedOn::Change(_))
+            || server.reported_blockages.contains(&blockage.on);
+        if !is_already_reported {
+            server.reported_blockages.push(blockage.on.clone());
+            self.env.report(FactKind::Blocked(Box::new(blockage)));
         }
     }
 
-    /// Whether the event log already explains why a node keeps rejecting the leader's entries: it
-    /// has lost acknowledged entries, or its responses don't arrive.
-    fn has_reported_refusals(&self, id: NodeId) -> bool {
-        let explains = |on: &BlockedOn| {
-            matches!(on, BlockedOn::LostEntries { .. } | BlockedOn::Unheard { .. })
+    /// Whether the event log already explains why a node keeps rejecting the leader's entries.
+    /// Either it has lost entries that it acknowledged, or its responses aren't getting through.
+    fn has_explained_conflicts(&self, id: NodeId) -> bool {
+        let causes_conflicts = |reason: &BlockedOn| {
+            matches!(reason, BlockedOn::LostEntries { .. } | BlockedOn::Unheard { .. })
         };
-        let is_reported = self
-            .servers
-            .get(&id)
-            .is_some_and(|server| server.reported_blockages.iter().any(explains));
-        is_reported && self.blocked(id).is_some_and(|blocked| explains(&blocked.on))
+
+        let Some(server) = self.servers.get(&id) else { return false };
+        if !server.reported_blockages.iter().any(causes_conflicts) {
+            return false;
+        }
+        // The explanation counts only if it's still true.
+        self.blocked(id).is_some_and(|blockage| causes_conflicts(&blockage.on))
     }
 
     /// Replaces a node's store with the contents of a snapshot.
-    fn restore_store(&mut self, id: NodeId, data: &Data) {
+    fn restore_store(&mut self, id: NodeId, snapshot_data: &Data) {
         let Some(process) = self.process_mut(id) else { return };
-        let restored = data.to_store();
+        let restored = snapshot_data.to_store();
         assert!(restored.is_ok(), "{id}: a snapshot whose checksum fits must be one of a store");
         process.store = restored.unwrap_or_default();
     }
 
-    /// Takes a snapshot of a node's store, and compacts its log.
+    /// Takes a snapshot of a node's store and compacts its log, except for the last
+    /// `entries_to_keep` entries that the snapshot covers.
     #[inline(never)]
-    pub(in crate::cluster) fn take_snapshot(&mut self, id: NodeId, keep: u64) {
-        let with_sessions = self.settings.rules.on(Rule::SessionsInSnapshots);
-        if let Some(process) = self.process_mut(id) {
-            let data = Data::new(process.store.snapshot(with_sessions));
-            self.step_node(id, Input::Snapshot { data, keep });
+    pub(in crate::cluster) fn take_snapshot(&mut self, id: NodeId, entries_to_keep: u64) {
+        let include_sessions = self.settings.rules.on(Rule::SessionsInSnapshots);
+        let Some(process) = self.process_mut(id) else { return };
+
+        let data = Data::new(process.store.snapshot(include_sessions));
+        self.step_node(id, Input::Snapshot { data, keep: entries_to_keep });
+    }
+
+    /// Takes a snapshot if the node has applied enough entries since its last one.
+    fn maybe_take_snapshot(&mut self, id: NodeId, applied_since_snapshot: u64) {
+        let is_due = self.snapshots.every.is_some_and(|every| applied_since_snapshot >= every);
+        // Programs can't receive the built-in Raft's snapshots, so a mixed cluster takes none.
+        if is_due && !self.is_mixed() {
+            self.take_snapshot(id, self.snapshots.entries_to_keep());
         }
     }
 
-    /// Brings a server's state machine up to its commit index.
-    fn apply_committed(&mut self, id: NodeId) {
-        let since_snapshot = self.apply_all(id);
-        if self.snapshots.every.is_some_and(|every| since_snapshot >= every) && !self.is_mixed() {
-            self.take_snapshot(id, self.snapshots.keep());
-        }
-    }
-
-    /// Returns how many entries were applied since the last snapshot.
-    pub(in crate::cluster) fn apply_all(&mut self, id: NodeId) -> u64 {
+    /// Applies a node's newly committed entries and replies to the clients waiting for them.
+    /// Returns the number of entries that the node has applied since its last snapshot.
+    pub(in crate::cluster) fn apply_committed(&mut self, id: NodeId) -> u64 {
         loop {
-            let Some(process) =
-                self.servers.get_mut(&id).and_then(|server| server.process.as_mut())
-            else {
-                return 0;
-            };
+            // Look the node up each time, because a configuration entry can remove its machine.
+            let Some(server) = self.servers.get_mut(&id) else { return 0 };
+            let Some(process) = &mut server.process else { return 0 };
             let mut responder =
-                Responder { by: id, process, clients: &mut self.clients, env: &mut self.env };
+                Responder { node_id: id, process, clients: &mut self.clients, env: &mut self.env };
+
             let Some((index, entry)) = responder.process.node.apply_next() else {
                 return responder.process.node.applied_since_snapshot();
             };
             let term = entry.term;
-            let mut executed = None;
+
+            let mut request = None;
             match &entry.payload {
-                Payload::Noop => responder.finish_proposal(index, term, None, false),
+                Payload::Noop => responder.finish_proposal(index, term, EntryResult::NotARequest),
                 Payload::Command(data) => {
-                    let done = self.decoded.execute(data, &mut responder.process.store);
+                    let execution = self.decoded.execute(data, &mut responder.process.store);
                     assert!(
-                        done.is_some() || carried(data).is_some(),
+                        execution.is_some() || decode_opaque_entry(data).is_some(),
                         "entry {index} of {id} must be a request"
                     );
-                    let (request, outcome) = done.unzip();
-                    executed = request;
-                    let is_repeated = request.is_some_and(|(.., now)| !now);
-                    let answer = outcome.map(Answer::Outcome);
-                    responder.finish_proposal(index, term, answer, is_repeated);
+                    if let Some(execution) = &execution {
+                        request = Some((execution.session, execution.seq, execution.was_executed));
+                    }
+                    responder.finish_proposal(index, term, EntryResult::of(execution));
                 }
                 Payload::Config(config) => {
                     let config = config.clone();
@@ -230,167 +275,17 @@ impl Cluster {
                     self.switch_off_retired();
                 }
             }
-            self.server_events.push(ServerEvent::Applied { by: id, index, request: executed });
+            self.server_events.push(ServerEvent::Applied { by: id, index, request });
         }
     }
 
-    /// Handles a client's request.
-    #[inline(never)]
-    pub(in crate::cluster) fn serve(
-        &mut self,
-        by: NodeId,
-        request: ClientRequest,
-    ) -> Option<NodeId> {
-        let ClientRequest { id, client, attempt, call } = request;
-        let asker = Requester { client, id, attempt };
-        self.clients.note(id, Hop::Received { by }, &mut self.env);
-        match call {
-            Call::Write(write) if self.is_mixed() => {
-                self.serve_write(by, asker, translation::write(id.0, write.command))
-            }
-            Call::Write(write) => {
-                let calendar = self.servers.get(&by)?.clock.calendar(self.env.now);
-                let stamp = Stamp {
-                    at: (calendar + self.clients.epoch).as_micros(),
-                    session_lasts: self.session_lasts.as_micros(),
-                    once: self.settings.rules.on(Rule::DuplicateSuppression),
-                };
-                let data = Data::new(Request { stamp, ..write }.encode());
-                self.serve_write(by, asker, data)
-            }
-            // A node that was switched off meanwhile can't be added, and programs don't support
-            // membership changes.
-            Call::Change(change)
-                if self.is_mixed()
-                    || !change.wanted().iter().all(|node| self.servers.contains_key(node)) =>
-            {
-                self.clients.send_reply(by, asker, Reply::Busy, &mut self.env);
-                Some(by)
-            }
-            Call::Change(change) => self.serve_change(by, asker, change),
-            Call::Read { key, consistency: Consistency::Stale } => {
-                let value = self.process_mut(by)?.store.get(&key).cloned();
-                let reply = Reply::Done(Answer::Value(value));
-                self.clients.send_reply(by, asker, reply, &mut self.env);
-                Some(by)
-            }
-            Call::Read { key, consistency } => {
-                let mode = match consistency {
-                    Consistency::Lease => ReadMode::Lease,
-                    Consistency::Leader => ReadMode::Leader,
-                    Consistency::Linearizable | Consistency::Stale => ReadMode::ReadIndex,
-                };
-                let (now, server) = (self.env.now, self.servers.get_mut(&by)?);
-                let leased = mode == ReadMode::Lease && server.lease_end() > Some(now);
-                let process = server.process.as_mut()?;
-                process.reads.insert(id, PendingRead { target: ReadTarget::Value(key), asker });
-                let asks = process.node.settings().rules.on(Rule::ReadConfirmation);
-                let is_leaders = process.node.is_leader() && mode != ReadMode::Leader;
-                if is_leaders && process.node.awaits_write() {
-                    let why = Postponement::NewTerm;
-                    self.clients.note(id, Hop::Postponed { by, why }, &mut self.env);
-                } else if is_leaders && asks && !leased {
-                    self.clients.note(id, Hop::Confirming { by }, &mut self.env);
-                }
-                self.step_node(by, Input::Read(ReadId(id.0), mode))
-            }
-        }
-    }
-
-    fn serve_write(&mut self, by: NodeId, asker: Requester, data: Data) -> Option<NodeId> {
-        let result = self.step_node_and(by, Input::Propose(data), |cluster, effects| {
-            let result = effects.proposed.take();
-            if let Some(Ok(position)) = result
-                && let Some(mut responder) = cluster.responder(by)
-            {
-                responder.await_entry(position, asker, None);
-            }
-            result.and_then(Result::err)
-        })?;
-        self.decide(by, asker, None, result);
-        Some(by)
-    }
-
-    fn serve_change(&mut self, by: NodeId, asker: Requester, change: Change) -> Option<NodeId> {
-        let asked = Some(change.clone());
-        let (result, ended) =
-            self.step_node_and(by, Input::Change(change.clone()), |cluster, effects| {
-                let mut responder = cluster.responder(by)?;
-                let ended = responder.take_superseded(&effects.notes);
-                let result = effects.change.take();
-                match result {
-                    Some(Ok(ChangeProgress::Proposed(position))) => {
-                        responder.await_entry(position, asker, Some(change));
-                    }
-                    Some(Ok(ChangeProgress::CatchingUp(learner))) => {
-                        responder.await_learner(learner, asker, change);
-                    }
-                    Some(Err(_)) | None => {}
-                }
-                Some((result.and_then(Result::err), ended))
-            })??;
-        self.decide(by, asker, asked, result);
-        for (asker, later) in ended {
-            let reply = Reply::Done(Answer::Ended { by: later });
-            self.clients.send_reply(by, asker, reply, &mut self.env);
-        }
-        Some(by)
-    }
-
-    /// Records that a write or a change was accepted or refused, and replies to a refusal.
-    fn decide(
-        &mut self,
-        by: NodeId,
-        asker: Requester,
-        change: Option<Change>,
-        refusal: Option<Refusal>,
-    ) {
-        let (term, id) =
-            (self.process_mut(by).map(|process| process.node.current_term()), asker.id);
-        self.server_events.extend(match (term, &refusal) {
-            (None, _) | (_, Some(Refusal::NotLeader { .. })) => None,
-            (Some(term), None) => Some(ServerEvent::Accepted { by, term, id, change }),
-            (Some(term), Some(_)) => Some(ServerEvent::Refused { by, term, id }),
-        });
-        let reply = match refusal {
-            None => return,
-            Some(Refusal::NotLeader { leader }) => Reply::Redirect(leader),
-            Some(Refusal::Transferring { to }) => {
-                let why = Postponement::HandsOver(to);
-                self.clients.note(id, Hop::Postponed { by, why }, &mut self.env);
-                Reply::Busy
-            }
-            Some(Refusal::ChangeInProgress) => {
-                let why = self.process_mut(by).map(|process| process.change_waits_for());
-                if let Some(why) = why {
-                    self.clients.note(id, Hop::Postponed { by, why }, &mut self.env);
-                }
-                Reply::Busy
-            }
-            Some(refusal @ (Refusal::LastServer | Refusal::NotVoter(_))) => {
-                Reply::Done(Answer::Refused(refusal))
-            }
-            Some(Refusal::NoChange) => return self.confirm_no_change(by, asker),
-        };
-        self.clients.send_reply(by, asker, reply, &mut self.env);
-    }
-
-    /// Answers a change that seems to be in effect already. A deposed leader could wrongly think
-    /// so, so the answer first confirms the leadership, as a read does (thesis, section 6.4).
-    fn confirm_no_change(&mut self, by: NodeId, asker: Requester) {
-        let Some(process) = self.process_mut(by) else { return };
-        let target = ReadTarget::NoChange;
-        process.reads.insert(asker.id, PendingRead { target, asker });
-        self.clients.note(asker.id, Hop::Confirming { by }, &mut self.env);
-        self.step_node(by, Input::Read(ReadId(asker.id.0), ReadMode::ReadIndex));
-    }
-
-    fn process_mut(&mut self, id: NodeId) -> Option<&mut Process> {
+    pub(super) fn process_mut(&mut self, id: NodeId) -> Option<&mut Process> {
         self.servers.get_mut(&id)?.process.as_mut()
     }
 
-    fn responder(&mut self, by: NodeId) -> Option<Responder<'_>> {
-        let process = self.servers.get_mut(&by)?.process.as_mut()?;
-        Some(Responder { by, process, clients: &mut self.clients, env: &mut self.env })
+    /// Borrows what a node needs to reply to its clients, if it's running the built-in Raft.
+    pub(super) fn responder(&mut self, node_id: NodeId) -> Option<Responder<'_>> {
+        let process = self.servers.get_mut(&node_id)?.process.as_mut()?;
+        Some(Responder { node_id, process, clients: &mut self.clients, env: &mut self.env })
     }
 }

@@ -1,64 +1,71 @@
-//! A machine's clock: it may run fast or slow, and its calendar may be wrong.
+//! A machine's clock, which can run fast or slow and can be set to the wrong time.
 //!
-//! Nodes measure timeouts and leases with the steady (monotonic) clock, whose rate may differ from
-//! the true one. They stamp requests with the calendar (wall clock), which may also have an offset.
-//! All arithmetic is in integers.
+//! Nodes measure timeouts and leases with the *steady* (monotonic) clock, whose rate can differ
+//! from that of true time. They timestamp requests with the *calendar* (wall) clock, which adds an
+//! offset to the steady clock. All the arithmetic uses integers.
 //!
-//! Events happen in true time. `server.rs` converts each time that leaves a node, such as its
-//! deadline, to true time.
+//! The simulator schedules events in true time, so `server.rs` converts every time that comes from
+//! a node, such as its next deadline.
 
 use std::fmt;
 
 use kvorum_determinism::time::{Duration, Time};
+
+const MILLION: u32 = 1_000_000;
 
 /// A clock's speed, in millionths of the true rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rate(u32);
 
 impl Rate {
-    /// The true rate.
-    pub const TRUE: Self = Self(1_000_000);
+    /// The rate of a perfect clock.
+    pub const TRUE: Self = Self(MILLION);
 
-    /// `None` for less than a tenth or more than ten times the true rate.
+    const MIN: Self = Self(MILLION / 10);
+    const MAX: Self = Self(MILLION * 10);
+
+    /// Returns `None` if the rate is less than a tenth of the true rate or more than ten times it.
     pub const fn from_millionths(millionths: u32) -> Option<Self> {
-        if millionths >= 100_000 && millionths <= 10_000_000 {
+        if millionths >= Self::MIN.0 && millionths <= Self::MAX.0 {
             Some(Self(millionths))
         } else {
             None
         }
     }
 
-    /// In millionths of the true rate.
+    /// The speed in millionths of the true rate.
     pub const fn millionths(self) -> u32 {
         self.0
     }
 }
 
-/// As the script language writes it: `1.2`.
+/// Formats the rate as it appears in scripts, such as `1.2`.
 impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, part) = (self.0 / 1_000_000, self.0 % 1_000_000);
-        if part == 0 {
-            return write!(f, "{whole}");
+        let integer = self.0 / MILLION;
+        let fraction = self.0 % MILLION;
+        if fraction == 0 {
+            return write!(f, "{integer}");
         }
-        let digits = format!("{part:06}");
-        write!(f, "{whole}.{}", digits.trim_end_matches('0'))
+
+        let decimals = format!("{fraction:06}");
+        write!(f, "{integer}.{}", decimals.trim_end_matches('0'))
     }
 }
 
-/// By how much a calendar is ahead, or behind.
+/// How far a wall clock is ahead of or behind the machine's steady clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Offset {
     Ahead(Duration),
     Behind(Duration),
 }
 
-/// As the script language writes it: `2s` or `-2s`.
+/// Formats the offset as it appears in scripts, such as `2s` or `-2s`.
 impl fmt::Display for Offset {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Ahead(by) => by.fmt(f),
-            Self::Behind(by) => write!(f, "-{by}"),
+            Self::Ahead(offset) => offset.fmt(f),
+            Self::Behind(offset) => write!(f, "-{offset}"),
         }
     }
 }
@@ -68,15 +75,20 @@ impl fmt::Display for Offset {
 pub struct Clock {
     rate: Rate,
     offset: Offset,
-    /// The steady clock's reading at the true time `at`, when the rate last changed.
-    reading: Time,
-    at: Time,
+    /// What the steady clock read when the rate last changed.
+    steady_origin: Time,
+    /// The true time when the rate last changed.
+    true_origin: Time,
 }
 
 impl Default for Clock {
     fn default() -> Self {
-        let offset = Offset::Ahead(Duration::ZERO);
-        Self { rate: Rate::TRUE, offset, reading: Time::ZERO, at: Time::ZERO }
+        Self {
+            rate: Rate::TRUE,
+            offset: Offset::Ahead(Duration::ZERO),
+            steady_origin: Time::ZERO,
+            true_origin: Time::ZERO,
+        }
     }
 }
 
@@ -85,40 +97,52 @@ impl Clock {
         self.rate
     }
 
-    /// The calendar's error.
+    /// How far the wall clock is from the steady clock.
     pub fn offset(&self) -> Offset {
         self.offset
     }
 
-    /// The steady clock's reading at the true time `now`.
+    /// Reads the steady (monotonic) clock at the true time `now`.
     pub fn steady(&self, now: Time) -> Time {
-        if self.rate == Rate::TRUE && self.reading == self.at {
+        if self.keeps_true_time() {
             return now;
         }
-        let micros = u128::from(now.since(self.at).as_micros()) * u128::from(self.rate.0);
-        self.reading + saturating_span(micros / 1_000_000)
+
+        let true_elapsed = u128::from(now.since(self.true_origin).as_micros());
+        let steady_elapsed = true_elapsed * u128::from(self.rate.0) / u128::from(MILLION);
+        self.steady_origin + saturating_from_micros(steady_elapsed)
     }
 
-    /// The calendar's reading at the true time `now`.
+    /// Reads the wall clock at the true time `now`.
     pub fn calendar(&self, now: Time) -> Time {
         match self.offset {
-            Offset::Ahead(by) => self.steady(now) + by,
-            Offset::Behind(by) => self.steady(now) - by,
+            Offset::Ahead(offset) => self.steady(now) + offset,
+            Offset::Behind(offset) => self.steady(now) - offset,
         }
     }
 
-    /// The true time at which the steady clock shows `shown`, or has gone past it.
-    pub fn true_time(&self, shown: Time) -> Time {
-        if self.rate == Rate::TRUE && self.reading == self.at {
-            return shown;
+    /// The first true time at which the steady clock reads `steady_time` or later.
+    pub fn true_time(&self, steady_time: Time) -> Time {
+        if self.keeps_true_time() {
+            return steady_time;
         }
-        let micros = u128::from(shown.since(self.reading).as_micros()) * 1_000_000;
-        self.at + saturating_span(micros.div_ceil(self.rate.0.into()))
+
+        let steady_elapsed = u128::from(steady_time.since(self.steady_origin).as_micros());
+        // Round up, or a timer could fire before the node's own clock has reached its deadline.
+        let true_elapsed = (steady_elapsed * u128::from(MILLION)).div_ceil(self.rate.0.into());
+        self.true_origin + saturating_from_micros(true_elapsed)
     }
 
-    /// Changes the rate from `now` on.
+    /// Whether the steady clock agrees exactly with true time, so that no conversion is needed.
+    fn keeps_true_time(&self) -> bool {
+        self.rate == Rate::TRUE && self.steady_origin == self.true_origin
+    }
+
+    /// Changes the rate from `now` on, without making the clock jump.
     pub(in crate::cluster) fn set_rate(&mut self, now: Time, rate: Rate) {
-        (self.reading, self.at) = (self.steady(now), now);
+        // Take the reading first, since it depends on the old rate and origin.
+        self.steady_origin = self.steady(now);
+        self.true_origin = now;
         self.rate = rate;
     }
 
@@ -127,7 +151,7 @@ impl Clock {
     }
 }
 
-fn saturating_span(micros: u128) -> Duration {
+fn saturating_from_micros(micros: u128) -> Duration {
     Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
 }
 

@@ -1,11 +1,11 @@
-//! Restores the entries that a program has replaced with a snapshot, so that the judges see whole
-//! logs.
+//! Reconstructs the entries that a program has replaced with a snapshot, so that the checkers
+//! always see complete logs.
 //!
-//! A snapshot holds committed entries, and some node has had each of them in its log. Whether the
-//! snapshot's data agrees with these entries shows in the answers.
-//!
-//! The entries come from the longest committed log, which the cluster remembers. So a program keeps
-//! its snapshots as it likes, and no judge needs to know of compaction.
+//! A snapshot covers only committed entries, and each of those was once in some node's log. The
+//! cluster therefore remembers the longest committed log and copies the missing entries from it.
+//! This lets programs use any snapshot format, and the checkers don't need to know about
+//! compaction. If a snapshot's data doesn't match its entries, clients get wrong responses, and
+//! that's how the mistake is caught.
 
 use kvorum_program::ProgramValue;
 use kvorum_program::layout::MessageField;
@@ -14,57 +14,88 @@ use kvorum_raft::{MessageKind, count};
 use super::program_step::ProgramStep;
 use super::raft_fields::RaftFields;
 
-/// The most entries that are made up for a snapshot beyond all known ones. A faulty program can
-/// claim any number.
-const MAX_UNKNOWN: usize = 64;
+/// The maximum number of placeholder entries to add when a snapshot extends past every entry that
+/// we know of. A buggy program could claim any number of entries.
+const MAX_PLACEHOLDERS: usize = 64;
 
-/// The log of the node that has committed the most entries, among programs that compact their logs.
+/// The longest committed log seen so far on any node whose program compacts its log.
 #[derive(Clone, Debug, Default)]
-pub(in crate::cluster) struct CommittedLog(RaftFields);
+pub(in crate::cluster) struct CommittedLog {
+    longest: RaftFields,
+}
 
 impl CommittedLog {
-    /// Looks at a node's fields after a step.
-    pub(super) fn note(&mut self, fields: &RaftFields) {
-        if committed(fields).len() >= committed(&self.0).len() {
-            self.0 = fields.clone();
+    /// Remembers a node's log if it has at least as many committed entries as any seen before.
+    pub(super) fn observe(&mut self, fields: &RaftFields) {
+        if committed_entries(fields).len() >= committed_entries(&self.longest).len() {
+            self.longest = fields.clone();
         }
     }
 
-    /// The first `base` entries of the node that takes this step, and leaves it with this memory.
+    /// Reconstructs the first `compacted_len` entries of a node's log, which its snapshot covers
+    /// after `step`.
     #[inline(never)]
-    pub(super) fn restore(
+    pub(super) fn reconstruct(
         &self,
         step: &ProgramStep,
-        memory: &ProgramValue,
-        base: usize,
+        new_memory: &ProgramValue,
+        compacted_len: usize,
     ) -> Vec<ProgramValue> {
-        let (own, committed) = (step.before.log_items(), committed(&self.0));
-        // A leader can commit and compact in one step. The log of any other node may have been
-        // replaced first.
-        let leads = step.before.is_leader()
-            && step.layout().memory.role(memory, step.node()) == step.before.stance;
-        let unchanged = if leads { own } else { &own[..step.before.compacted()] };
-        // In a mixed cluster, the built-in Raft may have committed them.
-        let (before, offered) = offered(step).unwrap_or_default();
-        let entry = |place: usize| {
-            let known = unchanged.get(place).or(committed.get(place));
-            let known = known.or_else(|| offered.get(place.checked_sub(before)?));
-            known.or(own.get(place)).cloned().unwrap_or_default()
+        let old_log = step.before.log_items();
+        let committed = committed_entries(&self.longest);
+        let received = ReceivedEntries::of(step).unwrap_or_default();
+
+        // A leader never overwrites its log, so we can trust all of it, even if it commits and
+        // compacts in one step. Any other node may have replaced entries before compacting them.
+        let stayed_leader = step.before.is_leader()
+            && step.layout().memory.role(new_memory, step.node()) == step.before.stance;
+        let unchanged = if stayed_leader { old_log } else { &old_log[..step.before.compacted()] };
+
+        // Try the most reliable source first. The received entries matter in a mixed cluster, where
+        // the built-in Raft may have committed entries that no program has seen before.
+        let entry_at = |offset: usize| {
+            let entry = unchanged
+                .get(offset)
+                .or(committed.get(offset))
+                .or_else(|| received.get(offset))
+                .or(old_log.get(offset));
+            entry.cloned().unwrap_or_default()
         };
-        let known = own.len().max(committed.len()) + offered.len();
-        (0..base.min(known + MAX_UNKNOWN)).map(entry).collect()
+
+        let known_len = old_log.len().max(committed.len()) + received.entries.len();
+        let len = compacted_len.min(known_len + MAX_PLACEHOLDERS);
+        (0..len).map(entry_at).collect()
     }
 }
 
-fn committed(fields: &RaftFields) -> &[ProgramValue] {
-    let items = fields.log_items();
-    items.get(..usize::try_from(count(fields.commit_index)).unwrap_or(usize::MAX)).unwrap_or(items)
+/// The program's log up to its commit index, or all of it if that index is past the end.
+fn committed_entries(fields: &RaftFields) -> &[ProgramValue] {
+    let log = fields.log_items();
+    let committed_len = usize::try_from(count(fields.commit_index)).unwrap_or(usize::MAX);
+    log.get(..committed_len).unwrap_or(log)
 }
 
-/// The entries of the AppendEntries that a step handles, and the number of those before them.
-fn offered(step: &ProgramStep) -> Option<(usize, &[ProgramValue])> {
-    let (MessageKind::AppendEntries, _, message) = step.received()? else { return None };
-    let messages = &step.layout().messages;
-    let before = messages.number(message, MessageField::PrevLogIndex)?;
-    Some((usize::try_from(before).ok()?, messages.entries(message)?))
+/// The entries in an AppendEntries message that a program has received.
+#[derive(Default)]
+struct ReceivedEntries<'a> {
+    prev_log_index: usize,
+    entries: &'a [ProgramValue],
+}
+
+impl<'a> ReceivedEntries<'a> {
+    /// Returns `None` unless `step` handled a well-formed AppendEntries message.
+    fn of(step: &'a ProgramStep) -> Option<Self> {
+        let (MessageKind::AppendEntries, _, message) = step.received()? else { return None };
+        let layout = &step.layout().messages;
+        let prev_log_index = layout.number(message, MessageField::PrevLogIndex)?;
+        Some(Self {
+            prev_log_index: usize::try_from(prev_log_index).ok()?,
+            entries: layout.entries(message)?,
+        })
+    }
+
+    /// The entry that belongs at a zero-based offset in the log, if the message contains it.
+    fn get(&self, log_offset: usize) -> Option<&'a ProgramValue> {
+        self.entries.get(log_offset.checked_sub(self.prev_log_index)?)
+    }
 }

@@ -1,9 +1,10 @@
-//! Hosts a program on a node, in place of the built-in Raft (`program/mod.rs`).
+//! Runs a user's program on a machine in place of the built-in Raft. The `kvorum_program` crate
+//! defines the events that a program handles and the effects that it can request.
 //!
-//! Each save is written as a snapshot that replaces the previous one, so saves can be torn, lost
-//! and refused like other writes. Messages and replies after a save are held until it is durable,
-//! even those of later steps: otherwise a node could promise something that a crash makes it
-//! forget.
+//! Each save goes to the disk as a snapshot that replaces the previous one, so it can be torn,
+//! lost, or rejected like any other write. Every message and reply that follows a save, even in a
+//! later step, is held back until the save is durable. Otherwise, a node could make a promise and
+//! then forget it in a crash.
 
 mod display;
 mod flood;
@@ -25,64 +26,73 @@ use kvorum_raft::{
     Config, Data, Envelope, Index, Message, NodeId, Position, Snapshot, Term, Ticket, Write,
 };
 
-use self::flood::{FloodGuard, count_timers};
-use self::save_encoder::Encoder;
+use self::flood::{FloodGuard, check_timer_limit};
+use self::save_encoder::SaveEncoder;
+use super::lost_calls::OpenCall;
 use super::program_step::ProgramStep;
 use super::raft_fields::{EngineReport, RaftFields};
 use super::server::{Requester, Server};
-use super::translation::{for_program, for_raft};
+use super::translation::{message_to_builtin, message_to_program};
 use crate::cluster::clients::client::{Call, ClientRequest};
 use crate::cluster::{
-    Answer, Body, Cluster, Endpoint, FactKind, Flight, Hop, Reply, RequestId, ServerEvent,
+    Answer, Body, Cluster, Endpoint, FactKind, Hop, Reply, RequestId, ServerEvent,
 };
 
-/// The volatile state of a running program, which a crash destroys.
+/// The in-memory state of a running program. A crash destroys it.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct ProgramProcess {
     source: Source,
+    /// The program's variables, or `None` before its first step.
     memory: Option<ProgramValue>,
     display: display::DisplayState,
-    /// When each timer runs out, by the machine's own clock.
+    /// The deadline of each named timer, on the machine's own clock.
     timers: SortedMap<Arc<str>, Time>,
     rng: Rng,
-    /// The clients that wait for an answer, with their operations.
-    askers: SortedMap<RequestId, (Requester, ClientOp)>,
-    /// The last write that was submitted, and the last that the disk has.
-    saved: Ticket,
-    durable: Ticket,
-    /// Outgoing messages and replies, each held until its write is durable.
+    /// The client requests that the program hasn't replied to yet.
+    pending_requests: SortedMap<RequestId, PendingRequest>,
+    /// The latest save that was submitted to the disk.
+    last_submitted: Ticket,
+    /// The latest save that the disk has confirmed.
+    last_durable: Ticket,
+    /// Outgoing messages and replies, oldest first, each with the save that it's waiting for.
     held: VecDeque<(Ticket, OutgoingEffect)>,
-    /// The calls that a lab's node has not answered yet, with their numbers.
-    pub(super) open_calls: Vec<(u64, Flight)>,
-    encoder: Encoder,
-    flood: FloodGuard,
-    pub(in crate::cluster) shown: RaftFields,
+    /// The RPCs that a Go lab has received but hasn't replied to yet.
+    pub(super) open_calls: Vec<OpenCall>,
+    save_encoder: SaveEncoder,
+    flood_guard: FloodGuard,
+    pub(in crate::cluster) raft_fields: RaftFields,
 }
 
-/// An outgoing message or reply, with its translation if it goes to a node that runs the built-in
-/// Raft.
+#[derive(Clone, Debug)]
+struct PendingRequest {
+    requester: Requester,
+    operation: ClientOp,
+}
+
+/// A message to another node, or a reply to a client.
 #[derive(Clone, Debug)]
 struct OutgoingEffect {
-    does: EffectKind,
+    kind: EffectKind,
+    /// The message in the built-in Raft's format, if that's what the recipient runs.
     translated: Option<Envelope>,
 }
 
 impl ProgramProcess {
-    fn new(source: Source, rng: Rng, is_mixed: bool) -> Self {
+    fn new(source: Source, rng: Rng, is_mixed_cluster: bool) -> Self {
         Self {
             source,
             memory: None,
             display: display::DisplayState::default(),
             timers: SortedMap::new(),
             rng,
-            askers: SortedMap::new(),
-            saved: Ticket::default(),
-            durable: Ticket::default(),
+            pending_requests: SortedMap::new(),
+            last_submitted: Ticket::default(),
+            last_durable: Ticket::default(),
             held: VecDeque::new(),
             open_calls: Vec::new(),
-            encoder: Encoder::default(),
-            flood: FloodGuard::default(),
-            shown: RaftFields::new(is_mixed),
+            save_encoder: SaveEncoder::default(),
+            flood_guard: FloodGuard::default(),
+            raft_fields: RaftFields::new(is_mixed_cluster),
         }
     }
 
@@ -90,148 +100,199 @@ impl ProgramProcess {
         self.memory.as_ref()
     }
 
-    /// Makes the earliest timer expire now. Returns whether there is one.
-    pub(in crate::cluster) fn hurry_timer(&mut self, now: Time) -> bool {
-        let first = self.first_timer().map(|(_, name)| Arc::clone(name));
-        first.is_some_and(|name| self.timers.insert(name, now).is_some())
+    /// Moves the earliest timer's deadline to `now`. Returns `false` if no timer is running.
+    pub(in crate::cluster) fn expire_earliest_timer(&mut self, now: Time) -> bool {
+        let Some((_, name)) = self.earliest_timer() else { return false };
+        self.timers.insert(Arc::clone(name), now);
+        true
     }
 
-    /// Hashes the state that later steps depend on.
+    /// Adds the state that later steps depend on to the cluster's digest.
     pub(in crate::cluster) fn add_to(&self, digester: &mut Digester) {
         digester.number(self.source.digest().0);
         if let Some(memory) = &self.memory {
             memory.add_to(digester);
         }
-        for (name, at) in &self.timers {
-            digester.bytes(name.as_bytes()).number(at.as_micros());
+        for (name, deadline) in &self.timers {
+            digester.bytes(name.as_bytes()).number(deadline.as_micros());
         }
-        digester.number(self.saved.0).number(self.durable.0).number(self.held.len() as u64);
-        digester.number(self.askers.len() as u64);
+
+        digester.number(self.last_submitted.0).number(self.last_durable.0);
+        digester.number(self.held.len() as u64).number(self.pending_requests.len() as u64);
     }
 
-    /// When its first timer runs out, by the machine's own clock, and the timer's name.
-    pub(in crate::cluster) fn first_timer(&self) -> Option<(Time, &Arc<str>)> {
-        self.timers.iter().map(|(name, at)| (*at, name)).min()
+    /// The deadline and name of the next timer to fire, with ties broken by name. The deadline is
+    /// on the machine's own clock.
+    pub(in crate::cluster) fn earliest_timer(&self) -> Option<(Time, &Arc<str>)> {
+        self.timers.iter().map(|(name, deadline)| (*deadline, name)).min()
+    }
+
+    /// Runs the program on one event, without changing its memory or carrying out any effects.
+    /// Returns a record of the step, along with the memory that the step produced.
+    fn run(&self, context: Context, event: Event) -> (ProgramStep, ProgramValue) {
+        let output = match self.source.engine() {
+            Some(engine) => engine.step(&self.source, self.memory.as_ref(), &context, &event),
+            None => StepOutput::failed("no engine is available to run programs"),
+        };
+
+        // The caller updates `after` and `has_timer` if the step succeeds.
+        let step = ProgramStep {
+            source: self.source.clone(),
+            context,
+            event,
+            memory: self.memory.clone(),
+            before: self.raft_fields.clone(),
+            after: self.raft_fields.clone(),
+            effects: output.effects,
+            has_timer: false,
+            failed: output.failed,
+        };
+        (step, output.memory)
     }
 }
 
-/// Decodes the program's saved data from the disk.
-fn on_disk(server: &Server) -> Option<ProgramValue> {
+/// Decodes the program's latest durable save, if it has one.
+fn read_saved_data(server: &Server) -> Option<ProgramValue> {
     let snapshot = server.disk.durable().snapshot.as_ref()?;
     postcard::from_bytes(snapshot.data.as_bytes()).ok()
 }
 
 impl Cluster {
-    /// Whether programs and the built-in Raft have run side by side. Built-in nodes then take no
-    /// snapshots and hold no leases.
+    /// Whether programs and the built-in Raft have ever run side by side in this cluster. If so,
+    /// built-in nodes don't take snapshots or hold leases.
     pub fn is_mixed(&self) -> bool {
         self.settings.lapses.has_programs()
     }
 
-    /// Starts the program of a machine with the contents of its disk.
+    /// Starts a program on a machine, and passes it whatever it last saved to the disk.
     #[inline(never)]
     pub(in crate::cluster) fn start_program(&mut self, id: NodeId, source: Source, rng: Rng) {
         let hosted = ProgramProcess::new(source, rng, self.is_mixed());
         let Some(server) = self.servers.get_mut(&id) else { return };
         server.hosted = Some(Box::new(hosted));
-        let saved = on_disk(server);
+
+        let saved = read_saved_data(server);
         self.step_program(id, Event::Start { saved }, None);
     }
 
-    /// Runs one step of a node's program and carries out its effects; `None` if the node runs no
-    /// program. `request` is the built-in Raft's message that the event was translated from.
+    /// Passes an event to a node's program and carries out the effects. Returns the node's ID, or
+    /// `None` if it isn't running a program.
+    ///
+    /// If the event was translated from a built-in node's message, `builtin_request` is the
+    /// original, which we need in order to translate the response.
     fn step_program(
         &mut self,
         id: NodeId,
         event: Event,
-        request: Option<&Envelope>,
+        builtin_request: Option<&Envelope>,
     ) -> Option<NodeId> {
         let peers = self.servers.keys().copied().filter(|peer| *peer != id).collect();
         let server = self.servers.get_mut(&id)?;
         let now = server.clock.steady(self.env.now);
         let hosted = server.hosted.as_mut()?;
+
         let context = Context { id, peers, now, seed: hosted.rng.range(0..=u64::MAX) };
-        let StepOutput { memory, effects, failed } = match hosted.source.engine() {
-            Some(engine) => engine.step(&hosted.source, hosted.memory.as_ref(), &context, &event),
-            None => StepOutput::failed("no engine is available to run programs"),
-        };
-        let before = hosted.shown.clone();
-        let mut step = ProgramStep {
-            source: hosted.source.clone(),
-            context,
-            event,
-            memory: hosted.memory.clone(),
-            after: before.clone(),
-            before,
-            effects,
-            has_timer: false,
-            failed,
-        };
-        step.failed = step.failed.take().or_else(|| count_timers(&step, &hosted.timers));
-        // After a pause, a node answers all waiting messages at once. That is no flood.
-        if step.failed.is_none()
-            && (server.inbox.is_empty() || matches!(step.event, Event::Timer { .. }))
-        {
-            step.failed = hosted.flood.count(&step, self.clients.next_request);
+        let (mut step, new_memory) = hosted.run(context, event);
+
+        if step.failed.is_none() {
+            step.failed = check_timer_limit(&step, &hosted.timers);
         }
-        if let Some(failure) = step.failed.clone() {
-            step.effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
-            for effect in &step.effects {
-                self.carry_out_effect(id, effect.clone(), None);
-            }
-            self.stop_program(id, located(&step.source, failure));
-        } else {
-            let layout = &hosted.source.layout().memory;
-            let restore = |base| self.committed_log.restore(&step, &memory, base);
-            hosted.shown.update(layout, id, &memory, restore);
-            if layout.compacts() {
-                self.committed_log.note(&hosted.shown);
-            }
-            if hosted.source.module().is_some() {
-                hosted.shown.reported = EngineReport::of(&memory);
-            }
-            hosted.display.note(&step);
-            hosted.memory = Some(memory);
-            step.after = hosted.shown.clone();
-            self.report_changes(id, &step);
-            for effect in &step.effects {
-                self.carry_out_effect(id, effect.clone(), request);
-            }
-            let hosted = self.servers.get(&id).and_then(|server| server.hosted.as_ref());
-            step.has_timer = hosted.is_some_and(|hosted| !hosted.timers.is_empty());
+        // After a pause, a node responds to its whole backlog at once, which isn't a flood.
+        let is_clearing_backlog =
+            !server.inbox.is_empty() && !matches!(step.event, Event::Timer { .. });
+        if step.failed.is_none() && !is_clearing_backlog {
+            step.failed = hosted.flood_guard.check(&step, self.clients.next_request);
+        }
+
+        match step.failed.clone() {
+            Some(failure) => self.abort_program_step(&mut step, failure),
+            None => self.commit_program_step(&mut step, new_memory, builtin_request),
         }
         self.program_steps.push(step);
         Some(id)
     }
 
-    /// Ends the process of a failed program, and keeps the failure until the next start.
-    fn stop_program(&mut self, id: NodeId, failure: Failure) {
+    /// Completes a successful step by storing the program's new memory and carrying out its
+    /// effects. The resulting state is recorded in `step` for the checkers.
+    fn commit_program_step(
+        &mut self,
+        step: &mut ProgramStep,
+        new_memory: ProgramValue,
+        builtin_request: Option<&Envelope>,
+    ) {
+        let id = step.node();
+        let Some(server) = self.servers.get_mut(&id) else { return };
+        let Some(hosted) = &mut server.hosted else { return };
+
+        let layout = &hosted.source.layout().memory;
+        let reconstruct = |len| self.committed_log.reconstruct(step, &new_memory, len);
+        hosted.raft_fields.update(layout, id, &new_memory, reconstruct);
+        if layout.compacts() {
+            self.committed_log.observe(&hosted.raft_fields);
+        }
+        if hosted.source.module().is_some() {
+            hosted.raft_fields.reported = EngineReport::of(&new_memory);
+        }
+
+        hosted.display.observe(step);
+        hosted.memory = Some(new_memory);
+        step.after = hosted.raft_fields.clone();
+        self.report_raft_changes(id, step);
+
+        for effect in &step.effects {
+            self.apply_program_effect(id, effect.clone(), builtin_request);
+        }
+        step.has_timer = self.hosted_mut(id).is_some_and(|hosted| !hosted.timers.is_empty());
+    }
+
+    /// Stops a program whose step has failed, and keeps the error until the node restarts. The
+    /// step's effects are discarded, except for log lines, which can help the user debug it.
+    fn abort_program_step(&mut self, step: &mut ProgramStep, failure: Failure) {
+        let id = step.node();
+        step.effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
+        for effect in &step.effects {
+            self.apply_program_effect(id, effect.clone(), None);
+        }
+
+        let failure = with_file_name(&step.source, failure);
         self.env.report(FactKind::Failed(id, failure.clone()));
-        self.end_process(id, false);
+
+        // The program failed, not the machine, so the disk isn't interrupted partway through.
+        let tear_write = false;
+        self.end_process(id, tear_write);
         if let Some(server) = self.servers.get_mut(&id) {
             server.failure = Some(failure);
         }
     }
 
-    fn carry_out_effect(&mut self, id: NodeId, effect: Effect, request: Option<&Envelope>) {
-        let is_built_in = |to| self.servers.get(to).is_some_and(|server| server.program.is_none());
+    /// Carries out one effect that a program has requested. `builtin_request` is the built-in
+    /// node's message that the program was handling, if any.
+    fn apply_program_effect(
+        &mut self,
+        id: NodeId,
+        effect: Effect,
+        builtin_request: Option<&Envelope>,
+    ) {
+        // Translate now, because the request won't be available later if the message is held.
         let translated = match &effect.does {
-            EffectKind::Send { to, message } if is_built_in(to) => {
-                for_raft((id, *to), message, request)
+            EffectKind::Send { to, message } if self.is_builtin_node(*to) => {
+                message_to_builtin(id, *to, message, builtin_request)
             }
             _ => None,
         };
+
         let Some(server) = self.servers.get_mut(&id) else { return };
-        let now = server.clock.steady(self.env.now);
+        let steady_now = server.clock.steady(self.env.now);
         let Some(hosted) = &mut server.hosted else { return };
+
         match effect.does {
             EffectKind::SetTimer { name, after } => {
-                hosted.timers.insert(name, now + after);
+                hosted.timers.insert(name, steady_now + after);
             }
             EffectKind::StopTimer { name } => {
                 hosted.timers.remove(&name);
             }
-            // The lines of a module count through all of its files, so a bare number would mislead.
+            // A module's lines are numbered across all its files, so a line number would mislead.
             EffectKind::Log(words) if hosted.source.module().is_some() => {
                 self.env.report(FactKind::Printed { node: id, words, is_problem: false })
             }
@@ -239,16 +300,18 @@ impl Cluster {
                 self.env.report(FactKind::Said { node: id, line: effect.line, words })
             }
             EffectKind::Save(data) => {
-                hosted.saved = Ticket(hosted.saved.0 + 1);
-                let write = write_of(hosted.saved, hosted.encoder.encode(&data));
-                if server.disk.submit(self.env.now, write) {
+                hosted.last_submitted = Ticket(hosted.last_submitted.0 + 1);
+                let write = save_to_write(hosted.last_submitted, hosted.save_encoder.encode(&data));
+                let started_fsync = server.disk.submit(self.env.now, write);
+                if started_fsync {
                     server.schedule_fsync(&mut self.env);
                 }
             }
             EffectKind::Send { .. } | EffectKind::Reply { .. } | EffectKind::Redirect { .. } => {
-                let outgoing = OutgoingEffect { does: effect.does, translated };
-                if hosted.saved > hosted.durable {
-                    hosted.held.push_back((hosted.saved, outgoing));
+                let outgoing = OutgoingEffect { kind: effect.does, translated };
+                // Wait for earlier saves, or the node could promise something that a crash erases.
+                if hosted.last_submitted > hosted.last_durable {
+                    hosted.held.push_back((hosted.last_submitted, outgoing));
                 } else {
                     self.send_outgoing(id, outgoing);
                 }
@@ -256,46 +319,47 @@ impl Cluster {
         }
     }
 
-    /// Releases the messages and replies that waited for the writes up to `last`.
+    /// Handles the disk's confirmation of a program's saves up to `last_durable`, by sending the
+    /// messages and replies that were waiting for them.
     #[inline(never)]
-    pub(in crate::cluster) fn on_saved(&mut self, id: NodeId, last: Ticket) -> Option<NodeId> {
-        let hosted = self.servers.get_mut(&id)?.hosted.as_mut()?;
-        hosted.durable = last;
-        let ready = hosted.held.partition_point(|(needs, _)| *needs <= last);
-        let ready: Vec<_> = hosted.held.drain(..ready).collect();
+    pub(in crate::cluster) fn on_saved(
+        &mut self,
+        id: NodeId,
+        last_durable: Ticket,
+    ) -> Option<NodeId> {
+        let hosted = self.hosted_mut(id)?;
+        hosted.last_durable = last_durable;
+
+        // Tickets only increase, so everything that's ready is at the front of the queue.
+        let ready_count = hosted.held.partition_point(|(ticket, _)| *ticket <= last_durable);
+        let ready: Vec<_> = hosted.held.drain(..ready_count).collect();
         for (_, outgoing) in ready {
             self.send_outgoing(id, outgoing);
         }
         Some(id)
     }
 
-    /// Sends a message or a reply.
-    fn send_outgoing(&mut self, id: NodeId, OutgoingEffect { does, translated }: OutgoingEffect) {
-        match does {
+    /// Puts a program's message or client reply on the network.
+    fn send_outgoing(&mut self, id: NodeId, outgoing: OutgoingEffect) {
+        match outgoing.kind {
             EffectKind::Send { to, message } => {
-                let source = self.servers.get(&id).and_then(Server::program);
-                let vote = source
-                    .and_then(|source| source.layout().messages.promised_vote((id, to), &message));
-                if let Some((term, candidate)) = vote {
-                    self.server_events.push(ServerEvent::Voted { by: id, term, candidate });
-                }
+                self.record_program_vote(id, to, &message);
                 if let Some(server) = self.servers.get_mut(&id) {
                     server.close_call(to, &message);
                 }
-                let body = translated.map_or(Body::Program(message), Body::Raft);
+
+                let body = outgoing.translated.map_or(Body::Program(message), Body::Raft);
                 self.env.send(Endpoint::Node(id), Endpoint::Node(to), body);
             }
-            EffectKind::Reply { id: request, before } => {
-                if let Some((asker, operation)) = self.take_requester(id, RequestId(request)) {
-                    let reply = Reply::Done(answer_to(operation, before));
-                    self.clients.send_reply(id, asker, reply, &mut self.env);
-                }
+            EffectKind::Reply { id: request_id, before: old_value } => {
+                let Some(request) = self.take_pending_request(id, request_id) else { return };
+                let reply = Reply::Done(answer_for(request.operation, old_value));
+                self.clients.send_reply(id, request.requester, reply, &mut self.env);
             }
-            EffectKind::Redirect { id: request, to } => {
-                if let Some((asker, _)) = self.take_requester(id, RequestId(request)) {
-                    self.clients.allow_retry(asker.id);
-                    self.clients.send_reply(id, asker, Reply::Redirect(to), &mut self.env);
-                }
+            EffectKind::Redirect { id: request_id, to } => {
+                let Some(request) = self.take_pending_request(id, request_id) else { return };
+                self.clients.allow_retry(request.requester.id);
+                self.clients.send_reply(id, request.requester, Reply::Redirect(to), &mut self.env);
             }
             EffectKind::Save(_)
             | EffectKind::SetTimer { .. }
@@ -304,114 +368,151 @@ impl Cluster {
         }
     }
 
-    /// Removes and returns the client that waits for this request.
-    fn take_requester(&mut self, id: NodeId, request: RequestId) -> Option<(Requester, ClientOp)> {
-        self.servers.get_mut(&id)?.hosted.as_mut()?.askers.remove(&request)
+    /// Tells the checkers if a program's outgoing message casts a vote.
+    fn record_program_vote(&mut self, from: NodeId, to: NodeId, message: &ProgramValue) {
+        let Some(source) = self.servers.get(&from).and_then(Server::program) else { return };
+        let vote = source.layout().messages.promised_vote((from, to), message);
+        if let Some((term, candidate)) = vote {
+            self.server_events.push(ServerEvent::Voted { by: from, term, candidate });
+        }
     }
 
-    /// Whether a machine runs a program now.
+    /// Removes the request that a program is replying to. Returns `None` if the program never
+    /// received that request or has already replied to it.
+    fn take_pending_request(&mut self, node_id: NodeId, request_id: u64) -> Option<PendingRequest> {
+        self.hosted_mut(node_id)?.pending_requests.remove(&RequestId(request_id))
+    }
+
+    fn hosted_mut(&mut self, id: NodeId) -> Option<&mut ProgramProcess> {
+        self.servers.get_mut(&id)?.hosted.as_deref_mut()
+    }
+
+    /// Whether a machine is up and has a program as its process.
     pub(in crate::cluster) fn runs_program(&self, id: NodeId) -> bool {
         self.servers.get(&id).is_some_and(|server| server.hosted.is_some())
     }
 
-    /// A program gets a message or a request.
+    /// Whether a machine uses the built-in Raft, even if it's down at the moment.
+    fn is_builtin_node(&self, id: NodeId) -> bool {
+        self.servers.get(&id).is_some_and(|server| server.program.is_none())
+    }
+
+    /// Delivers a message or client request to a program. Returns the node's ID, or `None` if the
+    /// message was ignored.
     #[inline(never)]
     pub(in crate::cluster) fn receive_by_program(
         &mut self,
-        to: NodeId,
-        from: Endpoint,
+        id: NodeId,
+        sender: Endpoint,
         body: Body,
     ) -> Option<NodeId> {
-        match (body, from) {
-            (Body::Program(message), Endpoint::Node(from)) => {
-                self.step_program(to, Event::Receive { from, message }, None)
+        match body {
+            Body::Program(message) => {
+                let Endpoint::Node(from) = sender else { return None };
+                self.step_program(id, Event::Receive { from, message }, None)
             }
-            // Figure 2 has no PreVote. Granting one promises nothing, so the host grants it for the
-            // program.
-            (Body::Raft(Envelope { from, term, message: Message::PreVote { .. }, .. }), asker) => {
+            // Programs follow Figure 2, which has no pre-vote. Granting one doesn't promise
+            // anything, so we do it on the program's behalf.
+            Body::Raft(Envelope { from, term, message: Message::PreVote { .. }, .. }) => {
                 let message = Message::PreVoteResponse { vote_granted: true };
-                let answer = Envelope { from: to, to: from, term, message };
-                self.env.send(Endpoint::Node(to), asker, Body::Raft(answer));
-                Some(to)
+                let response = Envelope { from: id, to: from, term, message };
+                self.env.send(Endpoint::Node(id), sender, Body::Raft(response));
+                Some(id)
             }
-            (Body::Raft(request), _) => {
-                let event = Event::Receive { from: request.from, message: for_program(&request)? };
-                self.step_program(to, event, Some(&request))
+            Body::Raft(envelope) => {
+                let message = message_to_program(&envelope)?;
+                let event = Event::Receive { from: envelope.from, message };
+                self.step_program(id, event, Some(&envelope))
             }
-            (Body::Request(request), _) => self.serve_by_program(to, request),
-            _ => None,
+            Body::Request(request) => self.serve_by_program(id, request),
+            Body::Answer(_) => None,
         }
     }
 
-    fn serve_by_program(&mut self, by: NodeId, request: ClientRequest) -> Option<NodeId> {
+    /// Passes a client's request to a program, and remembers where to send the reply.
+    fn serve_by_program(&mut self, node_id: NodeId, request: ClientRequest) -> Option<NodeId> {
         let ClientRequest { id, client, attempt, call } = request;
-        let asker = Requester { client, id, attempt };
-        self.clients.note(id, Hop::Received { by }, &mut self.env);
-        let wanted = match call {
+        let requester = Requester { client, id, attempt };
+        self.clients.note(id, Hop::Received { by: node_id }, &mut self.env);
+
+        let operation = match call {
             Call::Write(write) => ClientOp::Write(write.command),
             Call::Read { key, .. } => ClientOp::Read(key),
+            // Programs don't support membership changes.
             Call::Change(_) => {
-                self.clients.send_reply(by, asker, Reply::Busy, &mut self.env);
-                return Some(by);
+                self.clients.send_reply(node_id, requester, Reply::Busy, &mut self.env);
+                return Some(node_id);
             }
         };
-        let hosted = self.servers.get_mut(&by)?.hosted.as_mut()?;
-        // A program for Maelstrom would execute each copy of a write.
-        let is_for_maelstrom =
-            hosted.source.module().is_some_and(|module| module.part == Part::LinKv);
-        if is_for_maelstrom
-            && matches!(wanted, ClientOp::Write(_))
-            && !self.clients.deliver_once(id)
-        {
-            return Some(by);
+
+        // A program written for Maelstrom would execute every copy of a retried write, so drop a
+        // retry as long as an earlier copy may still take effect.
+        let hosted = self.servers.get_mut(&node_id)?.hosted.as_mut()?;
+        let is_maelstrom = hosted.source.module().is_some_and(|module| module.part == Part::LinKv);
+        if is_maelstrom && matches!(operation, ClientOp::Write(_)) {
+            let is_first_copy = self.clients.deliver_once(id);
+            if !is_first_copy {
+                return Some(node_id);
+            }
         }
-        hosted.askers.insert(id, (asker, wanted.clone()));
-        self.step_program(by, Event::Request { id: id.0, wanted }, None)
+
+        let pending = PendingRequest { requester, operation: operation.clone() };
+        hosted.pending_requests.insert(id, pending);
+        self.step_program(node_id, Event::Request { id: id.0, wanted: operation }, None)
     }
 
-    /// Fires the program's earliest timer.
+    /// Fires a program's earliest timer. Returns the node's ID, or `None` if it has no timer.
     #[inline(never)]
     pub(in crate::cluster) fn fire_timer(&mut self, id: NodeId) -> Option<NodeId> {
-        let hosted = self.servers.get_mut(&id)?.hosted.as_mut()?;
-        let name = Arc::clone(hosted.first_timer()?.1);
+        let hosted = self.hosted_mut(id)?;
+        let (_, name) = hosted.earliest_timer()?;
+        let name = Arc::clone(name);
+
         hosted.timers.remove(&name);
         self.step_program(id, Event::Timer { name }, None)
     }
 
-    /// Reports the changes in a program's Raft fields as facts.
-    fn report_changes(&mut self, id: NodeId, step: &ProgramStep) {
-        if !self.env.is_quiet {
-            for change in step.shifts() {
-                self.env.report(FactKind::Shifted(id, change));
-            }
+    /// Adds the changes that a step made to a program's Raft state to the event log.
+    fn report_raft_changes(&mut self, id: NodeId, step: &ProgramStep) {
+        if self.env.is_quiet {
+            return;
+        }
+        for change in step.shifts() {
+            self.env.report(FactKind::Shifted(id, change));
         }
     }
 }
 
-/// The answer to an operation on a key that had the value `before`.
-fn answer_to(operation: ClientOp, before: Option<Value>) -> Answer {
-    let ClientOp::Write(command) = operation else { return Answer::Value(before) };
+/// Works out the response to a client's operation. Programs report only the value that the key had
+/// beforehand, which is enough to determine the outcome.
+fn answer_for(operation: ClientOp, old_value: Option<Value>) -> Answer {
+    let ClientOp::Write(command) = operation else { return Answer::Value(old_value) };
     Answer::Outcome(match command {
         Command::Set { .. } => Outcome::Written,
-        Command::Delete { .. } if before.is_some() => Outcome::Deleted,
+        Command::Delete { .. } if old_value.is_some() => Outcome::Deleted,
         Command::Delete { .. } => Outcome::NotFound,
-        Command::Cas { old, .. } if before.as_ref() == Some(&old) => Outcome::Written,
-        Command::Cas { .. } => Outcome::Mismatch(before),
+        Command::Cas { old: expected, .. } if old_value.as_ref() == Some(&expected) => {
+            Outcome::Written
+        }
+        Command::Cas { .. } => Outcome::Mismatch(old_value),
     })
 }
 
-/// The failure as people read it: in a module, with the name of its file.
-fn located(source: &Source, failure: Failure) -> Failure {
-    match failure.place.filter(|_| source.module().is_some()) {
-        Some((line, _)) => {
-            Failure { place: None, why: format!("{}: {}", source.place(line), failure.why).into() }
-        }
-        None => failure,
+/// Rewrites a compiled module's error to name the file and line. Its lines are numbered across all
+/// its files, so the raw line number would mean nothing to the user. Other errors are unchanged.
+fn with_file_name(source: &Source, failure: Failure) -> Failure {
+    if source.module().is_none() {
+        return failure;
     }
+    let Some((line, _column)) = failure.place else { return failure };
+
+    let why = format!("{}: {}", source.place(line), failure.why);
+    Failure { place: None, why: why.into() }
 }
 
-/// Wraps a program's saved data in a disk write.
-fn write_of(ticket: Ticket, bytes: Vec<u8>) -> Write {
+/// Wraps a program's saved data in a disk write. The disk only understands Raft's writes, so the
+/// data poses as a snapshot, which replaces the previous one. The other fields are placeholders.
+fn save_to_write(ticket: Ticket, bytes: Vec<u8>) -> Write {
     let last = Position { index: Index::after(Index::new(ticket.0)), term: Term::default() };
     Write {
         ticket,

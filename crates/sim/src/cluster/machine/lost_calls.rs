@@ -1,5 +1,5 @@
-//! Tells a Go lab that one of its calls gets no reply. The lab's own network does that too, and
-//! programs rely on its timing.
+//! Tells a Go lab when one of its RPCs won't get a reply. The lab's own network makes such calls
+//! fail too, and programs depend on how long that takes.
 
 use kvorum_program::ProgramValue;
 use kvorum_program::module::{CallLoss, Rpc, is_interruptible, loss_notice, rpc_of};
@@ -8,67 +8,94 @@ use kvorum_raft::NodeId;
 use super::server::{InboxItem, Server, Status};
 use crate::cluster::{Body, Cluster, Endpoint, Flight, Loss, TouchedNodes};
 
+/// An RPC that a node has received but hasn't replied to yet.
+#[derive(Clone, Debug)]
+pub(super) struct OpenCall {
+    /// The number that the caller gave the call. Other callers may use the same one.
+    id: u64,
+    flight: Flight,
+}
+
 impl Server {
-    /// Notes a message that has reached this node, if it is a call.
+    /// If an incoming message is an RPC, remembers it so that we can notify the caller if this node
+    /// is killed before it replies.
     pub(in crate::cluster) fn open_call(&mut self, flight: &Flight) {
-        if let (Body::Program(message), Some(hosted)) = (&flight.body, &mut self.hosted)
+        if let Body::Program(message) = &flight.body
+            && let Some(hosted) = &mut self.hosted
             && is_interruptible(message)
             && let Some(Rpc::Call(id)) = rpc_of(message)
         {
-            hosted.open_calls.push((id, flight.clone()));
+            hosted.open_calls.push(OpenCall { id, flight: flight.clone() });
         }
     }
 
-    /// Notes a message that leaves this node, if it is a reply.
+    /// If an outgoing message is the reply to an RPC from `caller`, stops tracking that RPC.
     pub(super) fn close_call(&mut self, caller: NodeId, message: &ProgramValue) {
-        if let (Some(Rpc::Reply(answered)), Some(hosted)) = (rpc_of(message), &mut self.hosted) {
-            hosted
-                .open_calls
-                .retain(|(id, call)| (*id, call.from.node()) != (answered, Some(caller)));
-        }
+        let Some(Rpc::Reply(call_id)) = rpc_of(message) else { return };
+        let Some(hosted) = &mut self.hosted else { return };
+
+        let is_answered =
+            |call: &OpenCall| call.id == call_id && call.flight.from.node() == Some(caller);
+        hosted.open_calls.retain(|call| !is_answered(call));
     }
 }
 
 impl Cluster {
-    /// Ends a node's process, and with it the calls that the node has not answered.
-    pub(in crate::cluster) fn end_process_and_calls(&mut self, node: NodeId, torn: bool) {
+    /// Kills a node's process and fails every RPC that it hadn't replied to yet. If `tear_write` is
+    /// set, part of the data that its disk was syncing may survive.
+    pub(in crate::cluster) fn end_process_and_calls(&mut self, node: NodeId, tear_write: bool) {
+        // Copy the calls first, because they're destroyed along with the process.
         let hosted = self.servers.get(&node).and_then(|server| server.hosted.as_ref());
         let open_calls = hosted.map(|hosted| hosted.open_calls.clone()).unwrap_or_default();
-        self.end_process(node, torn);
-        for (_, call) in open_calls {
-            self.notify_caller(call, CallLoss::Interrupted);
+
+        self.end_process(node, tear_write);
+        for call in open_calls {
+            self.notify_caller(call.flight, CallLoss::Interrupted);
         }
     }
 
-    /// Reports a lost message. Returns the node that has handled the loss, if any.
+    /// Reports a lost message. If it was part of an RPC, this also notifies the caller, and returns
+    /// the caller's ID if it handled the notice right away.
     pub(in crate::cluster) fn lose(&mut self, flight: Flight) -> Option<NodeId> {
         self.env.report_lost(&flight);
+
         let Body::Program(message) = &flight.body else { return None };
-        let loss = match (flight.lost?, rpc_of(message)?) {
+        let call_loss = match (flight.lost?, rpc_of(message)?) {
             (Loss::Chance | Loss::Dropped, _) => CallLoss::Dropped,
             (_, Rpc::Call(_)) => CallLoss::Unreachable,
             (_, Rpc::Reply(_)) => CallLoss::Interrupted,
         };
-        self.notify_caller(flight, loss)
+        self.notify_caller(flight, call_loss)
     }
 
+    /// Tells the caller of an RPC that it has failed. `flight` can be either the call or its reply.
+    /// Returns the caller's ID if it handled the notice right away.
     fn notify_caller(&mut self, flight: Flight, loss: CallLoss) -> Option<NodeId> {
         let Body::Program(message) = &flight.body else { return None };
-        let (caller, peer, notice) = match loss_notice(message, loss)? {
-            (Rpc::Call(_), notice) => (flight.from, flight.to, notice),
-            (Rpc::Reply(_), notice) => (flight.to, flight.from, notice),
+        let (rpc, notice) = loss_notice(message, loss)?;
+        let (caller, callee) = match rpc {
+            Rpc::Call(_) => (flight.from, flight.to),
+            Rpc::Reply(_) => (flight.to, flight.from),
         };
-        let Endpoint::Node(id) = caller else { return None };
-        let server = self.servers.get_mut(&id).filter(|server| server.status() != Status::Down)?;
-        if self.timers.touched != TouchedNodes::Anybody {
-            self.timers.touched = TouchedNodes::Server(id);
+
+        let Endpoint::Node(caller_id) = caller else { return None };
+        let server = self.servers.get_mut(&caller_id)?;
+        if server.status() == Status::Down {
+            return None;
         }
+
+        // The notice may change the caller's next timer, so the timer cache has to recheck it.
+        if self.timers.touched != TouchedNodes::Anybody {
+            self.timers.touched = TouchedNodes::Server(caller_id);
+        }
+
+        // The notice skips the network, but still has to wait for a paused or slow process.
         let body = Body::Program(notice);
         if server.queues_inputs() {
-            let notice = Flight { from: peer, to: caller, body, lost: None, ..flight };
+            let notice = Flight { from: callee, to: caller, body, lost: None, ..flight };
             server.enqueue(InboxItem::Mail(notice), &mut self.env);
             return None;
         }
-        self.receive_by_program(id, peer, body)
+        self.receive_by_program(caller_id, callee, body)
     }
 }

@@ -1,11 +1,23 @@
-//! The simulated machines. `server.rs` is a machine with its process; `clock.rs`, `disk.rs` and
-//! `wal.rs` are its parts. `builtin.rs` runs the built-in Raft on it, `apply.rs` executes committed
-//! requests on its store, and `responder.rs` answers the clients that wait for them.
+//! The simulated machines that nodes run on.
 //!
-//! For programs: `hosted.rs` runs one in place of the built-in Raft, `raft_fields.rs` reads the
-//! Raft fields of its memory, `compacted.rs` restores the entries in its snapshots,
-//! `program_step.rs` records its steps for the judges, and `translation.rs` lets it talk to the
-//! built-in Raft.
+//! Start with `server.rs`, which defines a machine and its process. Each machine has a clock
+//! (`clock.rs`) and a disk (`disk.rs`, with its record format in `wal.rs`).
+//!
+//! A machine normally runs the built-in Raft:
+//!
+//! * `builtin.rs` steps the node and carries out its effects.
+//! * `serve.rs` passes client requests to the node.
+//! * `apply.rs` executes committed requests on the store.
+//! * `responder.rs` replies to the clients that are waiting for those requests.
+//!
+//! It can also run a user's program instead:
+//!
+//! * `hosted.rs` steps the program and carries out its effects.
+//! * `raft_fields.rs` finds the Raft state in the program's memory.
+//! * `compacted.rs` reconstructs the log entries that the program has replaced with a snapshot.
+//! * `program_step.rs` records each step for the checkers.
+//! * `translation.rs` lets the program exchange messages with the built-in Raft.
+//! * `lost_calls.rs` tells a Go lab when one of its RPCs has failed.
 
 pub(super) mod apply;
 pub(super) mod builtin;
@@ -17,6 +29,7 @@ mod lost_calls;
 pub(super) mod program_step;
 pub(super) mod raft_fields;
 mod responder;
+mod serve;
 pub(super) mod server;
 pub(super) mod translation;
 pub(super) mod wal;

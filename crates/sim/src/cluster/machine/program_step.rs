@@ -1,4 +1,4 @@
-//! The record of one step of a program, for the judges.
+//! Records one step of a program so that the checkers can inspect it.
 
 use std::sync::Arc;
 
@@ -14,72 +14,79 @@ pub struct ProgramStep {
     pub source: Source,
     pub context: Context,
     pub event: Event,
-    /// The memory before the step; `None` if the node has just started.
+    /// The program's memory before the step, or `None` if the node has just started.
     pub memory: Option<ProgramValue>,
-    /// The Raft fields before and after the step.
+    /// The program's Raft state before the step.
     pub before: RaftFields,
+    /// The program's Raft state after the step.
     pub after: RaftFields,
     pub effects: Vec<Effect>,
-    /// Whether a timer runs after the step.
+    /// Whether any timer is running after the step.
     pub has_timer: bool,
+    /// The error that stopped the program during this step, if any.
     pub failed: Option<Failure>,
 }
 
 impl ProgramStep {
+    /// The node that took the step.
     pub fn node(&self) -> NodeId {
         self.context.id
     }
 
-    /// How many nodes the cluster has.
+    /// The number of nodes in the cluster, including this one.
     pub fn nodes(&self) -> usize {
         self.context.peers.len() + 1
     }
 
-    /// How its program represents Raft.
+    /// Describes how the program represents Raft's state and messages.
     pub fn layout(&self) -> &Layout {
         self.source.layout()
     }
 
-    /// Whether a snapshot may have replaced entries of the log. Those of a module can't be seen.
+    /// Whether installing a snapshot may have changed existing log entries in this step.
     pub(crate) fn may_rewrite_log(&self) -> bool {
-        let (before, after) = (&self.before.log, &self.after.log);
-        let has_snapshot = self.after.compacted() > self.before.compacted();
-        (has_snapshot || self.source.module().is_some())
-            && !Arc::ptr_eq(before, after)
-            && !after.starts_with(before)
+        // We can't see a compiled module's snapshots, so any of its steps might install one.
+        let may_have_new_snapshot =
+            self.after.compacted() > self.before.compacted() || self.source.module().is_some();
+        if !may_have_new_snapshot {
+            return false;
+        }
+
+        // Comparing the pointers first avoids scanning a log that hasn't changed.
+        let old_log = &self.before.log;
+        let new_log = &self.after.log;
+        !Arc::ptr_eq(old_log, new_log) && !new_log.starts_with(old_log)
     }
 
-    /// The commit index after the step, if the step has raised it.
+    /// The new commit index, if this step advanced it.
     pub(crate) fn new_commit_index(&self) -> Option<Index> {
         self.after.commit_index.filter(|index| Some(*index) > self.before.commit_index)
     }
 
-    /// The message that the step handled, if it is one of Raft's.
+    /// The kind, sender, and contents of the Raft message that this step handled, if any.
     pub fn received(&self) -> Option<(MessageKind, NodeId, &ProgramValue)> {
-        match &self.event {
-            Event::Receive { from, message } => {
-                Some((self.layout().messages.kind(message)?, *from, message))
-            }
-            _ => None,
-        }
+        let Event::Receive { from, message } = &self.event else { return None };
+        let kind = self.layout().messages.kind(message)?;
+        Some((kind, *from, message))
     }
 
-    /// The Raft messages that the step sent, each with its index in `effects`.
+    /// The Raft messages that this step sent. Each item contains the message's index in `effects`,
+    /// its kind, its recipient, and its contents.
     pub fn sent(&self) -> impl Iterator<Item = (usize, MessageKind, NodeId, &ProgramValue)> {
-        self.effects.iter().enumerate().filter_map(|(place, effect)| match &effect.does {
-            EffectKind::Send { to, message } => {
-                Some((place, self.layout().messages.kind(message)?, *to, message))
-            }
-            _ => None,
+        self.effects.iter().enumerate().filter_map(|(effect_index, effect)| {
+            let EffectKind::Send { to, message } = &effect.does else { return None };
+            let kind = self.layout().messages.kind(message)?;
+            Some((effect_index, kind, *to, message))
         })
     }
 
-    /// The votes that the step promised: the index in `effects`, the term and the candidate.
+    /// The votes that this step cast, either by granting one or by requesting votes for itself.
+    /// Each item contains the message's index in `effects`, the term, and the candidate.
     pub fn votes(&self) -> impl Iterator<Item = (usize, Term, NodeId)> {
-        self.sent().filter_map(|(place, _, to, message)| {
+        self.sent().filter_map(|(effect_index, _, to, message)| {
             let (term, candidate) =
                 self.layout().messages.promised_vote((self.node(), to), message)?;
-            Some((place, term, candidate))
+            Some((effect_index, term, candidate))
         })
     }
 }

@@ -1,5 +1,5 @@
-//! The Raft fields of a program's memory, by which it is displayed and judged like the built-in
-//! Raft. The program's [layout](kvorum_program::layout) says where they are.
+//! Extracts the Raft state from a program's memory, so that the program can be displayed and
+//! checked like the built-in Raft. Its [layout](kvorum_program::layout) says where each field is.
 
 use std::sync::Arc;
 
@@ -9,151 +9,209 @@ use kvorum_program::layout::{StateField, StateLayout};
 use kvorum_program::module::{APPLIED, HIDDEN, MISTAKE, SNAPSHOT_END, STALE};
 use kvorum_raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
 
-use super::translation::entry_for_raft;
+use super::translation::entry_to_builtin;
 
-/// The Raft fields of a program's memory. Missing fields are `None` or empty.
+/// The Raft state in a program's memory. Any field that the program lacks is `None` or empty.
 #[derive(Clone, Debug, Default)]
 pub struct RaftFields {
+    /// The node's role.
     pub stance: Option<RoleKind>,
     pub current_term: Option<Term>,
     pub voted_for: Option<NodeId>,
+    /// The complete log, including compacted entries, with each command converted to text.
     pub log: Arc<Vec<Entry>>,
     pub commit_index: Option<Index>,
-    /// The program's list, and the number of entries before it that a snapshot has replaced.
-    list: Option<Arc<[ProgramValue]>>,
+    /// The log exactly as it appears in the program's memory. We keep it to detect changes cheaply.
+    raw_log: Option<Arc<[ProgramValue]>>,
+    /// The number of entries before `raw_log` that a snapshot has replaced.
     compacted: usize,
-    /// The term that the program has noted for the last of these entries.
+    /// The term that the program has recorded for the last entry in its snapshot.
     pub(crate) snapshot_term: Option<Term>,
-    /// The items that `log` was made of: the list, after the entries that a snapshot has replaced.
+    /// The values that `log` was built from: the compacted entries, followed by `raw_log`.
     items: Option<Arc<[ProgramValue]>>,
-    /// The number of items before the first entry.
-    dummies: usize,
-    /// In a mixed cluster: the log as the built-in Raft would store it.
-    translated: Option<Arc<Vec<Entry>>>,
+    /// The number of values at the start of `items` that are only padding. Programs often add a
+    /// dummy entry so that real entries start at index 1.
+    dummy_count: usize,
+    /// The log as the built-in Raft would store it. This is `None` unless the cluster is mixed.
+    builtin_log: Option<Arc<Vec<Entry>>>,
     pub(crate) reported: EngineReport,
 }
 
-/// The facts that a module's engine reports for the judges. For other programs they are empty.
+/// Extra information that a compiled module's engine provides for the checkers. It's empty for
+/// other programs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EngineReport {
+    /// The list of commands that the program has applied.
     pub(crate) applied: ProgramValue,
+    /// Whether the Raft state in the program's memory is out of date.
     pub(crate) is_stale: bool,
+    /// The line number and description of a mistake that only the engine can see.
     pub(crate) mistake: Option<(u32, Arc<str>)>,
+    /// The last entry that the program has replaced with a snapshot.
     pub(crate) snapshot_end: Option<Index>,
 }
 
 impl EngineReport {
+    /// Reads the report from the hidden part of a module's memory.
     pub(in crate::cluster) fn of(memory: &ProgramValue) -> Self {
         let field = |name| memory.get(HIDDEN)?.get(name);
-        let mistake = || match field(MISTAKE)?.as_list()? {
-            [line, ProgramValue::Text(words)] => {
-                Some((line.as_whole()?.try_into().ok()?, Arc::clone(words)))
-            }
-            _ => None,
-        };
         Self {
             applied: field(APPLIED).cloned().unwrap_or_default(),
             is_stale: field(STALE) == Some(&ProgramValue::Bool(true)),
-            mistake: mistake(),
+            mistake: field(MISTAKE).and_then(parse_mistake),
             snapshot_end: field(SNAPSHOT_END).and_then(|value| Index::new(value.as_whole()?)),
         }
     }
 }
 
+/// Parses a `[line, description]` list from an engine's report.
+fn parse_mistake(value: &ProgramValue) -> Option<(u32, Arc<str>)> {
+    let [line, ProgramValue::Text(description)] = value.as_list()? else { return None };
+    let line = u32::try_from(line.as_whole()?).ok()?;
+    Some((line, Arc::clone(description)))
+}
+
 impl RaftFields {
-    pub(in crate::cluster) fn new(is_mixed: bool) -> Self {
-        Self { translated: is_mixed.then(Arc::default), ..Self::default() }
+    /// Creates empty fields. If the cluster mixes programs with the built-in Raft, they also track
+    /// the log in the built-in format, so that the two kinds of logs can be compared.
+    pub(in crate::cluster) fn new(is_mixed_cluster: bool) -> Self {
+        Self { builtin_log: is_mixed_cluster.then(Arc::default), ..Self::default() }
     }
 
-    /// The log in a form that is comparable with every other node's, including those of the
+    /// The log in a form that can be compared with any other node's, even if that node runs the
     /// built-in Raft.
     pub fn comparable_log(&self) -> &[Entry] {
-        self.translated.as_ref().unwrap_or(&self.log)
+        self.builtin_log.as_ref().unwrap_or(&self.log)
     }
 
-    /// The entries of the log as the program wrote them.
+    /// The log's entries in the program's own format, without any dummy entries.
     pub fn log_items(&self) -> &[ProgramValue] {
-        self.items.as_ref().map_or(&[], |items| &items[self.dummies..])
+        self.items.as_ref().map_or(&[], |items| &items[self.dummy_count..])
     }
 
-    /// The number of entries at the beginning of `log` that the program has replaced with a
-    /// snapshot.
+    /// The number of entries at the start of `log` that the program has replaced with a snapshot.
     pub fn compacted(&self) -> usize {
         self.compacted
     }
 
-    /// Whether the memory has a log, even an empty one.
+    /// Whether the program's memory contains a log, even an empty one.
     pub(crate) fn has_log(&self) -> bool {
         self.items.is_some()
     }
 
-    /// Updates the fields from the memory of `node`. `restore` gives so many of the first entries.
+    /// Refreshes the fields from a node's memory. If the program has compacted its first `n`
+    /// entries, `reconstruct(n)` must supply them.
     pub(in crate::cluster) fn update(
         &mut self,
         layout: &StateLayout,
         node: NodeId,
         memory: &ProgramValue,
-        restore: impl FnOnce(usize) -> Vec<ProgramValue>,
+        reconstruct: impl FnOnce(usize) -> Vec<ProgramValue>,
     ) {
         self.stance = layout.role(memory, node);
         self.current_term = layout.term(memory);
         self.voted_for = layout.vote(memory);
         self.commit_index = layout.commit(memory).and_then(Index::new);
-        let (Some(ProgramValue::List(items)), Some(entries)) =
-            (layout.get(StateField::Log, memory), layout.log(memory))
-        else {
-            (self.log, self.items, self.list, self.compacted) = (Arc::default(), None, None, 0);
-            self.translated = self.translated.take().map(|_| Arc::default());
-            return;
+
+        let Some(ProgramValue::List(raw_log)) = layout.get(StateField::Log, memory) else {
+            return self.clear_log();
         };
+        let Some(entries) = layout.log(memory) else { return self.clear_log() };
         let compacted = layout.compacted(memory);
         self.snapshot_term = layout.snapshot_term(memory);
-        if compacted == self.compacted
-            && self.list.as_ref().is_some_and(|old| Arc::ptr_eq(items, old))
-        {
+
+        // Most steps don't touch the log, and comparing pointers is enough to detect that.
+        let is_same_list = self.raw_log.as_ref().is_some_and(|old| Arc::ptr_eq(raw_log, old));
+        if is_same_list && compacted == self.compacted {
             return;
         }
-        let restored = if compacted > 0 { restore(compacted) } else { Vec::new() };
-        (self.list, self.compacted) = (Some(Arc::clone(items)), restored.len());
-        let whole: Option<Arc<[ProgramValue]>> =
-            (compacted > 0).then(|| restored.into_iter().chain(entries.iter().cloned()).collect());
-        let (items, entries) = whole.as_ref().map_or((items, entries), |whole| (whole, whole));
-        let old = self.log_items();
-        let common = entries.iter().zip(old).take_while(|(one, other)| one == other).count();
-        if common < entries.len().max(old.len()) {
-            let log = Arc::make_mut(&mut self.log);
-            log.truncate(common);
-            log.extend(entries[common..].iter().map(|item| entry(layout, item)));
-            if let Some(log) = self.translated.as_mut().map(Arc::make_mut) {
-                log.truncate(common);
-                log.extend(entries[common..].iter().map(entry_for_raft));
-            }
+        self.raw_log = Some(Arc::clone(raw_log));
+
+        if compacted == 0 {
+            self.compacted = 0;
+            let dummy_count = raw_log.len() - entries.len();
+            self.replace_log(layout, Arc::clone(raw_log), dummy_count);
+        } else {
+            let compacted_entries = reconstruct(compacted);
+            self.compacted = compacted_entries.len();
+            let items = compacted_entries.into_iter().chain(entries.iter().cloned()).collect();
+            self.replace_log(layout, items, 0);
         }
-        (self.items, self.dummies) = (Some(Arc::clone(items)), items.len() - entries.len());
     }
 
-    /// Whether the program says that it leads.
+    /// Forgets the log because the program's memory no longer contains one.
+    fn clear_log(&mut self) {
+        self.log = Arc::default();
+        self.items = None;
+        self.raw_log = None;
+        self.compacted = 0;
+        if let Some(builtin_log) = &mut self.builtin_log {
+            *builtin_log = Arc::default();
+        }
+    }
+
+    /// Replaces the log with `items`, ignoring the first `dummy_count` of them. To save time, this
+    /// converts only the entries from the first difference onward.
+    fn replace_log(
+        &mut self,
+        layout: &StateLayout,
+        items: Arc<[ProgramValue]>,
+        dummy_count: usize,
+    ) {
+        let old_entries = self.log_items();
+        let new_entries = &items[dummy_count..];
+        let common_len =
+            new_entries.iter().zip(old_entries).take_while(|(new, old)| new == old).count();
+
+        // Skip this if nothing changed, because `make_mut` copies a log that's shared.
+        let has_changed = common_len < new_entries.len().max(old_entries.len());
+        if has_changed {
+            let changed_entries = &new_entries[common_len..];
+
+            let log = Arc::make_mut(&mut self.log);
+            log.truncate(common_len);
+            log.extend(changed_entries.iter().map(|item| entry_for_checkers(layout, item)));
+
+            if let Some(builtin_log) = self.builtin_log.as_mut().map(Arc::make_mut) {
+                builtin_log.truncate(common_len);
+                builtin_log.extend(changed_entries.iter().map(entry_to_builtin));
+            }
+        }
+
+        self.items = Some(items);
+        self.dummy_count = dummy_count;
+    }
+
+    /// Whether the program considers itself the leader.
     pub fn is_leader(&self) -> bool {
         self.stance == Some(RoleKind::Leader)
     }
 }
 
-/// Converts an entry for the judges: its term, and its content as text.
-fn entry(layout: &StateLayout, item: &ProgramValue) -> Entry {
-    let (term, rest) = (layout.term_of(item).unwrap_or_default(), layout.content_of(item));
-    let rest = match &rest {
-        // Most programs use `{ term, command }`.
-        ProgramValue::Record(fields) if fields.len() == 1 => &fields[0].1,
-        rest => rest,
+/// Converts a program's log entry into one that the checkers can compare. Everything except the
+/// term becomes text, and an entry with null contents counts as a no-op.
+fn entry_for_checkers(layout: &StateLayout, item: &ProgramValue) -> Entry {
+    let term = layout.term_of(item).unwrap_or_default();
+    let contents = layout.content_of(item);
+
+    // Most programs use `{ term, command }`, so unwrap a lone field.
+    let command = match &contents {
+        ProgramValue::Record(fields) if fields.len() == 1 => {
+            let (_name, value) = &fields[0];
+            value
+        }
+        _ => &contents,
     };
-    match rest {
-        ProgramValue::Null => Entry { term, payload: Payload::Noop },
-        rest => Entry { term, payload: Payload::Command(Data::new(rest.to_string().into_bytes())) },
-    }
+
+    let payload = match command {
+        ProgramValue::Null => Payload::Noop,
+        _ => Payload::Command(Data::new(command.to_string().into_bytes())),
+    };
+    Entry { term, payload }
 }
 
-/// The kind that a message's `type` names. The network and the built-in Raft know no program's
-/// layout.
+/// The kind of Raft message that a program's `type` field names. This is for the network and the
+/// built-in Raft, which don't know the program's layout.
 pub(in crate::cluster) fn kind_of(message: &ProgramValue) -> Option<MessageKind> {
     let name = message.get("type")?.as_str()?;
     MessageKind::ALL.into_iter().find(|kind| kind.name() == name)

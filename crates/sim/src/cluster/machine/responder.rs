@@ -1,116 +1,152 @@
-//! Answers the clients that wait at a node with the built-in Raft, once their entries are applied
-//! or their reads confirmed.
+//! Replies to the clients that are waiting on a built-in Raft node, once their entries have been
+//! applied or their reads have been confirmed.
 
 use kvorum_raft::{Change, Config, Index, NodeId, Note, Position, ReadAnswer, Term};
 
+use super::apply::Execution;
 use super::server::{PendingRead, Process, Proposal, ReadTarget, Requester};
 use crate::cluster::clients::Clients;
 use crate::cluster::environment::Environment;
 use crate::cluster::{Answer, Hop, Reply, RequestId};
 
-/// The process of the node `by`, with the means to answer its clients.
+/// A node's process, together with the parts of the cluster that it needs to reply to clients.
 pub(super) struct Responder<'a> {
-    pub(super) by: NodeId,
+    pub(super) node_id: NodeId,
     pub(super) process: &'a mut Process,
     pub(super) clients: &'a mut Clients,
     pub(super) env: &'a mut Environment,
 }
 
+/// What applying a log entry means for the client that proposed it.
+pub(super) enum EntryResult {
+    /// The entry didn't come from a client of the built-in Raft. For example, it's a no-op entry.
+    NotARequest,
+    Executed(Answer),
+    /// The store skipped the request because it wasn't new.
+    Duplicate(Answer),
+}
+
+impl EntryResult {
+    /// The result of a command entry. `execution` is `None` if the entry wasn't a request.
+    pub(super) fn of(execution: Option<Execution>) -> Self {
+        let Some(execution) = execution else { return Self::NotARequest };
+        let answer = Answer::Outcome(execution.outcome);
+        if execution.was_executed { Self::Executed(answer) } else { Self::Duplicate(answer) }
+    }
+}
+
+/// A request for a membership change that the leader has abandoned in favor of a later one.
+pub(super) struct SupersededChange {
+    pub(super) requester: Requester,
+    pub(super) replacement: Change,
+}
+
 impl Responder<'_> {
-    /// Removes and returns the clients that waited for a superseded change, each with the change
-    /// that superseded it.
-    pub(super) fn take_superseded(&mut self, notes: &[Note]) -> Vec<(Requester, Change)> {
+    /// Removes and returns the waiting membership changes that `notes` reports as superseded.
+    pub(super) fn take_superseded(&mut self, notes: &[Note]) -> Vec<SupersededChange> {
+        let Process { proposals, ongoing_changes, .. } = &mut *self.process;
+
         let mut superseded = Vec::new();
         for note in notes {
-            let Note::ChangeEnded { ended, by } = note else { continue };
-            let is_ended = |waiting: &mut Proposal| waiting.change.as_ref() == Some(ended);
-            let proposed = self.process.proposals.extract_if(|_, waiting| is_ended(waiting));
-            let waiting = proposed.map(|(_, waiting)| waiting);
-            let waiting = waiting.chain(self.process.changing.extract_if(.., is_ended));
-            superseded.extend(waiting.map(|waiting| (waiting.asker, by.clone())));
+            let Note::ChangeEnded { ended, by: replacement } = note else { continue };
+            let has_ended = |proposal: &mut Proposal| proposal.change.as_ref() == Some(ended);
+
+            // A change waits in one of two places, depending on how far it has gotten.
+            let awaiting_entry = proposals
+                .extract_if(|_, proposal| has_ended(proposal))
+                .map(|(_, proposal)| proposal);
+            let awaiting_next_step = ongoing_changes.extract_if(.., has_ended);
+            for Proposal { requester, .. } in awaiting_entry.chain(awaiting_next_step) {
+                superseded.push(SupersededChange { requester, replacement: replacement.clone() });
+            }
         }
         superseded
     }
 
-    /// Registers the client as waiting for the entry at `position`.
+    /// Makes a client wait until the entry at `position` is applied. `change` is `None` if the
+    /// entry is a write.
     pub(super) fn await_entry(
         &mut self,
         position: Position,
-        asker: Requester,
+        requester: Requester,
         change: Option<Change>,
     ) {
         let Position { term, index } = position;
-        self.process.proposals.insert(index, Proposal { term, asker, change });
-        self.clients.note(asker.id, Hop::Appended { by: self.by, position }, self.env);
+        self.process.proposals.insert(index, Proposal { term, requester, change });
+        self.clients.note(requester.id, Hop::Appended { by: self.node_id, position }, self.env);
     }
 
-    /// Registers the client as waiting for a change that begins once `learner` has caught up.
-    pub(super) fn await_learner(&mut self, learner: NodeId, asker: Requester, change: Change) {
-        self.clients.note(asker.id, Hop::AwaitsLearner { by: self.by, learner }, self.env);
+    /// Makes a client wait for a membership change that can't start until `learner` has caught up.
+    pub(super) fn await_learner(&mut self, learner: NodeId, requester: Requester, change: Change) {
+        self.clients.note(requester.id, Hop::AwaitsLearner { by: self.node_id, learner }, self.env);
         let term = self.process.node.current_term();
-        self.process.changing.push(Proposal { term, asker, change: Some(change) });
+        self.process.ongoing_changes.push(Proposal { term, requester, change: Some(change) });
     }
 
-    /// Answers the client that waits for the entry just applied at `index`. Redirects it if another
-    /// entry has replaced its proposal.
-    pub(super) fn finish_proposal(
-        &mut self,
-        index: Index,
-        term: Term,
-        answer: Option<Answer>,
-        is_repeated: bool,
-    ) {
+    /// Replies to the client, if any, that's waiting for the entry just applied at `index`. If
+    /// another leader's entry has overwritten its proposal, the client is redirected instead.
+    pub(super) fn finish_proposal(&mut self, index: Index, term: Term, result: EntryResult) {
         let Some(proposal) = self.process.proposals.remove(&index) else { return };
-        let leader = self.process.node.leader();
-        match answer {
-            Some(answer) if proposal.term == term => {
-                let position = Position { term, index };
-                let hop = if is_repeated {
-                    Hop::Repeated { by: self.by, position }
-                } else {
-                    Hop::Committed { by: self.by, position }
-                };
-                self.clients.note(proposal.asker.id, hop, self.env);
-                self.reply(proposal.asker, Reply::Done(answer));
-            }
-            _ => self.reply(proposal.asker, Reply::Redirect(leader)),
+        if proposal.term != term {
+            return self.redirect(proposal.requester);
         }
+
+        let position = Position { term, index };
+        let (hop, answer) = match result {
+            EntryResult::Executed(answer) => {
+                (Hop::Committed { by: self.node_id, position }, answer)
+            }
+            EntryResult::Duplicate(answer) => {
+                (Hop::Repeated { by: self.node_id, position }, answer)
+            }
+            EntryResult::NotARequest => return self.redirect(proposal.requester),
+        };
+        self.clients.note(proposal.requester.id, hop, self.env);
+        self.reply(proposal.requester, Reply::Done(answer));
     }
 
-    /// Answers the clients whose changes the applied configuration completes. The others keep
-    /// waiting.
+    /// Replies to every client whose membership change is complete now that `config` has been
+    /// applied at `index`. The others keep waiting.
     pub(super) fn finish_change(&mut self, index: Index, term: Term, config: &Config) {
-        let is_done = |change: Option<&Change>| change.is_none_or(|change| change.is_done(config));
-        let proposal = self.process.proposals.get(&index);
-        if proposal.is_some_and(|own| own.term == term && !is_done(own.change.as_ref())) {
-            self.process.changing.extend(self.process.proposals.remove(&index));
+        let is_complete = |proposal: &Proposal| {
+            proposal.change.as_ref().is_none_or(|change| change.is_done(config))
+        };
+
+        // If this entry was only the first step of a change, its client waits for the later steps.
+        if let Some(proposal) = self.process.proposals.get(&index)
+            && proposal.term == term
+            && !is_complete(proposal)
+        {
+            self.process.ongoing_changes.extend(self.process.proposals.remove(&index));
             return;
         }
-        let (done, waiting) = std::mem::take(&mut self.process.changing)
-            .into_iter()
-            .partition(|waiting: &Proposal| is_done(waiting.change.as_ref()));
-        self.process.changing = waiting;
-        self.finish_proposal(index, term, Some(Answer::Changed), false);
-        for Proposal { asker, .. } in done {
-            let position = Position { term, index };
-            self.clients.note(asker.id, Hop::Committed { by: self.by, position }, self.env);
-            self.reply(asker, Reply::Done(Answer::Changed));
+
+        let (completed, still_ongoing) =
+            std::mem::take(&mut self.process.ongoing_changes).into_iter().partition(is_complete);
+        self.process.ongoing_changes = still_ongoing;
+
+        self.finish_proposal(index, term, EntryResult::Executed(Answer::Changed));
+        for Proposal { requester, .. } in completed {
+            let hop = Hop::Committed { by: self.node_id, position: Position { term, index } };
+            self.clients.note(requester.id, hop, self.env);
+            self.reply(requester, Reply::Done(Answer::Changed));
         }
     }
 
-    /// Answers a read that the node has confirmed or rejected.
-    pub(super) fn finish_read(&mut self, answer: ReadAnswer) {
-        let (ReadAnswer::Ready { id, .. } | ReadAnswer::NotLeader { id, .. }) = answer;
-        let Some(PendingRead { target, asker }) = self.process.reads.remove(&RequestId(id.0))
+    /// Replies to a read that the node has either confirmed or rejected.
+    pub(super) fn finish_read(&mut self, result: ReadAnswer) {
+        let (ReadAnswer::Ready { id, .. } | ReadAnswer::NotLeader { id, .. }) = result;
+        let Some(PendingRead { target, requester }) = self.process.reads.remove(&RequestId(id.0))
         else {
             return;
         };
-        let reply = match answer {
+
+        let reply = match result {
             ReadAnswer::Ready { read_index, .. } => {
                 assert!(
                     self.process.node.last_applied() >= read_index,
                     "{} must have applied what it reads",
-                    self.by
+                    self.node_id
                 );
                 Reply::Done(match target {
                     ReadTarget::Value(key) => Answer::Value(self.process.store.get(&key).cloned()),
@@ -119,24 +155,34 @@ impl Responder<'_> {
             }
             ReadAnswer::NotLeader { leader, .. } => Reply::Redirect(leader),
         };
-        self.reply(asker, reply);
+        self.reply(requester, reply);
     }
 
-    /// Redirects the clients that wait at a node that is no longer the leader. Their requests may
-    /// still be executed, but retrying with the same sequence number is safe.
-    pub(super) fn redirect_waiting_clients(&mut self) {
-        let waits = !self.process.proposals.is_empty() || !self.process.changing.is_empty();
-        if self.process.node.is_leader() || !waits {
+    /// If the node is no longer the leader, redirects the clients that are waiting for writes or
+    /// membership changes. Their requests may still commit, but retrying is safe because a retry
+    /// has the same sequence number.
+    pub(super) fn redirect_clients_if_deposed(&mut self) {
+        if self.process.node.is_leader() {
             return;
         }
-        let leader = self.process.node.leader();
-        let waiting = std::mem::take(&mut self.process.proposals).into_values();
-        for proposal in waiting.chain(std::mem::take(&mut self.process.changing)) {
-            self.reply(proposal.asker, Reply::Redirect(leader));
+        if self.process.proposals.is_empty() && self.process.ongoing_changes.is_empty() {
+            return;
+        }
+
+        let proposals = std::mem::take(&mut self.process.proposals);
+        let ongoing_changes = std::mem::take(&mut self.process.ongoing_changes);
+        for proposal in proposals.into_values().chain(ongoing_changes) {
+            self.redirect(proposal.requester);
         }
     }
 
-    fn reply(&mut self, asker: Requester, reply: Reply) {
-        self.clients.send_reply(self.by, asker, reply, self.env);
+    /// Tells a client to retry, and names the current leader if this node knows it.
+    fn redirect(&mut self, requester: Requester) {
+        let leader = self.process.node.leader();
+        self.reply(requester, Reply::Redirect(leader));
+    }
+
+    fn reply(&mut self, requester: Requester, reply: Reply) {
+        self.clients.send_reply(self.node_id, requester, reply, self.env);
     }
 }

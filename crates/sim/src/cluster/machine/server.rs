@@ -1,5 +1,5 @@
-//! A machine of the cluster: a disk, and on it a process that runs a [`Node`] and a [`Store`], or a
-//! program.
+//! A simulated machine, which has a disk, a clock, and at most one process. The process runs either
+//! the built-in Raft (a [`Node`] and a [`Store`]) or a user's program.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -19,101 +19,111 @@ use crate::cluster::environment::Environment;
 use crate::cluster::event::Event;
 use crate::cluster::{BlockedOn, Flight, Hold, Postponement, RequestId};
 
-/// A machine.
+/// A simulated machine.
 #[derive(Clone, Debug)]
 pub struct Server {
     pub(in crate::cluster) id: NodeId,
-    /// The founding configuration; empty for a node that was added later.
+    /// The cluster's original configuration. This is empty if the node was added later or wiped.
     pub(in crate::cluster) initial: Config,
     pub(in crate::cluster) disk: Disk,
     pub(in crate::cluster) clock: Clock,
-    /// The processing time for each input.
+    /// How long the CPU takes to handle one input.
     pub(in crate::cluster) cpu: Duration,
-    /// When the processor will have handled all queued inputs.
+    /// When the CPU will have finished all the queued inputs.
     pub(in crate::cluster) busy_until: Time,
+    /// The built-in Raft's process, if it's up.
     pub(in crate::cluster) process: Option<Process>,
-    /// The program that it runs instead of the built-in Raft.
+    /// The program that's installed in place of the built-in Raft, whether or not it's up.
     pub(in crate::cluster) program: Option<Source>,
-    /// The running program. At most one of `process` and `hosted` is set.
+    /// The program's process, if it's up. At most one of `process` and `hosted` is set.
     pub(in crate::cluster) hosted: Option<Box<ProgramProcess>>,
-    /// Why its program failed.
+    /// The error that stopped the program.
     pub(in crate::cluster) failure: Option<Failure>,
     pub(in crate::cluster) paused: bool,
     pub(in crate::cluster) hold: Hold,
-    /// The deadline of the held timer that the user has released.
+    /// The true time at which a held timer will fire, once the user has released it.
     pub(in crate::cluster) released_timer: Option<Time>,
-    /// The inputs that a paused or slow process has not handled yet.
+    /// The inputs that a paused or slow process hasn't handled yet, oldest first.
     pub(in crate::cluster) inbox: VecDeque<InboxItem>,
-    /// The commit index of the last process, capped by the log on disk. Only used to display a node
-    /// that is down.
+    /// The previous process's commit index, used only to display a node that's down. For the
+    /// built-in Raft, it's capped at the end of the log on disk.
     pub(in crate::cluster) known_committed: Option<Index>,
-    /// The reasons for waiting that the event log has reported since the node last waited for
-    /// nothing.
+    /// The reasons for being blocked that the event log has reported since the node was last
+    /// unblocked. We remember them to avoid repeating them.
     pub(in crate::cluster) reported_blockages: Vec<BlockedOn>,
-    /// Counts the starts, so that nothing from before a crash reaches the process after it.
+    /// Increases with every start and crash, so that an event scheduled for one process can't reach
+    /// the next.
     pub(in crate::cluster) incarnation: u32,
 }
 
-/// A message or disk answer that a paused or slow process has not handled yet.
+/// An input that a paused or slow process hasn't handled yet.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) enum InboxItem {
+    /// A message from the network.
     Mail(Flight),
+    /// The disk has confirmed every write up to and including this one.
     Durable(Ticket),
-    /// A write was refused.
+    /// The disk has rejected a write.
     Refused,
 }
 
-/// The volatile state of a node that runs the built-in Raft, which a crash destroys.
+/// The in-memory state of a node that runs the built-in Raft. A crash destroys it.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct Process {
     pub(in crate::cluster) node: Node,
     pub(in crate::cluster) store: Store,
-    /// Clients that wait for the entry at this index.
+    /// Requests that are waiting for their log entry to be applied, keyed by its index.
     pub(in crate::cluster) proposals: SortedMap<Index, Proposal>,
-    /// Clients that wait for a change of which the first step is done.
-    pub(in crate::cluster) changing: Vec<Proposal>,
-    /// Clients that wait until this server is sure that it still leads.
+    /// Membership changes that are waiting for a later step, such as promoting a learner.
+    pub(in crate::cluster) ongoing_changes: Vec<Proposal>,
+    /// Requests that are waiting for the node to confirm that it's still the leader.
     pub(in crate::cluster) reads: SortedMap<RequestId, PendingRead>,
 }
 
 impl Process {
-    /// Why the leader can't accept a membership change yet.
-    pub(in crate::cluster) fn change_waits_for(&self) -> Postponement {
-        match self.node.pending_config() {
-            Some(index) => Postponement::ChangePending(index),
-            None if !self.node.has_committed_own_term() => Postponement::NewTerm,
-            None => self
-                .node
-                .awaits_to_catch_up()
-                .map_or(Postponement::UnderWay, Postponement::CatchesUp),
+    /// Explains why the leader has rejected a membership change for now.
+    pub(in crate::cluster) fn why_change_is_postponed(&self) -> Postponement {
+        if let Some(uncommitted_index) = self.node.pending_config() {
+            return Postponement::ChangePending(uncommitted_index);
+        }
+        if !self.node.has_committed_own_term() {
+            return Postponement::NewTerm;
+        }
+
+        match self.node.awaits_to_catch_up() {
+            Some(learner) => Postponement::CatchesUp(learner),
+            None => Postponement::UnderWay,
         }
     }
 }
 
+/// A write or membership change that the leader has accepted but hasn't replied to yet.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct Proposal {
+    /// The term in which it was accepted. If an entry from another term is applied at its index,
+    /// the proposal was overwritten.
     pub(in crate::cluster) term: Term,
-    pub(in crate::cluster) asker: Requester,
-    /// The change that it is a step of, if it is one.
+    pub(in crate::cluster) requester: Requester,
+    /// The requested membership change, or `None` for a write.
     pub(in crate::cluster) change: Option<Change>,
 }
 
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct PendingRead {
     pub(in crate::cluster) target: ReadTarget,
-    pub(in crate::cluster) asker: Requester,
+    pub(in crate::cluster) requester: Requester,
 }
 
-/// The answer to give once the server is sure that it leads.
+/// What to tell the client once the node has confirmed that it's still the leader.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) enum ReadTarget {
-    /// The value of the key.
+    /// The current value of this key.
     Value(Key),
-    /// Confirms that a membership change is in effect already.
+    /// That the requested membership change is already in effect.
     NoChange,
 }
 
-/// The client and the request to answer.
+/// The return address for a reply: which client sent the request, and on which attempt.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::cluster) struct Requester {
     pub(in crate::cluster) client: ClientId,
@@ -129,7 +139,6 @@ pub enum Status {
     Down,
 }
 
-/// `running`, `paused`, `down`.
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -141,11 +150,11 @@ impl fmt::Display for Status {
 }
 
 impl Server {
-    /// A machine that is switched off, with an empty disk.
-    pub(in crate::cluster) fn new(id: NodeId, initial: Config, now: Time) -> Self {
+    /// Creates a machine that has an empty disk and isn't running yet.
+    pub(in crate::cluster) fn new(id: NodeId, initial_config: Config, now: Time) -> Self {
         Self {
             id,
-            initial,
+            initial: initial_config,
             disk: Disk::new(Disk::FSYNC),
             clock: Clock::default(),
             cpu: Duration::ZERO,
@@ -169,69 +178,74 @@ impl Server {
     }
 
     pub fn status(&self) -> Status {
-        match (self.process.is_some() || self.hosted.is_some(), self.paused) {
-            (false, _) => Status::Down,
-            (true, true) => Status::Paused,
-            (true, false) => Status::Running,
+        let has_process = self.process.is_some() || self.hosted.is_some();
+        if !has_process {
+            Status::Down
+        } else if self.paused {
+            Status::Paused
+        } else {
+            Status::Running
         }
     }
 
-    /// The program that it runs instead of the built-in Raft.
+    /// The program that this machine runs instead of the built-in Raft, if any.
     pub fn program(&self) -> Option<&Source> {
         self.program.as_ref()
     }
 
-    /// Its program's memory; `None` while it is down, or if it runs the built-in Raft.
+    /// The program's memory, or `None` if the machine is down or runs the built-in Raft.
     pub fn memory(&self) -> Option<&ProgramValue> {
         self.hosted.as_ref()?.memory()
     }
 
-    /// The Raft fields of its program's memory; `None` while it is down, or if it runs the built-in
-    /// Raft.
+    /// The Raft state in the program's memory, or `None` if the machine is down or runs the
+    /// built-in Raft.
     pub fn shown(&self) -> Option<&RaftFields> {
-        self.hosted.as_ref().map(|hosted| &hosted.shown)
+        self.hosted.as_ref().map(|hosted| &hosted.raft_fields)
     }
 
-    /// Whether its program has its role and its term under other names than the paper's.
+    /// Whether the running program's role or term can't be found under its default field name,
+    /// which comes from the Raft paper.
     #[inline(never)]
     pub(in crate::cluster) fn has_own_names(&self) -> bool {
-        let paper = StateLayout::default();
-        self.memory()
-            .is_some_and(|memory| paper.role(memory, self.id).zip(paper.term(memory)).is_none())
+        let Some(memory) = self.memory() else { return false };
+        let paper_layout = StateLayout::default();
+        paper_layout.role(memory, self.id).is_none() || paper_layout.term(memory).is_none()
     }
 
-    /// Why its program failed; cleared at the next start.
+    /// The error that stopped the program. Restarting the machine clears it.
     pub fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
-    /// Its consensus state; `None` while it is down, or runs a program.
+    /// The built-in Raft's state, or `None` if the machine is down or runs a program.
     pub fn node(&self) -> Option<&Node> {
         self.process.as_ref().map(|process| &process.node)
     }
 
-    /// The term in which it leads, if it does.
+    /// The node's current term if it considers itself the leader, and `None` otherwise.
     pub fn leads(&self) -> Option<Term> {
-        match self.shown() {
-            Some(shown) => shown.current_term.filter(|_| shown.is_leader()),
-            None => self.node().filter(|node| node.is_leader()).map(Node::current_term),
+        if let Some(program_state) = self.shown() {
+            return if program_state.is_leader() { program_state.current_term } else { None };
         }
+        self.node().filter(|node| node.is_leader()).map(Node::current_term)
     }
 
-    /// Whether this node's configuration contains `member`; `false` while this node is down.
+    /// Whether this node is up and its current configuration includes `member`.
     pub(in crate::cluster) fn counts_on(&self, member: NodeId) -> bool {
         self.node().is_some_and(|node| node.config().contains(member))
     }
 
-    /// Shares the memory of its logs, volatile and durable, with equal logs.
-    pub(in crate::cluster) fn share_logs(&mut self, known: &mut SharedEntries) {
+    /// Saves memory by sharing the entries of the in-memory and on-disk logs with identical ones in
+    /// other logs.
+    pub(in crate::cluster) fn share_logs(&mut self, shared: &mut SharedEntries) {
         if let Some(process) = &mut self.process {
-            process.node.share_log(known);
+            process.node.share_log(shared);
         }
-        self.disk.share_log(known);
+        self.disk.share_log(shared);
     }
 
-    /// Its state machine; `None` while it is down.
+    /// The node's state machine, or `None` if the machine is down or runs a program.
     pub fn store(&self) -> Option<&Store> {
         self.process.as_ref().map(|process| &process.store)
     }
@@ -240,44 +254,51 @@ impl Server {
         &self.disk
     }
 
-    /// The last entry that it knows to be committed; of a machine that is down, the last that it
-    /// knew.
+    /// The node's commit index. If the machine is down, this is the last one that it had.
     pub fn known_committed(&self) -> Option<Index> {
-        match self.shown() {
-            Some(shown) => shown.commit_index,
-            None => self.node().map_or(self.known_committed, Node::commit_index),
+        if let Some(program_state) = self.shown() {
+            return program_state.commit_index;
         }
+        self.node().map_or(self.known_committed, Node::commit_index)
     }
 
-    /// A cheap test for whether to look for a blockage: the disk hangs, or the node was blocked
-    /// before.
-    pub(in crate::cluster) fn may_be_blocked(&self, now: Time, limit: Duration) -> bool {
-        !self.reported_blockages.is_empty() || self.disk.hangs(now, limit)
+    /// Whether it's worth running the more expensive check for why this node is blocked. It is if
+    /// the node was blocked before, or if its current fsync takes at least `fsync_limit`.
+    pub(in crate::cluster) fn may_be_blocked(&self, now: Time, fsync_limit: Duration) -> bool {
+        !self.reported_blockages.is_empty() || self.disk.hangs(now, fsync_limit)
     }
 
     pub fn clock(&self) -> &Clock {
         &self.clock
     }
 
-    /// The processing time for each input.
+    /// How long the CPU takes to handle one input.
     pub fn cpu(&self) -> Duration {
         self.cpu
     }
 
-    /// The true time of its next timer, and the node's id; `None` if no timer runs.
+    /// The true time at which this machine's next timer fires, if one is running. The node's ID is
+    /// included to break ties between machines.
     pub(in crate::cluster) fn next_timer(&self) -> Option<(Time, NodeId)> {
         if self.paused {
             return None;
         }
-        let deadline = match &self.hosted {
-            Some(hosted) => hosted.first_timer()?.0,
-            None if self.is_timer_held() => self.clock.steady(self.released_timer?),
-            None => self.node()?.deadline()?,
+
+        let steady_deadline = if let Some(hosted) = &self.hosted {
+            let (deadline, _name) = hosted.earliest_timer()?;
+            deadline
+        } else if self.is_timer_held() {
+            self.clock.steady(self.released_timer?)
+        } else {
+            self.node()?.deadline()?
         };
-        Some((self.clock.true_time(deadline).max(self.busy_until), self.id))
+
+        // A busy CPU can't handle the timer until it has finished its queued inputs.
+        let fires_at = self.clock.true_time(steady_deadline).max(self.busy_until);
+        Some((fires_at, self.id))
     }
 
-    /// Whether its timer runs out only by the user's `timeout`.
+    /// Whether the node's timer is suspended until the user fires it with `timeout`.
     pub fn is_timer_held(&self) -> bool {
         match self.hold {
             Hold::Off => false,
@@ -286,41 +307,54 @@ impl Server {
         }
     }
 
+    /// Changes which timers are held, and resumes this node's timer if it no longer is.
     pub(in crate::cluster) fn set_hold(&mut self, hold: Hold, now: Time) {
-        let (was_held, steady) = (self.is_timer_held(), self.clock.steady(now));
+        let was_held = self.is_timer_held();
         self.hold = hold;
+
         if was_held && !self.is_timer_held() {
+            // Otherwise, all the election timers that expired during the hold would fire at once.
             if let Some(process) = &mut self.process {
-                process.node.restart_overdue_timer(steady);
+                process.node.restart_overdue_timer(self.clock.steady(now));
             }
+            // If the user had already released the timer, it should still fire.
             self.expire_released_timer(now);
         }
     }
 
-    /// Lets the held timer run out: a leader's at once, and an election timer after `delay`.
-    /// Returns whether there is one.
-    pub(in crate::cluster) fn release_timer(&mut self, now: Time, delay: Duration) -> bool {
-        let has_timer = !self.paused && self.node().is_some_and(|node| node.deadline().is_some());
-        if has_timer {
-            self.released_timer = Some(if self.leads().is_some() { now } else { now + delay });
+    /// Schedules a held timer to fire, immediately on a leader and after `election_delay` on any
+    /// other node. Returns `false` if the node is paused or has no timer.
+    pub(in crate::cluster) fn release_timer(
+        &mut self,
+        now: Time,
+        election_delay: Duration,
+    ) -> bool {
+        let has_timer = self.node().is_some_and(|node| node.deadline().is_some());
+        if self.paused || !has_timer {
+            return false;
         }
-        has_timer
+
+        let is_leader = self.leads().is_some();
+        self.released_timer = Some(if is_leader { now } else { now + election_delay });
+        true
     }
 
-    /// Passes the user's choice on to the node, whose own deadline may be any time.
+    /// If the user has released a held timer, moves the node's own deadline to now. The node knows
+    /// nothing about holds, so it would otherwise ignore a tick that comes before its deadline.
     pub(in crate::cluster) fn expire_released_timer(&mut self, now: Time) {
-        if let (Some(_), Some(process)) = (self.released_timer.take(), &mut self.process) {
+        let was_released = self.released_timer.take().is_some();
+        if was_released && let Some(process) = &mut self.process {
             process.node.expire_timer(self.clock.steady(now));
         }
     }
 
-    /// Whether it is about to send messages, without a further input.
+    /// Whether the node may soon send messages without any further input, because a released timer
+    /// is about to fire or an fsync is about to finish.
     pub(in crate::cluster) fn is_at_work(&self) -> bool {
-        self.released_timer.is_some() || self.disk.is_writing()
+        self.released_timer.is_some() || self.disk.is_syncing()
     }
 
-    /// When its election timer was set and when it runs out, in true time; `None` where it has
-    /// none.
+    /// The true times at which the election timer was set and will expire, if it's running.
     pub fn election_timer(&self) -> Option<(Time, Time)> {
         let (set_at, deadline) = match &self.hosted {
             Some(hosted) => hosted.election_timer()?,
@@ -329,37 +363,38 @@ impl Server {
         Some((self.clock.true_time(set_at), self.clock.true_time(deadline)))
     }
 
-    /// Until when it holds a lease, in true time; `None` where it holds none.
+    /// The true time at which the node's lease expires, if it has one.
     pub fn lease_end(&self) -> Option<Time> {
         self.node()?.lease_end().map(|end| self.clock.true_time(end))
     }
 
-    /// Its own clock's time, if it is free to act at once: it runs, its processor has nothing to
-    /// do, and its timer is not held.
+    /// The time on the machine's own clock, provided that nothing keeps the node from acting right
+    /// now. Returns `None` if it's down, paused, or busy, or if all timers are held.
     pub fn free_at(&self, now: Time) -> Option<Time> {
-        let free =
+        let can_act =
             self.status() == Status::Running && self.busy_until <= now && self.hold != Hold::All;
-        free.then(|| self.clock.steady(now))
+        can_act.then(|| self.clock.steady(now))
     }
 
-    /// The number of the machine's current life. Every start and every crash begins a new one.
+    /// A number that increases every time the machine starts or crashes.
     pub fn incarnation(&self) -> u32 {
         self.incarnation
     }
 
-    /// Schedules the end of an fsync that begins now.
+    /// Schedules the completion of an fsync that the disk has just started. The event carries the
+    /// incarnation so that it's ignored if the machine crashes first.
     pub(in crate::cluster) fn schedule_fsync(&self, env: &mut Environment) {
-        env.queue
-            .push(env.now + self.disk.answers_after(), Event::Fsync(self.id, self.incarnation));
+        let finishes_at = env.now + self.disk.next_fsync_latency();
+        env.queue.push(finishes_at, Event::Fsync(self.id, self.incarnation));
     }
 
-    /// Whether inputs go through the inbox, because the process is paused or slow.
+    /// Whether inputs have to wait in the inbox because the process is paused or slow.
     pub(in crate::cluster) fn queues_inputs(&self) -> bool {
         self.paused || self.cpu > Duration::ZERO
     }
 
-    /// Queues an input for a paused or slow process. A slow one handles it after all earlier
-    /// inputs.
+    /// Queues an input for a paused or slow process. A slow process handles it after all earlier
+    /// inputs, and a paused one doesn't schedule it until it resumes.
     pub(in crate::cluster) fn enqueue(&mut self, item: InboxItem, env: &mut Environment) {
         self.inbox.push_back(item);
         if !self.paused {
@@ -368,9 +403,10 @@ impl Server {
         }
     }
 
-    /// Ends a pause, and schedules the inputs that came meanwhile.
+    /// Resumes a paused process and schedules the inputs that piled up in the meantime.
     pub(in crate::cluster) fn resume(&mut self, env: &mut Environment) {
         self.paused = false;
+
         self.busy_until = self.busy_until.max(env.now);
         for _ in 0..self.inbox.len() {
             self.busy_until += self.cpu;
@@ -378,19 +414,24 @@ impl Server {
         }
     }
 
-    /// Makes the election timer, or a program's earliest timer, expire now. Returns whether there
-    /// is one.
+    /// Makes the election timer, or a program's earliest timer, expire now. Returns `false` if the
+    /// node is paused or has no such timer.
     pub(in crate::cluster) fn expire_timer(&mut self, now: Time) -> bool {
-        let steady = self.clock.steady(now);
-        match (&mut self.process, &mut self.hosted) {
-            _ if self.paused => false,
-            (Some(process), _) => process.node.expire_election_timer(steady),
-            (None, Some(hosted)) => hosted.hurry_timer(steady),
-            (None, None) => false,
+        if self.paused {
+            return false;
+        }
+
+        let steady_now = self.clock.steady(now);
+        if let Some(process) = &mut self.process {
+            process.node.expire_election_timer(steady_now)
+        } else if let Some(hosted) = &mut self.hosted {
+            hosted.expire_earliest_timer(steady_now)
+        } else {
+            false
         }
     }
 
-    /// The first item of the inbox, if it is a message.
+    /// The next item in the inbox, if it's a message.
     pub(in crate::cluster) fn waiting_mail(&self) -> Option<&Flight> {
         match self.inbox.front()? {
             InboxItem::Mail(flight) => Some(flight),
@@ -398,7 +439,7 @@ impl Server {
         }
     }
 
-    /// How many messages wait while it is paused.
+    /// The number of messages and disk results that a paused or slow process hasn't handled yet.
     pub fn waiting(&self) -> usize {
         self.inbox.len()
     }

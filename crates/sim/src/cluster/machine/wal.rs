@@ -1,8 +1,18 @@
-//! The write-ahead log's record format: a length, a checksum, and the write encoded with
-//! `postcard`.
+//! The record format of the simulated disk's write-ahead log.
 //!
-//! Only the tail that a crash leaves is ever read back, so writes are encoded only then. The bytes
-//! are untrusted: a truncated, damaged or invalid record is refused with a reason.
+//! Each record has three parts, in this order:
+//!
+//! 1. The length of the contents, as 4 little-endian bytes. It comes first so that a reader knows
+//!    where the record should end, and can tell when a crash has cut it short.
+//! 2. A checksum of the contents, as 8 little-endian bytes, which detects corruption.
+//! 3. The contents, which are one write encoded with `postcard`.
+//!
+//! Only the tail that a crash leaves behind is ever read back, so the disk encodes writes only when
+//! it crashes. The decoder doesn't trust its input, and says why it rejects a record.
+//!
+//! Don't reorder the fields or variants of the record types, because `postcard` identifies them by
+//! position. Saved checkpoints contain `ConfigRecord` and `EntryRecord`, and the length of a record
+//! determines where a recorded run tears it.
 
 use std::fmt;
 
@@ -12,16 +22,20 @@ use kvorum_raft::{
 };
 use serde::{Deserialize, Serialize};
 
-/// Why bytes are not a record.
+/// The sizes of the fields in a record's header, in bytes.
+const LENGTH_SIZE: usize = 4;
+const CHECKSUM_SIZE: usize = 8;
+
+/// Why a record couldn't be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecordError {
-    /// There is nothing more.
+    /// There are no bytes left.
     End,
-    /// They end before the record does.
+    /// The bytes end in the middle of the record.
     CutShort,
-    /// The checksum does not match.
+    /// The checksum doesn't match the contents.
     Checksum,
-    /// The checksum matches, but the content is not a valid write.
+    /// The checksum matches, but the contents aren't a valid write.
     Content,
 }
 
@@ -38,23 +52,29 @@ impl fmt::Display for RecordError {
 
 impl std::error::Error for RecordError {}
 
-/// A write in plain numbers.
+/// The serialized form of a [`Write`], which documents the fields.
 #[derive(Serialize, Deserialize)]
-struct Record {
+struct WriteRecord {
     ticket: u64,
     current_term: u64,
     voted_for: Option<NodeId>,
     snapshot: Option<SnapshotRecord>,
-    base: Option<(u64, u64)>,
+    base: Option<PositionRecord>,
     first: u64,
     entries: Vec<EntryRecord>,
 }
 
 #[derive(Serialize, Deserialize)]
 struct SnapshotRecord {
-    last: (u64, u64),
+    last: PositionRecord,
     config: ConfigRecord,
     data: Vec<u8>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct PositionRecord {
+    term: u64,
+    index: u64,
 }
 
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,7 +85,10 @@ pub(in crate::cluster) struct ConfigRecord {
 }
 
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::cluster) struct EntryRecord(Term, PayloadRecord);
+pub(in crate::cluster) struct EntryRecord {
+    term: Term,
+    payload: PayloadRecord,
+}
 
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum PayloadRecord {
@@ -74,25 +97,94 @@ enum PayloadRecord {
     Config(ConfigRecord),
 }
 
-/// The bytes of a write.
+/// Encodes a write as a record: its length, then its checksum, then its contents.
 pub(in crate::cluster) fn encode(write: &Write) -> Vec<u8> {
-    let position = |position: &Position| (position.term.0, position.index.get());
-    let record = Record {
-        ticket: write.ticket.0,
-        current_term: write.current_term.0,
-        voted_for: write.voted_for,
-        snapshot: write.snapshot.as_ref().map(|snapshot| SnapshotRecord {
-            last: position(&snapshot.about.last),
-            config: ConfigRecord::of(&snapshot.about.config),
-            data: snapshot.data.as_bytes().to_vec(),
-        }),
-        base: write.base.as_ref().map(position),
-        first: write.first.get(),
-        entries: write.entries.iter().map(EntryRecord::of).collect(),
-    };
-    let content = postcard::to_allocvec(&record).unwrap_or_default();
-    let length = u32::try_from(content.len()).unwrap_or(u32::MAX).to_le_bytes();
-    [&length[..], &Digest::of(&content).0.to_le_bytes(), &content].concat()
+    let contents = postcard::to_allocvec(&WriteRecord::of(write)).unwrap_or_default();
+    let length = u32::try_from(contents.len()).unwrap_or(u32::MAX).to_le_bytes();
+    [&length[..], &checksum_of(&contents), &contents].concat()
+}
+
+/// Decodes the first write in `bytes`, and returns it along with the remaining bytes.
+///
+/// Fails with [`RecordError::End`] if `bytes` is empty. Any other error means that the record is
+/// torn or corrupt.
+pub fn decode(bytes: &[u8]) -> Result<(Write, &[u8]), RecordError> {
+    // Check this first, or a log that ends cleanly would look truncated.
+    if bytes.is_empty() {
+        return Err(RecordError::End);
+    }
+
+    let (length, rest) = bytes.split_first_chunk::<LENGTH_SIZE>().ok_or(RecordError::CutShort)?;
+    let (checksum, rest) =
+        rest.split_first_chunk::<CHECKSUM_SIZE>().ok_or(RecordError::CutShort)?;
+    let length = usize::try_from(u32::from_le_bytes(*length)).unwrap_or(usize::MAX);
+    let (contents, rest) = rest.split_at_checked(length).ok_or(RecordError::CutShort)?;
+
+    // Verify before parsing, because corrupt bytes could still parse as a different write.
+    if checksum_of(contents) != *checksum {
+        return Err(RecordError::Checksum);
+    }
+
+    let record: WriteRecord = postcard::from_bytes(contents).map_err(|_| RecordError::Content)?;
+    let write = record.into_write().ok_or(RecordError::Content)?;
+    Ok((write, rest))
+}
+
+fn checksum_of(contents: &[u8]) -> [u8; CHECKSUM_SIZE] {
+    Digest::of(contents).0.to_le_bytes()
+}
+
+impl WriteRecord {
+    fn of(write: &Write) -> Self {
+        Self {
+            ticket: write.ticket.0,
+            current_term: write.current_term.0,
+            voted_for: write.voted_for,
+            snapshot: write.snapshot.as_ref().map(|snapshot| SnapshotRecord {
+                last: PositionRecord::of(snapshot.about.last),
+                config: ConfigRecord::of(&snapshot.about.config),
+                data: snapshot.data.as_bytes().to_vec(),
+            }),
+            base: write.base.map(PositionRecord::of),
+            first: write.first.get(),
+            entries: write.entries.iter().map(EntryRecord::of).collect(),
+        }
+    }
+
+    /// Returns `None` if any log index in the record is 0, since indexes start at 1.
+    fn into_write(self) -> Option<Write> {
+        let snapshot = match self.snapshot {
+            Some(SnapshotRecord { last, config, data }) => {
+                Some(Snapshot::new(last.to_position()?, config.to_config(), Data::new(data)))
+            }
+            None => None,
+        };
+        let base = match self.base {
+            Some(base) => Some(base.to_position()?),
+            None => None,
+        };
+
+        Some(Write {
+            ticket: Ticket(self.ticket),
+            current_term: Term(self.current_term),
+            voted_for: self.voted_for,
+            snapshot,
+            base,
+            first: Index::new(self.first)?,
+            entries: self.entries.iter().map(EntryRecord::to_entry).collect(),
+        })
+    }
+}
+
+impl PositionRecord {
+    fn of(position: Position) -> Self {
+        Self { term: position.term.0, index: position.index.get() }
+    }
+
+    /// Returns `None` if the index is 0, since indexes start at 1.
+    fn to_position(&self) -> Option<Position> {
+        Some(Position { term: Term(self.term), index: Index::new(self.index)? })
+    }
 }
 
 impl ConfigRecord {
@@ -116,61 +208,17 @@ impl EntryRecord {
             Payload::Command(data) => PayloadRecord::Command(data.as_bytes().to_vec()),
             Payload::Config(config) => PayloadRecord::Config(ConfigRecord::of(config)),
         };
-        Self(entry.term, payload)
+        Self { term: entry.term, payload }
     }
 
     pub(in crate::cluster) fn to_entry(&self) -> Entry {
-        let payload = match &self.1 {
+        let payload = match &self.payload {
             PayloadRecord::Noop => Payload::Noop,
             PayloadRecord::Command(bytes) => Payload::Command(Data::new(&bytes[..])),
             PayloadRecord::Config(record) => Payload::Config(record.to_config()),
         };
-        Entry { term: self.0, payload }
+        Entry { term: self.term, payload }
     }
-}
-
-/// Decodes the first write in `bytes`, and returns it with the remaining bytes.
-///
-/// Fails with [`RecordError::End`] if `bytes` is empty; the other errors indicate a torn write.
-pub fn decode(bytes: &[u8]) -> Result<(Write, &[u8]), RecordError> {
-    if bytes.is_empty() {
-        return Err(RecordError::End);
-    }
-    let (length, rest) = bytes.split_first_chunk::<4>().ok_or(RecordError::CutShort)?;
-    let (checksum, rest) = rest.split_first_chunk::<8>().ok_or(RecordError::CutShort)?;
-    let length = usize::try_from(u32::from_le_bytes(*length)).unwrap_or(usize::MAX);
-    let (content, after) = rest.split_at_checked(length).ok_or(RecordError::CutShort)?;
-    if Digest::of(content).0.to_le_bytes() != *checksum {
-        return Err(RecordError::Checksum);
-    }
-    let record = postcard::from_bytes(content).map_err(|_| RecordError::Content)?;
-    Ok((write(record).ok_or(RecordError::Content)?, after))
-}
-
-fn write(record: Record) -> Option<Write> {
-    let snapshot = match record.snapshot {
-        Some(SnapshotRecord { last, config, data }) => {
-            Some(Snapshot::new(position(last)?, config.to_config(), Data::new(data)))
-        }
-        None => None,
-    };
-    let base = match record.base {
-        Some(base) => Some(position(base)?),
-        None => None,
-    };
-    Some(Write {
-        ticket: Ticket(record.ticket),
-        current_term: Term(record.current_term),
-        voted_for: record.voted_for,
-        snapshot,
-        base,
-        first: Index::new(record.first)?,
-        entries: record.entries.iter().map(EntryRecord::to_entry).collect(),
-    })
-}
-
-fn position((term, index): (u64, u64)) -> Option<Position> {
-    Some(Position { term: Term(term), index: Index::new(index)? })
 }
 
 #[cfg(test)]

@@ -1,61 +1,76 @@
-//! A program's timers and saved data, tracked for display only. No run depends on them.
+//! Exposes a program's timers and saved data to the app. Nothing here affects the simulation.
 
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
 use kvorum_program::{EffectKind, Event, ProgramValue};
 
-use super::{ProgramProcess, ProgramStep, Server, on_disk};
+use super::{ProgramProcess, ProgramStep, Server, read_saved_data};
 
-/// The name of the timer that a card shows as a ring.
-const ELECTION: &str = "election";
+/// The name of the timer that a node's card draws as a ring.
+const ELECTION_TIMER: &str = "election";
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct DisplayState {
-    /// When the election timer was set, by the machine's own clock.
-    election_set: Time,
-    /// The data that was saved last, so that not every frame has to decode the disk.
-    saved: Option<ProgramValue>,
+    /// When the election timer was last set, on the machine's own clock.
+    election_timer_set_at: Time,
+    /// The latest save, cached so that we don't have to decode the disk for every frame.
+    last_save: Option<ProgramValue>,
 }
 
 impl DisplayState {
-    pub(super) fn note(&mut self, step: &ProgramStep) {
+    /// Tracks the saves and election timer resets in a successful step.
+    pub(super) fn observe(&mut self, step: &ProgramStep) {
         if let Event::Start { saved } = &step.event {
-            self.saved.clone_from(saved);
+            self.last_save.clone_from(saved);
         }
+
         for effect in &step.effects {
             match &effect.does {
-                EffectKind::SetTimer { name, .. } if **name == *ELECTION => {
-                    self.election_set = step.context.now
+                EffectKind::SetTimer { name, .. } if is_election_timer(name) => {
+                    self.election_timer_set_at = step.context.now
                 }
-                EffectKind::Save(data) => self.saved = Some(data.clone()),
+                EffectKind::Save(data) => self.last_save = Some(data.clone()),
                 _ => {}
             }
         }
     }
 }
 
+fn is_election_timer(name: &str) -> bool {
+    name == ELECTION_TIMER
+}
+
 impl ProgramProcess {
-    /// When its election timer was set and when it runs out, by the machine's own clock.
+    /// When the election timer was set and when it will expire, on the machine's own clock.
     pub(in crate::cluster) fn election_timer(&self) -> Option<(Time, Time)> {
-        let (_, deadline) = self.timers.iter().find(|(name, _)| ***name == *ELECTION)?;
-        Some((self.display.election_set, *deadline))
+        let (_, deadline) = self.timers.iter().find(|(name, _)| is_election_timer(name))?;
+        Some((self.display.election_timer_set_at, *deadline))
     }
 }
 
 impl Server {
-    /// The data of its program that the disk has confirmed.
+    /// The program's latest save that the disk has confirmed. Returns `None` if there isn't one, or
+    /// if the machine runs the built-in Raft.
     pub fn saved(&self) -> Option<ProgramValue> {
         self.program()?;
-        match &self.hosted {
-            Some(hosted) if hosted.saved == hosted.durable => hosted.display.saved.clone(),
-            _ => on_disk(self),
+
+        // The cached copy is right only if no save is still waiting for its fsync.
+        if let Some(hosted) = &self.hosted
+            && hosted.last_submitted == hosted.last_durable
+        {
+            return hosted.display.last_save.clone();
         }
+        read_saved_data(self)
     }
 
-    /// The timers of its program, and when each runs out, in true time.
+    /// The name of each timer that the program has running, and the true time when it will fire.
     pub fn timers(&self) -> Vec<(Arc<str>, Time)> {
-        let timers = self.hosted.iter().flat_map(|hosted| hosted.timers.iter());
-        timers.map(|(name, at)| (Arc::clone(name), self.clock.true_time(*at))).collect()
+        let Some(hosted) = &self.hosted else { return Vec::new() };
+        hosted
+            .timers
+            .iter()
+            .map(|(name, deadline)| (Arc::clone(name), self.clock.true_time(*deadline)))
+            .collect()
     }
 }
