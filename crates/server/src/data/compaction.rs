@@ -1,4 +1,7 @@
-//! Writes a new journal on another thread, while the old one keeps getting records.
+//! Writes a compacted journal on a background thread.
+//!
+//! In the meantime, the server keeps appending records to the old journal. It also sends each one
+//! through a channel so that it can be copied to the new file.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -11,60 +14,90 @@ use super::files::Replacement;
 use super::journal;
 use super::record::RunState;
 
-/// How often the thread copies and syncs the records that have arrived in the meantime. Each round
-/// is shorter than the one before, so that little is left for the serving thread.
+/// How many times the background thread copies and syncs the records that arrived while it was
+/// busy. Each round is shorter than the last, so little is left for the server's own thread.
 const CATCH_UP_ROUNDS: usize = 3;
 
+/// A compaction that's in progress or waiting to be finished.
 pub(super) struct Compaction {
+    /// Returns the new journal, along with the records that it hasn't copied yet.
     thread: JoinHandle<io::Result<(Replacement, Receiver<String>)>>,
-    later_records: Sender<String>,
+    record_sender: Sender<String>,
 }
 
 impl Compaction {
-    pub(super) fn begin(file: PathBuf, run: SavedRun, state: RunState) -> io::Result<Self> {
-        let (later_records, records) = channel();
+    /// Starts a thread that writes `run` to a temporary file, which can later replace the journal
+    /// at `path`.
+    pub(super) fn start(path: PathBuf, run: SavedRun, state: RunState) -> io::Result<Self> {
+        let (record_sender, record_receiver) = channel();
+
         let thread = thread::Builder::new().name("compaction".to_string()).spawn(move || {
-            let mut new = write_new(&file, &run, state)?;
+            let mut replacement = write_new_journal(&path, &run, state)?;
+            // The run may be large, so free it as early as possible.
             drop(run);
+
+            // Catch up on the records that were appended to the old journal in the meantime.
             for _ in 0..CATCH_UP_ROUNDS {
-                copy(&records, &mut new)?;
-                new.sync()?;
+                copy_waiting_records(&record_receiver, &mut replacement)?;
+                replacement.sync()?;
             }
-            Ok((new, records))
+            Ok((replacement, record_receiver))
         })?;
-        Ok(Self { thread, later_records })
+
+        Ok(Self { thread, record_sender })
     }
 
-    /// Takes a record that was appended to the old journal.
-    pub(super) fn add(&self, record: String) {
-        // If the thread has failed, `finish` reports that.
-        let _ = self.later_records.send(record);
+    /// Passes on a record that was appended to the old journal, so that the new one gets it too.
+    pub(super) fn add_record(&self, record: String) {
+        // Sending only fails if the thread has failed, and `finish` will report that.
+        let _ = self.record_sender.send(record);
     }
 
+    /// Whether the thread has ended, so that [`Self::finish`] won't have to wait for it.
     pub(super) fn is_ready(&self) -> bool {
         self.thread.is_finished()
     }
 
-    /// Waits for the thread, and returns the new journal with all records.
+    /// Waits for the thread and returns the new journal, which the caller still has to sync and
+    /// rename.
     pub(super) fn finish(self) -> io::Result<Replacement> {
-        let crashed = |_| io::Error::other("the compaction thread crashed");
-        let (mut new, records) = self.thread.join().map_err(crashed)??;
-        copy(&records, &mut new)?;
-        Ok(new)
+        let Ok(result) = self.thread.join() else {
+            return Err(io::Error::other("the compaction thread crashed"));
+        };
+        let (mut replacement, record_receiver) = result?;
+
+        // More records may have been appended since the thread last caught up.
+        copy_waiting_records(&record_receiver, &mut replacement)?;
+        Ok(replacement)
     }
 
-    /// Waits for the thread, and removes its file.
+    /// Abandons the compaction and deletes its temporary file. This waits for the thread, because
+    /// the next rewrite or compaction will use the same file name.
     pub(super) fn discard(self) {
+        // Dropping the thread's result deletes the file.
         drop(self.thread.join());
     }
 }
 
-fn copy(records: &Receiver<String>, new: &mut Replacement) -> io::Result<()> {
-    records.try_iter().try_for_each(|record| new.write(record.as_bytes()))
+/// Writes the records that are already in the channel to the new journal, without waiting for more.
+fn copy_waiting_records(
+    records: &Receiver<String>,
+    replacement: &mut Replacement,
+) -> io::Result<()> {
+    for record in records.try_iter() {
+        replacement.write(record.as_bytes())?;
+    }
+    Ok(())
 }
 
-pub(super) fn write_new(file: &Path, run: &SavedRun, state: RunState) -> io::Result<Replacement> {
-    let mut new = Replacement::create(file)?;
-    journal::begin(run, state, |part| new.write(part.as_bytes()))?;
-    Ok(new)
+/// Writes a journal that contains only `run` to a temporary file next to `path`. The caller still
+/// has to sync and rename it.
+pub(super) fn write_new_journal(
+    path: &Path,
+    run: &SavedRun,
+    state: RunState,
+) -> io::Result<Replacement> {
+    let mut replacement = Replacement::create(path)?;
+    journal::encode(run, state, |text| replacement.write(text.as_bytes()))?;
+    Ok(replacement)
 }

@@ -7,40 +7,43 @@ use std::{fmt, io};
 pub enum DataError {
     /// Another server has locked the folder.
     InUse(PathBuf),
-    /// Another server has written to the folder while this one had lost its lock.
+    /// This server lost its lock, and the journal changed in the meantime. Another server may have
+    /// written to it.
     Superseded(PathBuf),
     /// The file is a symbolic link whose target doesn't exist.
     DanglingLink(PathBuf),
-    /// A newer Kvorum has written the file.
+    /// The file was written by a newer version of Kvorum.
     Newer(PathBuf),
-    /// The file is damaged at this line, counted from 1. `bytes` is the size of the rest of it.
+    /// The file is damaged at `line` (counted from 1), which starts `bytes` bytes before its end.
     Damaged {
         file: PathBuf,
         line: usize,
         bytes: usize,
     },
-    /// The journal is intact, but its run can't be opened, for this reason.
+    /// The journal is intact, but its run can't be opened. The string says why.
     Rejected(PathBuf, String),
-    /// The journal is whole, but its replay does not lead to the state that it names.
+    /// The journal is intact, but replaying it doesn't reproduce the state that was recorded.
     Differs(PathBuf),
     Unreadable(PathBuf, io::Error),
     Unwritable(PathBuf, io::Error),
-    /// There's no room to write about this many bytes.
+    /// The disk is full. The number is roughly how many bytes the write needs.
     Full(PathBuf, usize),
 }
 
-pub(super) fn is_full(error: &io::Error) -> bool {
+pub(super) fn is_disk_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
 impl DataError {
+    /// Returns a function for `map_err` that turns an I/O error into [`Self::Unwritable`].
     pub(super) fn unwritable(path: &Path) -> impl FnOnce(io::Error) -> Self {
         |error| Self::Unwritable(path.to_path_buf(), error)
     }
 
-    /// The error for a failed attempt to write this many bytes.
-    pub(super) fn of_write(path: &Path, bytes: usize, error: io::Error) -> Self {
-        if is_full(&error) {
+    /// Converts the error from a failed write of `bytes` bytes. If the disk is full, the result
+    /// tells the user how much space to free.
+    pub(super) fn from_write(path: &Path, bytes: usize, error: io::Error) -> Self {
+        if is_disk_full(&error) {
             Self::Full(path.to_path_buf(), bytes)
         } else {
             Self::Unwritable(path.to_path_buf(), error)
@@ -81,9 +84,9 @@ impl fmt::Display for DataError {
                 file.display(),
                 salvage_advice(file)
             ),
-            Self::Rejected(file, why) => write!(
+            Self::Rejected(file, reason) => write!(
                 f,
-                "The cluster in {} can't be reopened: {why}. The file wasn't changed.{}",
+                "The cluster in {} can't be reopened: {reason}. The file wasn't changed.{}",
                 file.display(),
                 salvage_advice(file)
             ),
@@ -103,7 +106,7 @@ impl fmt::Display for DataError {
                 path.display(),
                 bytes.div_ceil(1_000)
             ),
-            Self::Unwritable(path, error) if is_full(error) => {
+            Self::Unwritable(path, error) if is_disk_full(error) => {
                 write!(f, "{} can't be written, because the disk is full.", path.display())
             }
             Self::Unwritable(path, error) => {
@@ -113,6 +116,8 @@ impl fmt::Display for DataError {
     }
 }
 
+/// A sentence to append to an error message. It's empty for files other than the journal, because
+/// they can't be salvaged.
 fn salvage_advice(file: &Path) -> String {
     if !file.ends_with(super::JOURNAL) {
         return String::new();

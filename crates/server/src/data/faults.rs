@@ -1,5 +1,5 @@
-//! Lets a test make the file operations in its own folder fail, and see what a power failure would
-//! leave of the journal.
+//! Lets a test inject failures into the file operations in its own folder, and see what the journal
+//! would contain after a power failure.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
@@ -9,32 +9,40 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use super::JOURNAL;
 pub(crate) use super::files::Operation;
 
+/// The faulty disks of all running tests, each with the folder that it controls.
 static DISKS: Mutex<Vec<(PathBuf, Weak<Mutex<DiskState>>)>> = Mutex::new(Vec::new());
 
+/// Decides whether an operation on a path fails, and with which error.
 type Fault = Box<dyn FnMut(Operation, &Path) -> Option<ErrorKind> + Send>;
 
-/// Controls the operations in a folder until it's dropped.
+/// Intercepts the file operations in a folder until it's dropped.
 pub(crate) struct FaultyDisk(Arc<Mutex<DiskState>>);
 
 #[derive(Default)]
 struct DiskState {
     folder: PathBuf,
     fault: Option<Fault>,
-    /// The limit for the total size of the folder's files.
+    /// The maximum total size of the folder's files, in bytes.
     capacity: Option<usize>,
-    /// The synced content of the file that is durably named as the journal.
-    durable: Option<Vec<u8>>,
-    /// The synced content of a journal whose name hasn't been synced yet.
-    renamed: Option<Vec<u8>>,
-    /// The synced content of the file that will replace the journal.
-    temporary: Vec<u8>,
+    /// What the journal would contain after a power failure.
+    durable_journal: Option<Vec<u8>>,
+    /// The synced contents of a new journal that has been renamed into place. It only becomes the
+    /// durable journal once the folder is synced.
+    renamed_journal: Option<Vec<u8>>,
+    /// The synced contents of the temporary file that will replace the journal.
+    temporary_file: Vec<u8>,
 }
 
 impl FaultyDisk {
+    /// Starts intercepting the operations in `folder`. An existing journal counts as durable.
     pub(crate) fn at(folder: &Path) -> Self {
-        let durable = fs::read(folder.join(JOURNAL)).ok();
-        let state = DiskState { folder: folder.to_path_buf(), durable, ..DiskState::default() };
-        let state = Arc::new(Mutex::new(state));
+        let state = Arc::new(Mutex::new(DiskState {
+            folder: folder.to_path_buf(),
+            durable_journal: fs::read(folder.join(JOURNAL)).ok(),
+            ..DiskState::default()
+        }));
+
+        // Register the new disk, and forget any that have been dropped.
         let mut disks = DISKS.lock().unwrap();
         disks.retain(|(_, state)| state.strong_count() > 0);
         disks.push((folder.to_path_buf(), Arc::downgrade(&state)));
@@ -45,7 +53,8 @@ impl FaultyDisk {
         self.0.lock().unwrap()
     }
 
-    /// Calls `fault` before each operation, which fails if it returns an error.
+    /// Calls `fault` before each operation from now on. If it returns an error kind, the operation
+    /// fails with that error.
     pub(crate) fn fail(
         &self,
         fault: impl FnMut(Operation, &Path) -> Option<ErrorKind> + Send + 'static,
@@ -53,62 +62,90 @@ impl FaultyDisk {
         self.state().fault = Some(Box::new(fault));
     }
 
+    /// Simulates a disk that has only `bytes` of free space left.
     pub(crate) fn leave_free(&self, bytes: usize) {
         let mut state = self.state();
-        state.capacity = Some(state.used() + bytes);
+        state.capacity = Some(state.used_bytes() + bytes);
     }
 
+    /// Stops injecting failures and removes the limit on space.
     pub(crate) fn repair(&self) {
         let mut state = self.state();
-        (state.fault, state.capacity) = (None, None);
+        state.fault = None;
+        state.capacity = None;
     }
 
     pub(crate) fn journal_after_power_failure(&self) -> Option<Vec<u8>> {
-        self.state().durable.clone()
+        self.state().durable_journal.clone()
     }
 }
 
 impl DiskState {
-    fn used(&self) -> usize {
-        let files = fs::read_dir(&self.folder).unwrap().flatten();
-        files.filter_map(|file| file.metadata().ok()).map(|file| file.len() as usize).sum()
+    fn used_bytes(&self) -> usize {
+        let entries = fs::read_dir(&self.folder).unwrap().flatten();
+        let metadata = entries.filter_map(|entry| entry.metadata().ok());
+        metadata.map(|metadata| metadata.len() as usize).sum()
     }
 
-    fn perform(&mut self, operation: Operation, path: &Path) -> io::Result<()> {
-        let fault = self.fault.as_mut().and_then(|fault| fault(operation, path));
+    fn free_bytes(&self) -> usize {
+        self.capacity.map_or(usize::MAX, |capacity| capacity.saturating_sub(self.used_bytes()))
+    }
+
+    /// Fails an operation if the test asks for that or the disk is full. Otherwise, records what
+    /// the operation is about to make durable.
+    fn intercept(&mut self, operation: Operation, path: &Path) -> io::Result<()> {
+        let injected_error = self.fault.as_mut().and_then(|fault| fault(operation, path));
+
         if let Operation::Write(bytes) = operation {
-            let free = self.capacity.map_or(usize::MAX, |all| all.saturating_sub(self.used()));
-            if fault.is_some() || bytes > free {
-                // A failed write may leave part of its data behind.
-                File::options()
-                    .append(true)
-                    .open(path)?
-                    .write_all(&vec![0; free.min(bytes / 2)])?;
-                return Err(fault.unwrap_or(ErrorKind::StorageFull).into());
+            let free_bytes = self.free_bytes();
+            if injected_error.is_some() || bytes > free_bytes {
+                // A real write can fail partway through, so leave some garbage behind.
+                let garbage = vec![0; free_bytes.min(bytes / 2)];
+                File::options().append(true).open(path)?.write_all(&garbage)?;
+                return Err(injected_error.unwrap_or(ErrorKind::StorageFull).into());
             }
         }
-        fault.map_or(Ok(()), Err)?;
+
+        if let Some(kind) = injected_error {
+            return Err(kind.into());
+        }
+        self.track_durability(operation, path)
+    }
+
+    /// Models what would survive a power failure: a file's contents once the file is synced, and a
+    /// rename once the folder is synced.
+    fn track_durability(&mut self, operation: Operation, path: &Path) -> io::Result<()> {
         match operation {
-            Operation::Sync if path.ends_with("run.new") => self.temporary = fs::read(path)?,
+            Operation::Sync if path.ends_with("run.new") => self.temporary_file = fs::read(path)?,
             Operation::Sync if path.ends_with(JOURNAL) => {
-                let file =
-                    if self.renamed.is_some() { &mut self.renamed } else { &mut self.durable };
-                *file = fs::read(path).ok();
+                let contents = fs::read(path).ok();
+                if self.renamed_journal.is_some() {
+                    self.renamed_journal = contents;
+                } else {
+                    self.durable_journal = contents;
+                }
             }
             Operation::Rename if path.ends_with(JOURNAL) => {
-                self.renamed = Some(std::mem::take(&mut self.temporary));
+                self.renamed_journal = Some(std::mem::take(&mut self.temporary_file));
             }
-            Operation::SyncFolder if self.renamed.is_some() => self.durable = self.renamed.take(),
+            Operation::SyncFolder if self.renamed_journal.is_some() => {
+                self.durable_journal = self.renamed_journal.take();
+            }
             _ => {}
         }
         Ok(())
     }
 }
 
+/// Called before each file operation in tests. If a [`FaultyDisk`] controls `path`, it decides
+/// whether the operation fails.
 pub(super) fn intercept(operation: Operation, path: &Path) -> io::Result<()> {
     let disks = DISKS.lock().unwrap();
-    let mut around = disks.iter().filter(|(folder, _)| path.starts_with(folder));
-    let disk = around.find_map(|(_, state)| state.upgrade());
+    let mut enclosing = disks.iter().filter(|(folder, _)| path.starts_with(folder));
+    let disk = enclosing.find_map(|(_, state)| state.upgrade());
+
+    // Unlock the list first, so that a slow or panicking fault can't affect other tests.
     drop(disks);
-    disk.map_or(Ok(()), |disk| disk.lock().unwrap().perform(operation, path))
+    let Some(disk) = disk else { return Ok(()) };
+    disk.lock().unwrap().intercept(operation, path)
 }

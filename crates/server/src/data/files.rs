@@ -1,24 +1,31 @@
-//! Reads and writes the files of a data folder, so that a crash leaves each of them whole.
+//! File operations for the data folder that are safe against crashes and power failures.
+//!
+//! To replace a file atomically, we write a temporary file, sync it, rename it over the old one,
+//! and then sync the folder. Without the first sync, the rename could reach the disk before the
+//! contents do. Without the second, a power failure could bring the old file back.
 
 use std::fs::{self, File, Metadata, OpenOptions};
-use std::io::{self, Write};
+use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use super::error::is_full;
+use super::error::is_disk_full;
 #[cfg(test)]
 pub(super) use super::faults::intercept;
 use super::{CLASS, DataError, JOURNAL};
 
-/// A large file is synced in parts, since the sync of a request may have to wait for one.
+/// A large file is synced whenever this much has been written to it. The sync for a client's
+/// request may have to wait for the disk to finish ours, so each one has to be short.
 const MAX_UNSYNCED_BYTES: usize = 1 << 20;
 
+/// A kind of file operation that tests can make fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Operation {
     Read,
     Stat,
     Link,
     Open,
+    /// A write of this many bytes.
     Write(usize),
     Truncate,
     Sync,
@@ -28,61 +35,73 @@ pub(crate) enum Operation {
     SyncFolder,
 }
 
-/// Precedes every file operation, so that tests can make it fail.
+/// A hook that's called before each file operation. It does nothing here, but tests replace it with
+/// a version that can inject failures.
 #[cfg(not(test))]
 pub(super) fn intercept(_: Operation, _: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// `None` if there is no such file.
-pub(super) fn read(file: &Path) -> Result<Option<Vec<u8>>, DataError> {
-    match intercept(Operation::Read, file).and_then(|()| fs::read(file)) {
+/// Reads a whole file. Returns `None` if it doesn't exist.
+pub(super) fn read(path: &Path) -> Result<Option<Vec<u8>>, DataError> {
+    match intercept(Operation::Read, path).and_then(|()| fs::read(path)) {
         Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => resolve(file).map(|_| None),
-        Err(error) => Err(DataError::Unreadable(file.to_path_buf(), error)),
-    }
-}
-
-/// Follows a symbolic link, so that its target can be replaced instead of the link itself.
-pub(super) fn resolve(file: &Path) -> Result<PathBuf, DataError> {
-    if !file.is_symlink() {
-        return Ok(file.to_path_buf());
-    }
-    match fs::canonicalize(file) {
-        Ok(target) if target.is_file() => Ok(target),
-        Ok(_) => Err(DataError::unwritable(file)(io::Error::other("it isn't a regular file"))),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            Err(DataError::DanglingLink(file.to_path_buf()))
+            // Report a dangling link as an error, so that it isn't mistaken for an empty store.
+            follow_link(path)?;
+            Ok(None)
         }
-        Err(error) => Err(DataError::Unreadable(file.to_path_buf(), error)),
+        Err(error) => Err(DataError::Unreadable(path.to_path_buf(), error)),
     }
 }
 
-/// The metadata that changes when a file is modified or replaced.
+/// Returns the file that a symbolic link points to, or `path` itself if it isn't a link. Use this
+/// before replacing a file, since a rename would otherwise overwrite the link.
+pub(super) fn follow_link(path: &Path) -> Result<PathBuf, DataError> {
+    if !path.is_symlink() {
+        return Ok(path.to_path_buf());
+    }
+
+    match fs::canonicalize(path) {
+        Ok(target) if target.is_file() => Ok(target),
+        Ok(_) => {
+            let error = io::Error::other("it isn't a regular file");
+            Err(DataError::Unwritable(path.to_path_buf(), error))
+        }
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            Err(DataError::DanglingLink(path.to_path_buf()))
+        }
+        Err(error) => Err(DataError::Unreadable(path.to_path_buf(), error)),
+    }
+}
+
+/// The metadata that reveals whether a file has been modified or replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Stamp {
-    /// The device and the inode, which are known only on Unix.
+pub(super) struct FileStamp {
+    /// The device and inode numbers, which are only available on Unix.
     pub(super) identity: Option<(u64, u64)>,
     pub(super) length: u64,
     modified: Option<SystemTime>,
 }
 
-impl Stamp {
-    /// `None` if there is no such file.
+impl FileStamp {
+    /// Returns the stamp of the file that's currently at `path`, or `None` if there isn't one.
     pub(super) fn at(path: &Path) -> io::Result<Option<Self>> {
         match intercept(Operation::Stat, path).and_then(|()| fs::metadata(path)) {
+            Ok(metadata) => Ok(Some(metadata.into())),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            result => Ok(Some(result?.into())),
+            Err(error) => Err(error),
         }
     }
 
-    /// Ignores the time, which some file systems update only after a delay.
-    pub(super) fn is_like(self, other: Self) -> bool {
-        (self.identity, self.length) == (other.identity, other.length)
+    /// Whether both stamps describe the same file at the same length. This ignores the modification
+    /// time, which some file systems only update a while after a write.
+    pub(super) fn matches(self, other: Self) -> bool {
+        self.identity == other.identity && self.length == other.length
     }
 }
 
-impl From<Metadata> for Stamp {
+impl From<Metadata> for FileStamp {
     fn from(metadata: Metadata) -> Self {
         #[cfg(unix)]
         let identity = {
@@ -95,14 +114,15 @@ impl From<Metadata> for Stamp {
     }
 }
 
-/// A file that is open for writing.
+/// A file that's open for writing.
 pub(super) struct OpenFile {
     path: PathBuf,
     file: File,
 }
 
 impl OpenFile {
-    /// Only the owner can read the new file, since it may hold the token of a class.
+    /// Creates a file, or empties an existing one. On Unix, a new file is only accessible to its
+    /// owner, because it may contain the teacher's secret token.
     fn create(path: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         #[cfg(unix)]
@@ -110,18 +130,21 @@ impl OpenFile {
         Self::open(path, options.create(true).truncate(true))
     }
 
-    /// Opens an existing file at its end.
-    pub(super) fn at_end(path: &Path) -> io::Result<Self> {
-        // If somebody shortens the file, a write at a fixed offset would hide that by leaving a
-        // hole. But Windows can't truncate a file that was opened for appending.
-        let mut open = Self::open(path, OpenOptions::new().append(cfg!(unix)))?;
-        io::Seek::seek(&mut open.file, io::SeekFrom::End(0))?;
-        Ok(open)
+    /// Opens an existing file so that writes go to its end.
+    pub(super) fn for_appending(path: &Path) -> io::Result<Self> {
+        // Append mode is safer: if someone shortens the file, a write at the old offset would leave
+        // a hole and hide the change. But Windows can't truncate a file that's in append mode, so
+        // there we rely on the seek.
+        let use_append_mode = cfg!(unix);
+        let mut opened = Self::open(path, OpenOptions::new().append(use_append_mode))?;
+        opened.file.seek(SeekFrom::End(0))?;
+        Ok(opened)
     }
 
     fn open(path: &Path, options: &mut OpenOptions) -> io::Result<Self> {
         intercept(Operation::Open, path)?;
-        Ok(Self { path: path.to_path_buf(), file: options.write(true).open(path)? })
+        let file = options.write(true).open(path)?;
+        Ok(Self { path: path.to_path_buf(), file })
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
@@ -129,18 +152,19 @@ impl OpenFile {
         self.file.write_all(bytes)
     }
 
-    pub(super) fn stamp(&self) -> io::Result<Stamp> {
+    /// Returns the stamp of the open file, even if another file has since taken over its path.
+    pub(super) fn stamp(&self) -> io::Result<FileStamp> {
         intercept(Operation::Stat, &self.path)?;
         Ok(self.file.metadata()?.into())
     }
 
-    /// Syncs the file's content and length.
+    /// Blocks until the file's contents and length are on disk.
     pub(super) fn sync(&self) -> io::Result<()> {
         intercept(Operation::Sync, &self.path)?;
         sync(&self.file, File::sync_data)
     }
 
-    /// Shortens the file and syncs it, which works on a full disk too.
+    /// Shortens the file and syncs it. This works even when the disk is full.
     pub(super) fn truncate(&self, length: usize) -> io::Result<()> {
         intercept(Operation::Truncate, &self.path)?;
         self.file.set_len(length as u64)?;
@@ -148,49 +172,60 @@ impl OpenFile {
     }
 }
 
-/// A file that will replace another one atomically.
+/// A temporary file that will atomically replace `target`. It's deleted if it's dropped before
+/// being renamed.
 pub(super) struct Replacement {
     pub(super) target: PathBuf,
-    file: OpenFile,
-    length: usize,
-    synced_length: usize,
+    temporary: OpenFile,
+    written_bytes: usize,
+    synced_bytes: usize,
 }
 
 impl Replacement {
     pub(super) fn create(target: &Path) -> io::Result<Self> {
-        let file = OpenFile::create(&temporary(target))?;
-        Ok(Self { target: target.to_path_buf(), file, length: 0, synced_length: 0 })
+        let temporary = OpenFile::create(&temporary_path(target))?;
+        Ok(Self { target: target.to_path_buf(), temporary, written_bytes: 0, synced_bytes: 0 })
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        if self.length - self.synced_length >= MAX_UNSYNCED_BYTES {
+        // Sync as we go, because one large sync at the end could hold up clients' requests.
+        if self.written_bytes - self.synced_bytes >= MAX_UNSYNCED_BYTES {
             self.sync()?;
         }
-        self.length += bytes.len();
-        self.file.write(bytes)
+
+        self.written_bytes += bytes.len();
+        self.temporary.write(bytes)
     }
 
+    /// Blocks until the temporary file is on disk. Since it's new, that includes all its metadata.
     pub(super) fn sync(&mut self) -> io::Result<()> {
-        intercept(Operation::Sync, &self.file.path)?;
-        self.synced_length = self.length;
-        sync(&self.file.file, File::sync_all)
+        intercept(Operation::Sync, &self.temporary.path)?;
+        self.synced_bytes = self.written_bytes;
+        sync(&self.temporary.file, File::sync_all)
     }
 
-    /// Gives the synced file the target's name, which isn't durable until [`sync_name`] succeeds.
-    pub(super) fn rename(self) -> io::Result<Stamp> {
-        let stamp = self.file.stamp()?;
-        let is_intact = |named: Stamp| named.is_like(stamp) && named.length == self.length as u64;
-        if !Stamp::at(&self.file.path)?.is_some_and(is_intact) {
-            return Err(changed());
+    /// Renames the temporary file over the target and returns its stamp. Call [`Self::sync`] first,
+    /// and [`sync_parent`] afterward to make the rename durable.
+    pub(super) fn rename(self) -> io::Result<FileStamp> {
+        // A rename goes by path, so make sure that no one has swapped or resized our file.
+        let stamp = self.temporary.stamp()?;
+        let is_intact = FileStamp::at(&self.temporary.path)?.is_some_and(|at_path| {
+            at_path.matches(stamp) && at_path.length == self.written_bytes as u64
+        });
+        if !is_intact {
+            return Err(folder_changed_error());
         }
+
+        // Freeing a large file's blocks takes tens of milliseconds, and happens when its last
+        // handle is closed. Holding the old file open lets us move that work to another thread.
         intercept(Operation::Rename, &self.target)?;
-        // Freeing a large file's blocks takes tens of milliseconds, and happens at its last close.
-        let old =
-            (cfg!(unix) && self.length > MAX_UNSYNCED_BYTES).then(|| File::open(&self.target));
-        fs::rename(&self.file.path, &self.target)?;
-        if let Some(Ok(old)) = old {
-            // If no thread can be started, the file is closed here.
-            let _ = std::thread::Builder::new().spawn(move || drop(old));
+        let is_large = self.written_bytes > MAX_UNSYNCED_BYTES;
+        let old_file = if cfg!(unix) && is_large { File::open(&self.target).ok() } else { None };
+        fs::rename(&self.temporary.path, &self.target)?;
+
+        if let Some(old_file) = old_file {
+            // If the thread can't be started, the file is simply closed here.
+            let _ = std::thread::Builder::new().spawn(move || drop(old_file));
         }
         Ok(stamp)
     }
@@ -198,112 +233,140 @@ impl Replacement {
 
 impl Drop for Replacement {
     fn drop(&mut self) {
-        // A renamed file is already gone. If another one stays, the next attempt overwrites it.
-        let _ = remove(&self.file.path);
+        // After a rename, there's nothing left to remove. Other errors are harmless too, because
+        // the next replacement overwrites a leftover file.
+        let _ = remove(&self.temporary.path);
     }
 }
 
-fn remove(file: &Path) -> io::Result<()> {
-    intercept(Operation::Remove, file)?;
-    fs::remove_file(file)
+fn remove(path: &Path) -> io::Result<()> {
+    intercept(Operation::Remove, path)?;
+    fs::remove_file(path)
 }
 
-fn temporary(file: &Path) -> PathBuf {
-    if file.ends_with(JOURNAL) || file.ends_with(CLASS) {
-        file.with_extension("new")
+/// The path of the temporary file that's used to replace `target`. It's in the same folder, because
+/// a rename only works within one file system.
+fn temporary_path(target: &Path) -> PathBuf {
+    if target.ends_with(JOURNAL) || target.ends_with(CLASS) {
+        target.with_extension("new")
     } else {
-        // The target of a link can have any name, and its neighbors may differ only in the extension.
-        with_suffix(file, ".new")
+        // A link's target can have any name, so replacing its extension could clobber a neighbor.
+        with_suffix(target, ".new")
     }
 }
 
-pub(super) fn with_suffix(file: &Path, suffix: &str) -> PathBuf {
-    let mut path = file.as_os_str().to_owned();
-    path.push(suffix);
-    path.into()
+/// Appends `suffix` to a path, keeping any extension that it already has.
+pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut extended = path.as_os_str().to_owned();
+    extended.push(suffix);
+    extended.into()
 }
 
-pub(super) fn changed() -> io::Error {
+/// The error for a file that was modified, replaced, or removed while we were using it.
+pub(super) fn folder_changed_error() -> io::Error {
     io::Error::other("another program has changed the folder")
 }
 
-/// Gives a file that is about to be replaced a second name, and returns that name.
-pub(super) fn preserve(file: &Path) -> io::Result<PathBuf> {
-    let name = unused_name(file.parent().unwrap_or(file), "found", "journal");
-    intercept(Operation::Link, file)?;
-    // A rename is the last resort, because a crash right after it leaves no journal.
-    fs::hard_link(file, &name).or_else(|_| fs::rename(file, &name))?;
-    Ok(name)
+/// Keeps a journal that's about to be replaced as `found-N.journal`, and returns that path.
+pub(super) fn back_up_journal(path: &Path) -> io::Result<PathBuf> {
+    let folder = path.parent().unwrap_or(path);
+    let backup_path = unused_path(folder, "found", "journal");
+
+    // Prefer a hard link, because a crash right after a rename would leave no journal at all.
+    intercept(Operation::Link, path)?;
+    if fs::hard_link(path, &backup_path).is_err() {
+        fs::rename(path, &backup_path)?;
+    }
+    Ok(backup_path)
 }
 
-/// The first name of the form `STEM-N.EXTENSION` that isn't taken yet.
-pub(super) fn unused_name(folder: &Path, stem: &str, extension: &str) -> PathBuf {
-    let mut names = (1..).map(|number| folder.join(format!("{stem}-{number}.{extension}")));
-    names.find(|file| file.symlink_metadata().is_err()).unwrap_or_default()
+/// Returns the first path of the form `FOLDER/STEM-N.EXTENSION` that doesn't exist yet.
+pub(super) fn unused_path(folder: &Path, stem: &str, extension: &str) -> PathBuf {
+    let mut candidates = (1..).map(|number| folder.join(format!("{stem}-{number}.{extension}")));
+    // Unlike `exists`, `symlink_metadata` also notices a dangling link.
+    candidates.find(|path| path.symlink_metadata().is_err()).unwrap_or_default()
 }
 
-/// Replaces a file atomically, and syncs it.
-pub(super) fn replace(file: &Path, bytes: &[u8]) -> Result<(), DataError> {
-    let write = || {
-        let mut new = Replacement::create(file)?;
-        new.write(bytes)?;
-        new.sync()?;
-        new.rename()?;
-        sync_name(file)
+/// Creates or replaces a file, and blocks until it's on disk. A crash leaves either the old
+/// contents or the new ones, never a mixture.
+pub(super) fn write_atomically(path: &Path, bytes: &[u8]) -> Result<(), DataError> {
+    let try_write = || {
+        let mut replacement = Replacement::create(path)?;
+        replacement.write(bytes)?;
+        replacement.sync()?;
+        replacement.rename()?;
+        sync_parent(path)
     };
-    write().map_err(|error| DataError::of_write(file, bytes.len(), error))
+    try_write().map_err(|error| DataError::from_write(path, bytes.len(), error))
 }
 
-/// Finds out at startup, rather than at the first write, whether a file can be replaced. A full
-/// disk passes, because it can still serve reads.
-pub(super) fn check_replaceable(file: &Path) -> io::Result<()> {
-    let probe = temporary(file);
-    match OpenFile::create(&probe).map(drop).and_then(|()| remove(&probe)) {
-        Err(error) if is_full(&error) => Ok(()),
+/// Checks that we can create the temporary file that's needed to replace `path`, so that a problem
+/// such as missing permissions is reported at startup instead of at the first write.
+pub(super) fn check_replaceable(path: &Path) -> io::Result<()> {
+    let probe_path = temporary_path(path);
+    let create_and_remove = || {
+        drop(OpenFile::create(&probe_path)?);
+        remove(&probe_path)
+    };
+
+    match create_and_remove() {
+        // A full disk shouldn't keep the server from starting, since it can still serve reads.
+        Err(error) if is_disk_full(&error) => Ok(()),
         result => result,
     }
 }
 
-/// Syncs the folder that contains `path`, so that a new name survives a power failure.
-pub(super) fn sync_name(path: &Path) -> io::Result<()> {
+/// Syncs the folder that contains `path`. Until that's done, a power failure can undo creating or
+/// renaming the file, even if its contents have been synced.
+pub(super) fn sync_parent(path: &Path) -> io::Result<()> {
+    // The parent of a bare name such as `data` would be an empty path, which can't be opened.
     let path = std::path::absolute(path)?;
     let Some(folder) = path.parent() else { return Ok(()) };
     sync_folder(folder)
 }
 
-/// On macOS, both syncs of the standard library are `F_FULLFSYNC`, which a network share may
-/// refuse. Then `fsync` is the most that it offers. No other failure is retried: the data may be
-/// gone.
+/// Syncs a file with `std_sync`, which is either [`File::sync_all`] or [`File::sync_data`].
+///
+/// On macOS, both of those use `F_FULLFSYNC`. A network share may not support it, in which case a
+/// plain `fsync` is the best we can do.
 #[cfg(unix)]
-fn sync(file: &File, full_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
+fn sync(file: &File, std_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
     use rustix::io::Errno;
-    full_sync(file).or_else(|error| match Errno::from_io_error(&error) {
+
+    let Err(error) = std_sync(file) else { return Ok(()) };
+    match Errno::from_io_error(&error) {
         Some(Errno::NOTSUP | Errno::NOTTY | Errno::INVAL) => Ok(rustix::fs::fsync(file)?),
+        // Never retry a real failure. The kernel may have discarded the data, and a second sync
+        // would then report success.
         _ => Err(error),
-    })
+    }
 }
 
+/// Syncs a file with `std_sync`. Unlike macOS, Windows needs no fallback.
 #[cfg(windows)]
-fn sync(file: &File, full_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
-    full_sync(file)
+fn sync(file: &File, std_sync: fn(&File) -> io::Result<()>) -> io::Result<()> {
+    std_sync(file)
 }
 
-/// Like PostgreSQL, this tolerates a folder that can't be listed, and a file system that can't sync
-/// folders.
+/// Makes a folder's list of files durable. Like PostgreSQL, this ignores the errors that mean the
+/// folder can't be synced at all.
 #[cfg(unix)]
 fn sync_folder(folder: &Path) -> io::Result<()> {
-    let file = match intercept(Operation::OpenFolder, folder).and_then(|()| File::open(folder)) {
+    let handle = match intercept(Operation::OpenFolder, folder).and_then(|()| File::open(folder)) {
+        // We may be allowed to use a folder without being allowed to list it.
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return Ok(()),
         result => result?,
     };
-    match intercept(Operation::SyncFolder, folder).and_then(|()| sync(&file, File::sync_all)) {
+
+    match intercept(Operation::SyncFolder, folder).and_then(|()| sync(&handle, File::sync_all)) {
+        // Some file systems don't support syncing folders.
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
         result => result,
     }
 }
 
-/// `CreateFile` opens a folder only with this flag, and `FlushFileBuffers` needs the right to
-/// write.
+/// Makes a folder's list of files durable, ignoring the errors that mean the folder can't be synced
+/// at all.
 #[cfg(windows)]
 fn sync_folder(folder: &Path) -> io::Result<()> {
     use std::os::windows::fs::OpenOptionsExt;
@@ -311,12 +374,17 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
     const ERROR_INVALID_FUNCTION: i32 = 1;
     const ERROR_ACCESS_DENIED: i32 = 5;
     const ERROR_NOT_SUPPORTED: i32 = 50;
+
     intercept(Operation::OpenFolder, folder)?;
     intercept(Operation::SyncFolder, folder)?;
-    let folder =
+
+    // `CreateFile` needs this flag to open a folder, and `FlushFileBuffers` needs write access.
+    let handle =
         OpenOptions::new().write(true).custom_flags(FILE_FLAG_BACKUP_SEMANTICS).open(folder);
-    folder.and_then(|folder| folder.sync_all()).or_else(|error| match error.raw_os_error() {
-        // A share may not flush folders, and users can create a folder in `C:\` without that right.
+
+    handle.and_then(|handle| handle.sync_all()).or_else(|error| match error.raw_os_error() {
+        // A network share may not support flushing folders. Access can be denied because users may
+        // create a folder in `C:\` without having write access to `C:\` itself.
         Some(ERROR_INVALID_FUNCTION | ERROR_ACCESS_DENIED | ERROR_NOT_SUPPORTED) => Ok(()),
         _ => Err(error),
     })

@@ -1,5 +1,17 @@
-//! The keys of a base in a journal: all of them for its first run, and for each later run those
-//! that have changed.
+//! Encodes and decodes the keys of a run's base, the checkpoint that the run starts from.
+//!
+//! A base contains one or more snapshots of the store. The journal lists all their keys for its
+//! first run, but only the changes for each later run:
+//!
+//! ```text
+//! after run 7
+//! from snapshot 0
+//! {"key":"city","value":"Oslo"}
+//! {"key":"size","value":null}
+//! ```
+//!
+//! The heading identifies the previous base. Each `from snapshot` line then starts a snapshot of
+//! the new base as a copy of an old one, and the lines below it set or delete keys.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,100 +24,150 @@ use kvorum_script::recording::RecordingError;
 use kvorum_sim::cluster::{Action, Operation};
 use serde::{Deserialize, Serialize};
 
-/// Begins the changes that lead to a snapshot, from the previous base's snapshot at this place.
-const FROM: &str = "from snapshot ";
+/// Starts the changes for one snapshot. It's followed by the index of a snapshot in the old base.
+const FROM_SNAPSHOT: &str = "from snapshot ";
 
-/// A line of a dump. A deleted key has no value.
+/// One line of JSON that sets a key, or deletes it if there's no value. Dumps use the same format.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Line<K, V> {
     key: K,
     value: Option<V>,
 }
 
-/// The entries of each snapshot of a base.
+type Entries = BTreeMap<Key, Value>;
+
+/// The keys and values in each snapshot of a base, as they're rebuilt from the journal.
 #[derive(Default)]
-pub(super) struct Keys(pub(super) Vec<BTreeMap<Key, Value>>);
+pub(super) struct BaseKeys {
+    pub(super) snapshots: Vec<Entries>,
+}
 
-impl Keys {
-    /// Adds a part of a dump; `None` if it is none.
-    pub(super) fn add(&mut self, snapshot: u16, text: &str) -> Option<()> {
-        let place = usize::from(snapshot);
-        self.0.resize_with(self.0.len().max(place + 1), BTreeMap::new);
-        text.lines().try_for_each(|line| apply(&mut self.0[place], line))
+/// Describes one snapshot of a new base in terms of the previous base.
+struct SnapshotChanges<'a> {
+    /// The index of the old snapshot to start from.
+    source: usize,
+    /// The JSON lines that set or delete keys.
+    lines: Vec<&'a str>,
+}
+
+impl BaseKeys {
+    /// Adds the keys in `text`, one per line, to a snapshot. Returns `None` if a line is malformed.
+    pub(super) fn add_lines(&mut self, snapshot: u16, text: &str) -> Option<()> {
+        let index = usize::from(snapshot);
+        if index >= self.snapshots.len() {
+            self.snapshots.resize_with(index + 1, Entries::new);
+        }
+
+        for line in text.lines() {
+            apply_line(&mut self.snapshots[index], line)?;
+        }
+        Some(())
     }
 
-    /// Applies the [`changes`] with which a text begins, and returns its rest.
-    pub(super) fn change<'a>(&mut self, text: &'a str) -> Option<&'a str> {
-        let (_heading, mut text) = text.split_once('\n')?;
-        let mut snapshots: Vec<(usize, Vec<&str>)> = Vec::new();
-        while !text.starts_with('#') {
-            let (line, rest) = text.split_once('\n')?;
-            match line.strip_prefix(FROM) {
-                Some(place) => snapshots.push((place.parse().ok()?, Vec::new())),
-                None => snapshots.last_mut()?.1.push(line),
-            }
-            text = rest;
-        }
-        let mut previous = take(&mut self.0);
-        for (place, (from, lines)) in snapshots.iter().enumerate() {
-            let is_needed_again = snapshots[place + 1..].iter().any(|(other, _)| other == from);
-            let mut entries = match previous.get_mut(*from) {
-                Some(entries) if is_needed_again => entries.clone(),
-                entries => entries.map(take).unwrap_or_default(),
+    /// Advances to the next run's base by applying the changes at the start of that run's record.
+    /// Returns the rest of the text, which is the run itself, or `None` if the text is malformed.
+    pub(super) fn apply_changes<'a>(&mut self, record_text: &'a str) -> Option<&'a str> {
+        let (all_changes, run_text) = parse_changes(record_text)?;
+
+        let mut old_snapshots = take(&mut self.snapshots);
+        for (index, changes) in all_changes.iter().enumerate() {
+            // A snapshot can be large, so only clone it if a later one starts from it too.
+            let is_needed_again =
+                all_changes[index + 1..].iter().any(|later| later.source == changes.source);
+            let mut entries = match old_snapshots.get_mut(changes.source) {
+                Some(old) if is_needed_again => old.clone(),
+                Some(old) => take(old),
+                // The previous run had no base, or this snapshot had no keys to store.
+                None => Entries::new(),
             };
-            lines.iter().try_for_each(|line| apply(&mut entries, line))?;
-            self.0.push(entries);
+
+            for line in &changes.lines {
+                apply_line(&mut entries, line)?;
+            }
+            self.snapshots.push(entries);
         }
-        Some(text)
+        Some(run_text)
     }
 
-    /// Parses the run whose base has these keys.
-    pub(super) fn to_run(&self, text: &str) -> Result<SavedRun, RecordingError> {
-        let list = |entries: &BTreeMap<Key, Value>| {
+    /// Parses a run that was stored without its keys, and fills its base with these keys.
+    pub(super) fn parse_run(&self, text: &str) -> Result<SavedRun, RecordingError> {
+        let to_pairs = |entries: &Entries| {
             entries.iter().map(|(key, value)| (key.clone(), value.clone())).collect()
         };
-        SavedRun::parse_with_keys(text, &self.0.iter().map(list).collect::<Vec<_>>())
+        let snapshots: Vec<Vec<(Key, Value)>> = self.snapshots.iter().map(to_pairs).collect();
+        SavedRun::parse_with_keys(text, &snapshots)
     }
 }
 
+/// Splits the record that starts a later run into the changes for each snapshot of its base and the
+/// text of the run itself. Returns `None` if the record is malformed.
+fn parse_changes(record_text: &str) -> Option<(Vec<SnapshotChanges<'_>>, &str)> {
+    let (_heading, mut rest) = record_text.split_once('\n')?;
+    let mut all_changes: Vec<SnapshotChanges<'_>> = Vec::new();
+
+    // The text of a saved run starts with `#`.
+    while !rest.starts_with('#') {
+        let (line, after_line) = rest.split_once('\n')?;
+        if let Some(source) = line.strip_prefix(FROM_SNAPSHOT) {
+            all_changes.push(SnapshotChanges { source: source.parse().ok()?, lines: Vec::new() });
+        } else {
+            all_changes.last_mut()?.lines.push(line);
+        }
+        rest = after_line;
+    }
+    Some((all_changes, rest))
+}
+
+/// Parses a line of JSON that sets a key. Returns `None` if it's a deletion or is malformed.
 pub(super) fn parse_entry(line: &str) -> Option<(Key, Value)> {
     let Line { key, value } = serde_json::from_str(line).ok()?;
     Some((key, value?))
 }
 
-fn apply(entries: &mut BTreeMap<Key, Value>, line: &str) -> Option<()> {
-    match serde_json::from_str(line).ok()? {
-        Line { key, value: Some(value) } => entries.insert(key, value),
-        Line { key, value: None } => entries.remove(&key),
+/// Applies a line of JSON that sets or deletes a key. Returns `None` if it's malformed.
+fn apply_line(entries: &mut Entries, line: &str) -> Option<()> {
+    let Line { key, value } = serde_json::from_str(line).ok()?;
+    match value {
+        Some(value) => entries.insert(key, value),
+        None => entries.remove(&key),
     };
     Some(())
 }
 
-/// The first line of the changes that follow this run. Runs without a write may be left out.
-pub(super) fn heading(previous: &SavedRun) -> String {
+/// The first line of a list of changes, which names the run whose base they apply to. That isn't
+/// always the run just before, because runs without any writes may be left out of the journal.
+pub(super) fn changes_heading(previous: &SavedRun) -> String {
     format!("after run {}\n", previous.earlier_runs())
 }
 
-/// The lines that lead from the keys of one base to those of the next.
-pub(super) fn changes(previous: &SavedRun, next: &SavedRun) -> String {
-    let stores: Vec<Store> = previous.base.iter().flat_map(|base| base.stores()).collect();
-    let latest = previous.base.as_ref().and_then(|base| base.latest_store()).unwrap_or_default();
-    let (mut text, written) = (heading(previous), written_keys(previous));
-    for store in next.base.iter().flat_map(|base| base.stores()) {
-        // A node that is down keeps its snapshot.
-        let same = stores.iter().position(|known| known.digest() == store.digest());
-        let from = same.unwrap_or(latest);
-        text += &format!("{FROM}{from}\n");
-        let old = stores.get(from).cloned().unwrap_or_default();
-        match differences_among(&written, &old, &store) {
-            Some(lines) => lines.iter().for_each(|it| write_line(&mut text, it.key, it.value)),
-            None => write_differences(&mut text, &old, &store),
+/// Lists the changes that turn the keys in `previous`'s base into those in `next`'s base.
+pub(super) fn encode_changes(previous: &SavedRun, next: &SavedRun) -> String {
+    let old_stores: Vec<Store> = previous.base.iter().flat_map(|base| base.stores()).collect();
+    let latest_index = previous.base.as_ref().and_then(|base| base.latest_store()).unwrap_or(0);
+    let written = written_keys(previous);
+
+    let mut text = changes_heading(previous);
+    for new_store in next.base.iter().flat_map(|base| base.stores()) {
+        // A node that's down keeps its snapshot, so look for an identical one to start from.
+        // Otherwise, the most recent snapshot is likely to be the closest.
+        let identical_index = old_stores.iter().position(|old| old.digest() == new_store.digest());
+        let source = identical_index.unwrap_or(latest_index);
+        text += &format!("{FROM_SNAPSHOT}{source}\n");
+
+        // Comparing every key of a large store is slow, so try just the written ones first.
+        let old_store = old_stores.get(source).cloned().unwrap_or_default();
+        if let Some(differences) = differences_among(&written, &old_store, &new_store) {
+            for Line { key, value } in differences {
+                write_line(&mut text, key, value);
+            }
+        } else {
+            write_all_differences(&mut text, &old_store, &new_store);
         }
     }
     text
 }
 
-/// The keys that the requests of a run have tried to change.
+/// The keys that a run's requests tried to change, whether or not they succeeded.
 pub(super) fn written_keys(run: &SavedRun) -> BTreeSet<&Key> {
     let actions = run.archive.branches.iter().flat_map(|branch| &branch.recording.actions);
     let keys = actions.filter_map(|timed| match &timed.action {
@@ -115,50 +177,76 @@ pub(super) fn written_keys(run: &SavedRun) -> BTreeSet<&Key> {
     keys.collect()
 }
 
-/// Compares two stores without visiting any other keys than these. Returns `None` if they differ
-/// in other keys too, as they do after a node has caught up on an earlier run.
+/// Lists the differences between two stores while looking only at `keys`. Returns `None` if other
+/// keys differ too, which happens when a node has caught up on writes from an earlier run.
 pub(super) fn differences_among<'a>(
     keys: &BTreeSet<&'a Key>,
     old: &Store,
     new: &'a Store,
 ) -> Option<Vec<Line<&'a Key, &'a Value>>> {
-    let (mut lines, mut removed, mut added) = (Vec::new(), Vec::new(), Vec::new());
+    let mut differences = Vec::new();
+    let mut old_entries = Vec::new();
+    let mut new_entries = Vec::new();
     for &key in keys {
-        let (before, value) = (old.get(key), new.get(key));
-        if before != value {
-            lines.push(Line { key, value });
-            removed.extend(before.map(|value| (key.clone(), value.clone())));
-            added.extend(value.map(|value| (key.clone(), value.clone())));
+        let old_value = old.get(key);
+        let new_value = new.get(key);
+        if old_value != new_value {
+            differences.push(Line { key, value: new_value });
+            old_entries.extend(old_value.map(|value| (key.clone(), value.clone())));
+            new_entries.extend(new_value.map(|value| (key.clone(), value.clone())));
         }
     }
-    // A store's digest is the XOR of one digest for its sessions and one for each entry.
-    let of_others = |store: &Store, entries: &[(Key, Value)]| {
-        store.digest().0 ^ with_entries(store, entries).digest().0
-    };
-    (of_others(old, &removed) == of_others(new, &added)).then_some(lines)
+
+    let other_keys_match = digest_without(old, &old_entries) == digest_without(new, &new_entries);
+    if other_keys_match { Some(differences) } else { None }
 }
 
+/// Computes a digest of all of a store's entries except `excluded`, without visiting them.
+///
+/// A store's digest is the XOR of a digest of its sessions and one digest per entry. XORing it with
+/// the digest of a store that has the same sessions and only the excluded entries cancels both out.
+fn digest_without(store: &Store, excluded: &[(Key, Value)]) -> u64 {
+    store.digest().0 ^ with_entries(store, excluded).digest().0
+}
+
+/// Appends a line of JSON that sets `key`, or deletes it if `value` is `None`.
 fn write_line(text: &mut String, key: &Key, value: Option<&Value>) {
-    // Can't fail: a line has only texts.
-    text.push_str(&serde_json::to_string(&Line { key, value }).unwrap_or_default());
+    // This can't fail, because the line contains only strings.
+    let json = serde_json::to_string(&Line { key, value }).unwrap_or_default();
+    text.push_str(&json);
     text.push('\n');
 }
 
-/// Visits each entry, but reads no text that both stores share.
-fn write_differences(text: &mut String, old: &Store, new: &Store) {
-    let compare =
-        |one: &str, other: &str| if ptr::eq(one, other) { Ordering::Equal } else { one.cmp(other) };
-    let mut write = |key: &Key, value: Option<&Value>| write_line(text, key, value);
-    let mut old = old.entries().peekable();
+/// Appends a line for every key that was set or deleted between `old` and `new`. Both stores are
+/// sorted by key, so we can walk through them side by side.
+fn write_all_differences(text: &mut String, old: &Store, new: &Store) {
+    let mut old_entries = old.entries().peekable();
     for (key, value) in new.entries() {
-        let order = |other: &Key| compare(other.as_str(), key.as_str());
-        while let Some((deleted, _)) = old.next_if(|(other, _)| order(other).is_lt()) {
-            write(deleted, None);
+        let compare_to_key = |old_key: &Key| compare_shared(old_key.as_str(), key.as_str());
+
+        // Any old keys that come before this one must have been deleted.
+        while let Some((deleted_key, _)) =
+            old_entries.next_if(|(old_key, _)| compare_to_key(old_key).is_lt())
+        {
+            write_line(text, deleted_key, None);
         }
-        let before = old.next_if(|(other, _)| order(other).is_eq());
-        if before.is_none_or(|(_, before)| compare(before.as_str(), value.as_str()).is_ne()) {
-            write(key, Some(value));
+
+        let old_entry = old_entries.next_if(|(old_key, _)| compare_to_key(old_key).is_eq());
+        let is_unchanged = old_entry.is_some_and(|(_, old_value)| {
+            compare_shared(old_value.as_str(), value.as_str()).is_eq()
+        });
+        if !is_unchanged {
+            write_line(text, key, Some(value));
         }
     }
-    old.for_each(|(deleted, _)| write(deleted, None));
+
+    for (deleted_key, _) in old_entries {
+        write_line(text, deleted_key, None);
+    }
+}
+
+/// Compares two strings, without reading them if they're at the same address. Copies of a store
+/// share their unchanged keys and values, so that's the common case.
+fn compare_shared(left: &str, right: &str) -> Ordering {
+    if ptr::eq(left, right) { Ordering::Equal } else { left.cmp(right) }
 }

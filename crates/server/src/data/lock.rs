@@ -1,97 +1,148 @@
 //! The locks that keep a second server out of a data folder.
 //!
-//! Several folders can link to one journal, so a link's target gets a lock of its own.
+//! The journal may be a symbolic link, and several folders can link to the same file. In that case,
+//! the link's target gets a lock of its own.
+//!
+//! On Unix, anyone can delete a lock file while we hold it, and a second server could then create
+//! and lock a new one. That's why we keep checking that our files are still in place.
 
 use std::fs::{File, TryLockError};
+use std::iter;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::files::{self, Operation, Stamp, intercept};
+use super::files::{self, FileStamp, Operation, intercept};
 use super::{DataError, JOURNAL};
 
-const LOCK: &str = "lock";
+const LOCK_FILE_NAME: &str = "lock";
 
-/// Released when it's dropped or the process ends.
-pub(super) struct Lock {
+/// Exclusive access to a data folder and its journal, until it's dropped or the process exits.
+pub(super) struct FolderLock {
     pub(super) folder: PathBuf,
-    files: Vec<(PathBuf, Arc<File>)>,
+    files: Vec<LockedFile>,
 }
 
-impl Lock {
+struct LockedFile {
+    path: PathBuf,
+    /// Shared, so that a new `FolderLock` can take over the file without ever unlocking it.
+    file: Arc<File>,
+}
+
+/// A file that has to be locked.
+struct RequiredLock {
+    path: PathBuf,
+    /// The folder or journal to name in the error message if another server holds the lock.
+    protected_path: PathBuf,
+}
+
+impl FolderLock {
     pub(super) fn acquire(folder: &Path) -> Result<Self, DataError> {
-        Self { folder: folder.to_path_buf(), files: Vec::new() }.acquire_missing()
+        let unlocked = Self { folder: folder.to_path_buf(), files: Vec::new() };
+        unlocked.acquire_missing()
     }
 
-    /// Whether the locked files are still the ones that another server would try to lock.
+    /// Whether our lock files are still in place. If one was removed or replaced, another server
+    /// would lock a different file and wouldn't notice us.
     pub(super) fn is_held(&self) -> bool {
-        self.files.iter().all(|(path, file)| is_named(file, path))
+        self.files.iter().all(|locked| is_same_file(&locked.file, &locked.path))
     }
 
-    /// A new lock, if a locked file is gone or the journal now links to another place.
-    pub(super) fn renewed(&self) -> Result<Option<Self>, DataError> {
-        let is_known = |needed: &Path| self.files.iter().any(|(path, _)| path == needed);
-        if self.is_held() && target_lock(&self.folder)?.is_none_or(|(path, _)| is_known(&path)) {
+    /// Acquires a new lock if a lock file was removed or the journal now links somewhere else.
+    /// Returns `None` if this lock still protects everything.
+    pub(super) fn reacquire_if_needed(&self) -> Result<Option<Self>, DataError> {
+        if self.is_held() && self.covers_link_target()? {
             return Ok(None);
         }
         self.acquire_missing().map(Some)
     }
 
+    /// Whether we've locked the file that the journal links to. True if the journal isn't a link.
+    fn covers_link_target(&self) -> Result<bool, DataError> {
+        let Some(required) = lock_for_link_target(&self.folder)? else { return Ok(true) };
+        Ok(self.files.iter().any(|locked| locked.path == required.path))
+    }
+
+    /// Returns a new lock that holds every required file, sharing those that we already hold.
     fn acquire_missing(&self) -> Result<Self, DataError> {
-        let own = (self.folder.join(LOCK), self.folder.clone());
+        let folder_lock = RequiredLock {
+            path: self.folder.join(LOCK_FILE_NAME),
+            protected_path: self.folder.clone(),
+        };
+        let target_lock = lock_for_link_target(&self.folder)?;
+
         let mut files = Vec::new();
-        for (path, guarded) in [own].into_iter().chain(target_lock(&self.folder)?) {
-            // A process can't lock a file twice, and both paths may lead to the same one.
-            let held = self
-                .files
-                .iter()
-                .chain(&files)
-                .find(|(known, file)| (cfg!(unix) || *known == path) && is_named(file, &path));
-            let file = match held {
-                Some((_, file)) => Arc::clone(file),
-                None => Arc::new(lock(&path, &guarded)?),
+        for required in iter::once(folder_lock).chain(target_lock) {
+            // Locking a file twice fails even within one process. We may already hold it from
+            // before, or from the previous iteration if both paths lead to the same file.
+            let mut held = self.files.iter().chain(&files);
+            let file = match held.find(|locked| locked.is_at(&required.path)) {
+                Some(locked) => Arc::clone(&locked.file),
+                None => Arc::new(open_and_lock(&required)?),
             };
-            files.push((path, file));
+            files.push(LockedFile { path: required.path, file });
         }
         Ok(Self { folder: self.folder.clone(), files })
     }
 }
 
-/// If the journal is a link, returns the lock file for its target, and that target.
-fn target_lock(folder: &Path) -> Result<Option<(PathBuf, PathBuf)>, DataError> {
-    let journal = folder.join(JOURNAL);
-    let target = files::resolve(&journal)?;
-    if target == journal {
+impl LockedFile {
+    /// Whether `path` currently leads to this file.
+    fn is_at(&self, path: &Path) -> bool {
+        // Only Unix has inode numbers. Elsewhere, we have to tell files apart by their paths.
+        let could_be_same = cfg!(unix) || self.path == path;
+        could_be_same && is_same_file(&self.file, path)
+    }
+}
+
+/// If the folder's journal is a symbolic link, returns the lock that protects the link's target.
+fn lock_for_link_target(folder: &Path) -> Result<Option<RequiredLock>, DataError> {
+    let journal_path = folder.join(JOURNAL);
+    let target = files::follow_link(&journal_path)?;
+    if target == journal_path {
         return Ok(None);
     }
-    // A file with this name may belong to another data folder, whose server uses that folder's lock.
+
+    // A target with the standard name may belong to another data folder, so use the lock file that
+    // a server in that folder would use.
     let path = if target.ends_with(JOURNAL) {
-        target.with_file_name(LOCK)
+        target.with_file_name(LOCK_FILE_NAME)
     } else {
         files::with_suffix(&target, ".lock")
     };
-    Ok(Some((path, target)))
+    Ok(Some(RequiredLock { path, protected_path: target }))
 }
 
-/// `guarded` is the folder or journal that an error names.
-fn lock(path: &Path, guarded: &Path) -> Result<File, DataError> {
+/// Opens or creates a lock file and locks it. Fails right away if another server holds the lock.
+fn open_and_lock(required: &RequiredLock) -> Result<File, DataError> {
+    let RequiredLock { path, protected_path } = required;
+
     let mut options = File::options();
     options.write(true).create(true).truncate(false);
-    // Without `FILE_SHARE_DELETE`, nobody can remove or replace the file.
     #[cfg(windows)]
-    std::os::windows::fs::OpenOptionsExt::share_mode(&mut options, 0b011);
-    let folder = path.parent().unwrap_or(guarded);
-    let file = intercept(Operation::Open, path).and_then(|()| options.open(path));
-    let file = file.map_err(DataError::unwritable(folder))?;
+    {
+        // Leaving out `FILE_SHARE_DELETE` keeps anyone from removing or replacing the file.
+        const FILE_SHARE_READ: u32 = 0b001;
+        const FILE_SHARE_WRITE: u32 = 0b010;
+        let share_mode = FILE_SHARE_READ | FILE_SHARE_WRITE;
+        std::os::windows::fs::OpenOptionsExt::share_mode(&mut options, share_mode);
+    }
+
+    let folder = path.parent().unwrap_or(protected_path);
+    let file = intercept(Operation::Open, path)
+        .and_then(|()| options.open(path))
+        .map_err(DataError::unwritable(folder))?;
+
     match file.try_lock() {
         Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(DataError::InUse(guarded.to_path_buf())),
-        Err(TryLockError::Error(error)) => Err(DataError::unwritable(folder)(error)),
+        Err(TryLockError::WouldBlock) => Err(DataError::InUse(protected_path.clone())),
+        Err(TryLockError::Error(error)) => Err(DataError::Unwritable(folder.to_path_buf(), error)),
     }
 }
 
-fn is_named(file: &File, path: &Path) -> bool {
-    match (Stamp::at(path), file.metadata()) {
-        (Ok(Some(named)), Ok(locked)) => named.identity == Stamp::from(locked).identity,
-        _ => false,
-    }
+/// Whether `path` leads to the open `file`. On Windows, this only checks that the path exists,
+/// which is enough because an open lock file can't be replaced there.
+fn is_same_file(file: &File, path: &Path) -> bool {
+    let Ok(Some(at_path)) = FileStamp::at(path) else { return false };
+    let Ok(metadata) = file.metadata() else { return false };
+    at_path.identity == FileStamp::from(metadata).identity
 }

@@ -8,7 +8,7 @@
 //!
 //! The keys are stored in the same file as the actions, rather than in an embedded database, so
 //! that a single sync covers both.
-#![expect(clippy::disallowed_methods, reason = "a failed sync is repeated in real time")]
+#![expect(clippy::disallowed_methods, reason = "a failed sync is retried in real time")]
 
 mod compaction;
 mod error;
@@ -30,13 +30,13 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use files::Stamp;
+use files::FileStamp;
 use journal::{Journal, JournalError};
 use journal_file::JournalFile;
 use kvorum_hub_protocol::RunChange;
 use kvorum_playground::SavedRun;
 use kvorum_sim::program::STACK_BYTES;
-use lock::Lock;
+use lock::FolderLock;
 use serde::{Deserialize, Serialize};
 use writer::JournalWriter;
 
@@ -51,24 +51,33 @@ const JOURNAL: &str = "run.journal";
 const CLASS: &str = "class.json";
 const CLASS_VERSION: u32 = 1;
 
-/// The pause after a failed sync, unless a write asks for the next one.
+/// How long to wait before retrying a failed sync. A client's write triggers a retry right away.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
-/// An open data folder. It is locked until it is dropped, or the process ends.
+const WRITES_WILL_FAIL: &str = "Writes will fail until this is fixed.";
+
+/// An open data folder. Other servers are locked out until it's dropped or the process exits.
 pub struct DataFolder {
     path: PathBuf,
     journal: JournalWriter,
-    /// The replaced runs that have no file yet.
-    replaced: Vec<SavedRun>,
-    /// When and why the last sync failed, if it did.
-    failure: Option<(Instant, String)>,
-    /// Whether the last sync has found that another server has taken over the folder.
-    is_displaced: bool,
-    /// The content of the class's file.
-    class: Vec<u8>,
-    has_class_failed: bool,
+    /// Runs that were replaced from the app and haven't been saved to their own files yet.
+    replaced_runs: Vec<SavedRun>,
+    /// Set when a sync fails, and cleared by the next one that succeeds.
+    sync_failure: Option<SyncFailure>,
+    /// Whether a sync found that another server has taken over the folder.
+    is_taken_over: bool,
+    /// The contents of the class file, or nothing if it doesn't exist.
+    class_json: Vec<u8>,
+    /// Whether the last attempt to save the class failed. Only the first failure is logged.
+    class_save_failed: bool,
 }
 
+struct SyncFailure {
+    at: Instant,
+    message: String,
+}
+
+/// The format of the class file. `C` is a `&Class` when writing and a `Class` when reading.
 #[derive(Serialize, Deserialize)]
 struct ClassFile<C> {
     version: u32,
@@ -77,49 +86,67 @@ struct ClassFile<C> {
 }
 
 impl DataFolder {
-    /// Opens a folder, or creates it. An incomplete last record is moved to a file of its own.
-    /// After any other fault, the files stay as they are.
+    /// Opens and locks a data folder, creating it if necessary.
+    ///
+    /// If the journal ends with an incomplete record, that record is moved to a separate file. Any
+    /// other damage causes an error, and the files are left as they are.
     pub fn open(path: &Path) -> Result<Self, DataError> {
-        let created = fs::create_dir_all(path).and_then(|()| files::sync_name(path));
-        created.map_err(DataError::unwritable(path))?;
-        let (lock, file) = (Lock::acquire(path)?, path.join(JOURNAL));
-        let target = files::resolve(&file)?;
-        let stamp = Stamp::at(&file).map_err(|error| DataError::Unreadable(file.clone(), error))?;
-        let mut found = read_journal(&file)?;
-        let class = read_class(&path.join(CLASS))?;
-        let folder = target.parent().unwrap_or(path);
-        files::check_replaceable(&target).map_err(DataError::unwritable(folder))?;
-        let mut journal = JournalWriter::new(JournalFile::new(lock, stamp, found.as_mut()), found);
-        // A full disk still serves reads, and the first sync tries again.
-        report(&journal.file.drop_tail(), false, "Writes will fail until this is fixed.");
+        fs::create_dir_all(path).map_err(DataError::unwritable(path))?;
+        files::sync_parent(path).map_err(DataError::unwritable(path))?;
+
+        // Lock the folder first, so that no other server can write to it after we've read it.
+        let lock = FolderLock::acquire(path)?;
+
+        // Take the stamp before reading, or a change between the two would go unnoticed.
+        let journal_path = path.join(JOURNAL);
+        let journal_target = files::follow_link(&journal_path)?;
+        let stamp = FileStamp::at(&journal_path)
+            .map_err(|error| DataError::Unreadable(journal_path.clone(), error))?;
+        let mut stored_journal = read_journal(&journal_path)?;
+        let class_json = read_class_json(&path.join(CLASS))?;
+
+        let target_folder = journal_target.parent().unwrap_or(path);
+        files::check_replaceable(&journal_target).map_err(DataError::unwritable(target_folder))?;
+
+        let journal_file = JournalFile::new(lock, stamp, stored_journal.as_mut());
+        let mut journal = JournalWriter::new(journal_file, stored_journal);
+
+        // Start even if this fails, because a full disk can still serve reads. Each sync retries.
+        if let Err(error) = journal.file.remove_torn_tail() {
+            log!("{error} {WRITES_WILL_FAIL}");
+        }
+
         Ok(Self {
             path: path.to_path_buf(),
             journal,
-            replaced: Vec::new(),
-            failure: None,
-            is_displaced: false,
-            class,
-            has_class_failed: false,
+            replaced_runs: Vec::new(),
+            sync_failure: None,
+            is_taken_over: false,
+            class_json,
+            class_save_failed: false,
         })
     }
 
-    /// The run in a folder, if there is one. This changes nothing, and a server may be using the
-    /// folder.
+    /// Reads the run that's stored in a folder, if there is one. This doesn't lock or change
+    /// anything, so it's safe to call while a server is using the folder.
     pub fn read(path: &Path) -> Result<Option<SavedRun>, DataError> {
-        Ok(read_journal(&path.join(JOURNAL))?.map(|journal| journal.run))
+        let journal = read_journal(&path.join(JOURNAL))?;
+        Ok(journal.map(|journal| journal.run))
     }
 
-    /// The run that is on disk, if there is one.
+    /// The run that's on disk, if there is one. It doesn't include any queued changes.
     pub fn run(&self) -> Option<&SavedRun> {
-        self.journal.run()
+        self.journal.synced_run()
     }
 
-    /// The last part of its path.
+    /// The last component of the folder's path, or the whole path if it has none (such as `/`).
     pub(crate) fn name(&self) -> String {
-        self.path.file_name().unwrap_or(self.path.as_os_str()).to_string_lossy().into_owned()
+        let name = self.path.file_name().unwrap_or(self.path.as_os_str());
+        name.to_string_lossy().into_owned()
     }
 
-    /// The token of the class that was last held here, so that its host's address keeps working.
+    /// The token of the last class that used this folder. Reusing it keeps the teacher's link
+    /// working after a restart.
     pub fn token(&self) -> Option<Token> {
         self.class_file().map(|file| file.token)
     }
@@ -128,150 +155,189 @@ impl DataFolder {
         self.class_file().map(|file| file.class)
     }
 
+    /// Returns `None` if no class has been saved. Damaged files were rejected by [`Self::open`].
     fn class_file(&self) -> Option<ClassFile<Class>> {
-        serde_json::from_slice(&self.class).ok()
+        serde_json::from_slice(&self.class_json).ok()
     }
 
-    /// Takes a change of the run, for the next sync.
-    pub(crate) fn note(&mut self, change: RunChange) {
-        self.journal.note(change);
+    /// Queues a change to the run. It isn't durable until the next successful sync.
+    pub(crate) fn queue_change(&mut self, change: RunChange) {
+        self.journal.queue_change(change);
     }
 
-    /// Gives a run that is being replaced a file of its own, at the next sync.
-    pub(crate) fn set_aside(&mut self, run: SavedRun) {
-        self.replaced.push(run);
+    /// Keeps a backup of a run that's being replaced. The next sync saves it to its own file.
+    pub(crate) fn queue_replaced_run(&mut self, run: SavedRun) {
+        self.replaced_runs.push(run);
     }
 
-    /// Whether new actions wait for a sync, or the folder has changed. A position alone doesn't
-    /// count, so a cluster that only idles isn't written.
-    pub(crate) fn is_due(&self) -> bool {
-        match &self.failure {
-            Some((at, _)) => at.elapsed() > RETRY_INTERVAL,
-            None => self.journal.is_due(),
+    /// Whether it's time to sync, for example because actions are queued or another program has
+    /// changed the folder. After a failure, this waits for [`RETRY_INTERVAL`] instead.
+    ///
+    /// A new playback position alone doesn't count, so an idle cluster causes no disk writes.
+    pub(crate) fn needs_sync(&self) -> bool {
+        match &self.sync_failure {
+            Some(failure) => failure.at.elapsed() > RETRY_INTERVAL,
+            None => self.journal.needs_sync(),
         }
     }
 
-    /// Why the last sync has failed, if it has.
-    pub(crate) fn failure(&self) -> Option<&str> {
-        self.failure.as_ref().map(|(_, why)| why.as_str())
+    /// The error message of the last sync, or `None` if it succeeded.
+    pub(crate) fn sync_error(&self) -> Option<&str> {
+        self.sync_failure.as_ref().map(|failure| failure.message.as_str())
     }
 
-    /// Whether another server may have newer data, so that not even reads can be served.
-    pub(crate) fn is_displaced(&self) -> bool {
-        self.is_displaced
+    /// Whether another server has taken over the folder. It may have newer data, so this server
+    /// can't even serve reads.
+    pub(crate) fn is_taken_over(&self) -> bool {
+        self.is_taken_over
     }
 
-    /// The size of the records that couldn't be appended, if discarding them would let the journal
-    /// accept smaller ones.
+    /// The size of the records that are waiting to be appended. Returns `None` if the whole journal
+    /// has to be rewritten, in which case discarding them wouldn't make room for smaller ones.
     pub(crate) fn backlog_bytes(&self) -> Option<usize> {
         self.journal.backlog_bytes()
     }
 
-    /// Forgets the unsynced actions. The caller must continue from [`Self::run`].
+    /// Discards the unsynced changes. The caller must roll its cluster back to [`Self::run`].
     pub(crate) fn discard_backlog(&mut self) {
         self.journal.discard_backlog();
     }
 
-    /// Returns once all changes of the run are on disk.
-    pub(crate) fn sync(&mut self, has_writes: bool) -> Result<(), DataError> {
-        let checked = self.journal.check();
-        self.is_displaced = match &checked {
-            Ok(()) => false,
-            Err(DataError::InUse(_) | DataError::Superseded(_)) => true,
-            Err(_) => self.is_displaced,
-        };
-        let result = checked
-            .and_then(|()| self.write_replaced())
-            .and_then(|()| self.journal.sync(has_writes));
-        report(&result, self.failure.is_some(), "Writes will fail until this is fixed.");
-        self.failure = result.as_ref().err().map(|why| (Instant::now(), why.to_string()));
+    /// Blocks until all queued changes are on disk. If it fails, they stay queued for a retry.
+    ///
+    /// `has_acked_writes` says whether the run contains an acknowledged write, and is stored in the
+    /// label of each new record.
+    pub(crate) fn sync(&mut self, has_acked_writes: bool) -> Result<(), DataError> {
+        if let Err(error) = self.try_sync(has_acked_writes) {
+            // Only log the first failure, so that retries don't flood the log.
+            if self.sync_failure.is_none() {
+                log!("{error} {WRITES_WILL_FAIL}");
+            }
+            let message = error.to_string();
+            self.sync_failure = Some(SyncFailure { at: Instant::now(), message });
+            return Err(error);
+        }
+
+        self.sync_failure = None;
+        Ok(())
+    }
+
+    fn try_sync(&mut self, has_acked_writes: bool) -> Result<(), DataError> {
+        // Don't write anything to a folder that now belongs to another server.
+        self.check_ownership()?;
+
+        // Back up replaced runs before the journal overwrites them, or a crash could lose them.
+        self.save_replaced_runs()?;
+        self.journal.sync(has_acked_writes)
+    }
+
+    /// Fails if another server may be using the folder, and remembers whether one has taken over.
+    fn check_ownership(&mut self) -> Result<(), DataError> {
+        let result = self.journal.check_ownership();
+        match result {
+            Ok(()) => self.is_taken_over = false,
+            Err(DataError::InUse(_) | DataError::Superseded(_)) => self.is_taken_over = true,
+            // Other errors don't reveal who owns the folder, so the previous finding stands.
+            Err(_) => {}
+        }
         result
     }
 
-    fn write_replaced(&mut self) -> Result<(), DataError> {
-        while let Some(run) = self.replaced.first() {
-            let file = files::unused_name(&self.path, "replaced", "kvorum");
-            files::replace(&file, run.to_string().as_bytes())?;
+    /// Saves each run that was replaced from the app to a new `replaced-N.kvorum` file.
+    fn save_replaced_runs(&mut self) -> Result<(), DataError> {
+        // A run stays in the queue until it's saved, so that the next sync can retry it.
+        while let Some(run) = self.replaced_runs.first() {
+            let backup_path = files::unused_path(&self.path, "replaced", "kvorum");
+            files::write_atomically(&backup_path, run.to_string().as_bytes())?;
             log!(
                 "The cluster was replaced from the app. The previous one is saved in {}.",
-                file.display()
+                backup_path.display()
             );
-            self.replaced.remove(0);
+            self.replaced_runs.remove(0);
         }
         Ok(())
     }
 
-    /// Writes the class if it has changed. After a failure the class continues, and its next change
-    /// tries again.
+    /// Saves the class if it has changed. A failure doesn't interrupt the class: it's logged, and
+    /// the next call tries again.
     pub(crate) fn save_class(&mut self, class: &Class, token: &Token) {
         let file = ClassFile { version: CLASS_VERSION, token: token.clone(), class };
-        // Can't fail: a class has no map.
-        let bytes = serde_json::to_vec(&file).unwrap_or_default();
-        if bytes != self.class {
-            let checked = self.journal.file.lock.is_held().then_some(()).ok_or_else(files::changed);
-            let result = checked
-                .map_err(DataError::unwritable(&self.path))
-                .and_then(|()| files::resolve(&self.path.join(CLASS)))
-                .and_then(|file| files::replace(&file, &bytes));
-            report(
-                &result,
-                self.has_class_failed,
-                "Students' votes may be lost if the server restarts.",
-            );
-            self.has_class_failed = result.is_err();
-            if result.is_ok() {
-                self.class = bytes;
+        // This can't fail, because a class contains no maps whose keys JSON could reject.
+        let json = serde_json::to_vec(&file).unwrap_or_default();
+        if json == self.class_json {
+            return;
+        }
+
+        match self.write_class_file(&json) {
+            Ok(()) => {
+                self.class_json = json;
+                self.class_save_failed = false;
+            }
+            Err(error) => {
+                // Only log the first failure, so that retries don't flood the log.
+                if !self.class_save_failed {
+                    log!("{error} Students' votes may be lost if the server restarts.");
+                }
+                self.class_save_failed = true;
             }
         }
     }
-}
 
-/// Prints the first failure of a series.
-fn report(result: &Result<(), DataError>, has_failed: bool, consequence: &str) {
-    if !has_failed && let Err(why) = result {
-        log!("{why} {consequence}");
+    fn write_class_file(&self, json: &[u8]) -> Result<(), DataError> {
+        // If we've lost the lock, the file may now hold another server's class.
+        if !self.journal.file.lock.is_held() {
+            return Err(DataError::Unwritable(self.path.clone(), files::folder_changed_error()));
+        }
+
+        let target = files::follow_link(&self.path.join(CLASS))?;
+        files::write_atomically(&target, json)
     }
 }
 
-fn read_journal(file: &Path) -> Result<Option<Journal>, DataError> {
-    let Some(bytes) = files::read(file)? else { return Ok(None) };
-    let parse = move || {
+/// Reads a journal and verifies it by replaying its last run. Returns `None` if it doesn't exist.
+fn read_journal(path: &Path) -> Result<Option<Journal>, DataError> {
+    let Some(bytes) = files::read(path)? else { return Ok(None) };
+
+    // Replaying a user's program can take more stack than the main thread has.
+    let reader = thread::Builder::new().stack_size(STACK_BYTES).spawn(move || {
         let journal = journal::parse(&bytes)?;
+        // Free the file's contents before the replay allocates a whole cluster.
         drop(bytes);
         journal.verify()
-    };
-    // The replay of a program needs more stack than a main thread may have.
-    let reader = thread::Builder::new().stack_size(STACK_BYTES).spawn(parse);
-    let reader = reader.map_err(|error| DataError::Unreadable(file.to_path_buf(), error))?;
-    let journal = reader.join().unwrap_or(Err(JournalError::Differs)).map_err(|why| match why {
-        JournalError::Differs => DataError::Differs(file.to_path_buf()),
-        JournalError::Newer => DataError::Newer(file.to_path_buf()),
-        JournalError::Rejected(why) => DataError::Rejected(file.to_path_buf(), why),
-        JournalError::Damaged { line, bytes } => {
-            DataError::Damaged { file: file.to_path_buf(), line, bytes }
-        }
-    })?;
-    if !journal.tail.is_empty() {
-        log!("{}", journal::describe_tail(file.display(), journal.tail.len()));
+    });
+    let reader = reader.map_err(|error| DataError::Unreadable(path.to_path_buf(), error))?;
+
+    // If the thread panicked, the replay didn't reproduce the stored cluster either.
+    let result = reader.join().unwrap_or(Err(JournalError::Differs));
+    let journal = result.map_err(|error| error.in_file(path))?;
+
+    if !journal.torn_tail.is_empty() {
+        log!("{}", journal::describe_torn_tail(path.display(), journal.torn_tail.len()));
     }
     Ok(Some(journal))
 }
 
-/// The checked content of the class's file; empty if there is none.
-fn read_class(file: &Path) -> Result<Vec<u8>, DataError> {
+/// Reads the class file and checks that it can be parsed. The result is empty if there's no file.
+fn read_class_json(path: &Path) -> Result<Vec<u8>, DataError> {
     #[derive(Deserialize)]
     struct Versioned {
         version: u32,
     }
-    let Some(bytes) = files::read(file)? else { return Ok(Vec::new()) };
-    let damaged = |why: serde_json::Error| {
-        let rest = bytes.split_inclusive(|byte| *byte == b'\n').skip(why.line().saturating_sub(1));
-        let bytes = rest.map(<[u8]>::len).sum();
-        DataError::Damaged { file: file.to_path_buf(), line: why.line(), bytes }
+
+    let Some(json) = files::read(path)? else { return Ok(Vec::new()) };
+    let to_damaged = |error: serde_json::Error| {
+        let lines = json.split_inclusive(|byte| *byte == b'\n');
+        let intact_line_count = error.line().saturating_sub(1);
+        let remaining_bytes = lines.skip(intact_line_count).map(<[u8]>::len).sum();
+        DataError::Damaged { file: path.to_path_buf(), line: error.line(), bytes: remaining_bytes }
     };
-    if serde_json::from_slice::<Versioned>(&bytes).map_err(damaged)?.version > CLASS_VERSION {
-        return Err(DataError::Newer(file.to_path_buf()));
+
+    // Check the version first, so that a newer format isn't reported as damage.
+    let Versioned { version } = serde_json::from_slice(&json).map_err(to_damaged)?;
+    if version > CLASS_VERSION {
+        return Err(DataError::Newer(path.to_path_buf()));
     }
-    serde_json::from_slice::<ClassFile<Class>>(&bytes).map_err(damaged)?;
-    Ok(bytes)
+
+    serde_json::from_slice::<ClassFile<Class>>(&json).map_err(to_damaged)?;
+    Ok(json)
 }

@@ -1,8 +1,8 @@
-//! Reads the intact keys of a journal that a start refuses.
+//! Recovers as many keys as possible from a journal that the server rejects at startup.
 //!
-//! The cluster is replayed up to the first record of actions that is damaged. No replay leads past
-//! that gap, so the writes of the later records are applied directly, in their order. The next
-//! run closes the gap, if its base can be read.
+//! A damaged record leaves a *gap* in the run's actions. We can replay the cluster up to the gap,
+//! but not past it, so the writes in later records are applied directly to the keys, in order. If a
+//! later run's base can be read, it closes the gap, because it already contains those writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -12,169 +12,236 @@ use kvorum_raft::store::{Command, Key, Value, Word};
 use kvorum_script::{Listing, parse_script};
 use kvorum_sim::cluster::{Action, Operation};
 
-use super::journal::{self, line_of};
-use super::keys::{Keys, heading, parse_entry};
+use super::keys::{BaseKeys, changes_heading, parse_entry};
 use super::record::{self, Label, RunState};
-use super::{DataError, JOURNAL, files};
+use super::{DataError, JOURNAL, files, journal};
 
-/// The intact records of a journal.
+/// The data that could be recovered from a journal's intact records.
 #[derive(Default)]
 pub struct Salvage {
-    keys: Keys,
+    keys: BaseKeys,
+    /// The index of the most recent snapshot in `keys`, for when the run can't be replayed.
     latest_snapshot: Option<usize>,
-    /// The run up to the gap.
+    /// The last run that could be read, up to any gap.
     run: Option<SavedRun>,
-    /// The writes after the gap; `None` without a gap.
-    later_writes: Option<Vec<Command>>,
+    /// The writes that follow a gap, or `None` if there's no gap.
+    writes_after_gap: Option<Vec<Command>>,
+    /// Whether replaying `run` gave a different result from the one that was recorded.
     has_diverged: bool,
-    losses: Vec<String>,
+    /// Messages that tell the user what may have been lost.
+    warnings: Vec<String>,
 }
 
 impl Salvage {
-    /// `None` if the folder has no journal. This changes nothing.
+    /// Reads what's intact in a folder's journal, without changing any files. Returns `None` if the
+    /// folder has no journal.
     pub fn read(folder: &Path) -> Result<Option<Self>, DataError> {
-        Ok(files::read(&folder.join(JOURNAL))?.map(|bytes| Self::of(&bytes)))
+        let bytes = files::read(&folder.join(JOURNAL))?;
+        Ok(bytes.map(|bytes| Self::from_journal(&bytes)))
     }
 
-    pub(super) fn of(bytes: &[u8]) -> Self {
+    /// Collects a journal's intact records, with a warning for each part that has to be skipped.
+    pub(super) fn from_journal(bytes: &[u8]) -> Self {
         let mut salvage = Self::default();
-        let mut rest = journal::after_title(bytes).unwrap_or(bytes);
-        while !rest.is_empty() {
-            let record = record::split(rest);
-            if let Some((label, text, after)) = record
-                && salvage.add(label, text).is_some()
+
+        // An unreadable title is skipped like any other damage.
+        let mut offset = journal::check_title(bytes).unwrap_or(0);
+        while offset < bytes.len() {
+            let rest = &bytes[offset..];
+            if let Some(record) = record::decode(rest)
+                && salvage.try_add_record(record.label, record.text)
             {
-                rest = after;
-            } else if salvage.run.is_some() && record::is_torn(rest, bytes.len() - rest.len()) {
-                salvage.losses.push(journal::describe_tail(JOURNAL, rest.len()));
+                offset += record.length;
+                continue;
+            }
+
+            // Everything up to the first run is written atomically, so it can't have been torn.
+            if salvage.run.is_some() && record::is_torn(rest, offset) {
+                salvage.warnings.push(journal::describe_torn_tail(JOURNAL, rest.len()));
                 break;
-            } else {
-                let (damaged, after) = rest.split_at(record::find_next(rest).unwrap_or(rest.len()));
-                salvage.losses.push(describe(line_of(bytes, rest), damaged));
-                if salvage.run.is_some() {
-                    salvage.later_writes.get_or_insert_default();
-                }
-                rest = after;
+            }
+
+            let damaged_length = record::find_next_intact(rest).unwrap_or(rest.len());
+            let first_line = journal::line_number_at(bytes, offset);
+            salvage.warnings.push(describe_damage(first_line, &rest[..damaged_length]));
+            offset += damaged_length;
+
+            // The skipped bytes may have contained actions, which leaves a gap in the run.
+            if salvage.run.is_some() && salvage.writes_after_gap.is_none() {
+                salvage.writes_after_gap = Some(Vec::new());
             }
         }
         salvage
     }
 
-    /// The run that [`Self::finish`] replays, whose modules must be loaded before.
+    /// The run that [`Self::finish`] will replay. Load any modules that it needs before then.
     pub fn run(&self) -> Option<&SavedRun> {
         self.run.as_ref()
     }
 
-    /// The keys with their values, and sentences about what is missing.
+    /// Returns the recovered keys and values, along with warnings about what may have been lost.
     pub fn finish(mut self) -> (BTreeMap<Key, Value>, Vec<String>) {
-        let dump = self.play().map(|playground| playground.list(&Listing::Dump));
-        let mut entries: BTreeMap<_, _> = match dump.filter(|dump| dump.status == 200) {
-            Some(dump) => dump.body.lines().filter_map(parse_entry).collect(),
-            None => {
-                let loss = "The run can't be replayed, so the writes in its first record are \
-                    missing, and so are any keys that the journal stores there.";
-                self.losses.push(loss.to_string());
-                let keys = self.latest_snapshot.and_then(|place| self.keys.0.get(place));
-                keys.cloned().unwrap_or_default()
-            }
-        };
+        let mut entries = self.entries_before_gap();
+
         if self.has_diverged {
-            let loss = "The replay differs from the cluster that was stored, so the outcome of a \
-                 write may not match the response that its client received.";
-            self.losses.push(loss.to_string());
+            let warning = "The replay differs from the cluster that was stored, so the outcome of \
+                a write may not match the response that its client received.";
+            self.warnings.push(warning.to_string());
         }
-        if let Some(writes) = self.later_writes.filter(|writes| !writes.is_empty()) {
-            self.losses.push(format!(
+
+        let writes = self.writes_after_gap.unwrap_or_default();
+        if !writes.is_empty() {
+            self.warnings.push(format!(
                 "The writes after the damage ({}) were applied in the order they arrived, \
                  including any that were never acknowledged.",
                 writes.len()
             ));
             for write in writes {
-                apply(&mut entries, write);
+                apply_write(&mut entries, write);
             }
         }
-        (entries, self.losses)
+        (entries, self.warnings)
     }
 
-    /// `None` if the record makes no sense.
-    fn add(&mut self, label: Label, text: &str) -> Option<()> {
+    /// Replays the run and returns its keys and values. If that fails, falls back on the most
+    /// recent snapshot in the run's base.
+    fn entries_before_gap(&mut self) -> BTreeMap<Key, Value> {
+        if let Some(playground) = self.replay() {
+            let dump = playground.list(&Listing::Dump);
+            if dump.status == 200 {
+                return dump.body.lines().filter_map(parse_entry).collect();
+            }
+        }
+
+        let warning = "The run can't be replayed, so the writes in its first record are \
+            missing, and so are any keys that the journal stores there.";
+        self.warnings.push(warning.to_string());
+
+        let snapshot = self.latest_snapshot.and_then(|index| self.keys.snapshots.get(index));
+        snapshot.cloned().unwrap_or_default()
+    }
+
+    /// Adds the contents of a record. Returns `false` if it has to be treated as damaged even
+    /// though its checksums are correct.
+    fn try_add_record(&mut self, label: Label, text: &str) -> bool {
         match label {
             Label::Keys { snapshot, is_latest } => {
-                self.latest_snapshot =
-                    is_latest.then_some(snapshot.into()).or(self.latest_snapshot);
-                self.keys.add(snapshot, text)
+                if is_latest {
+                    self.latest_snapshot = Some(snapshot.into());
+                }
+                self.keys.add_lines(snapshot, text).is_some()
             }
             Label::Run(state) => {
+                // If the record can't be replayed, we can still apply its writes directly.
                 if self.add_to_run(state, text).is_none() {
-                    self.later_writes.get_or_insert_default().extend(writes(text));
+                    self.writes_after_gap.get_or_insert_default().extend(parse_writes(text));
                 }
-                Some(())
+                true
             }
         }
     }
 
+    /// Starts or extends the run that will be replayed. Returns `None` if the record can't be
+    /// parsed, or if it depends on an earlier record that was lost.
     fn add_to_run(&mut self, state: RunState, text: &str) -> Option<()> {
-        let text = match (&mut self.run, &self.later_writes, state.is_next_run) {
-            (None, None, false) => text,
-            (Some(run), None, false) => return journal::add_lines(run, text, state).ok(),
-            // The changes lead only from the base just before.
-            (Some(run), _, true) if text.starts_with(&heading(run)) => self.keys.change(text)?,
-            _ => return None,
-        };
-        let mut run = self.keys.to_run(text).ok().filter(|run| !run.archive.branches.is_empty())?;
-        state.note_in(&mut run.archive);
-        (self.run, self.later_writes) = (Some(run), None);
+        if state.is_next_run {
+            // A later run only lists the keys that changed since a particular base, so we need to
+            // have that base. Its actions don't matter, so this works even after a gap.
+            let expected_heading = changes_heading(self.run.as_ref()?);
+            if !text.starts_with(&expected_heading) {
+                return None;
+            }
+            let run_text = self.keys.apply_changes(text)?;
+            return self.start_run(state, run_text);
+        }
+
+        // Actions can't be replayed if some of the earlier ones are missing.
+        if self.writes_after_gap.is_some() {
+            return None;
+        }
+
+        match &mut self.run {
+            Some(run) => journal::add_actions(run, text, state).ok(),
+            None => self.start_run(state, text),
+        }
+    }
+
+    /// Makes the run in `text` the one to replay. Returns `None` if the text isn't a valid run.
+    fn start_run(&mut self, state: RunState, text: &str) -> Option<()> {
+        let mut run = self.keys.parse_run(text).ok()?;
+        if run.archive.branches.is_empty() {
+            return None;
+        }
+        state.apply_to(&mut run.archive);
+        self.run = Some(run);
+
+        // The run's base reflects all earlier writes, which closes any gap.
+        self.writes_after_gap = None;
         Some(())
     }
 
-    fn play(&mut self) -> Option<Playground> {
-        let mut playground = journal::play(self.run.clone()?).ok()?;
+    /// Replays the recovered run, if possible, and records whether the replay diverged.
+    fn replay(&mut self) -> Option<Playground> {
+        let mut playground = journal::replay_for_comparison(self.run.clone()?).ok()?;
         self.has_diverged = playground.differs_from().is_some();
-        let is_inexact = self.has_diverged || self.later_writes.is_some();
-        // An open request may have been acknowledged.
-        if is_inexact {
+
+        // Unless we've reproduced the cluster's final state exactly, a request that's still pending
+        // here may have been acknowledged in the original run, so let it finish.
+        if self.has_diverged || self.writes_after_gap.is_some() {
             playground.finish_run();
         }
         Some(playground)
     }
 }
 
-/// The writes in those lines of a recording that can be read.
-fn writes(text: &str) -> impl Iterator<Item = Command> {
-    let lines = text.lines().filter(|line| line.starts_with("at "));
-    lines.filter_map(|line| match parse_script(line).ok()?.pop()?.1 {
-        kvorum_script::Command::At {
-            action: Action::Request { operation: Operation::Write(write), .. },
-            ..
-        } => Some(write),
-        _ => None,
+/// Extracts the write requests from a record's text, skipping any lines that can't be parsed.
+fn parse_writes(text: &str) -> impl Iterator<Item = Command> {
+    let action_lines = text.lines().filter(|line| line.starts_with("at "));
+    action_lines.filter_map(|line| {
+        let (_, script_command) = parse_script(line).ok()?.pop()?;
+        let kvorum_script::Command::At { action, .. } = script_command else { return None };
+        match action {
+            Action::Request { operation: Operation::Write(write), .. } => Some(write),
+            _ => None,
+        }
     })
 }
 
-fn apply(entries: &mut BTreeMap<Key, Value>, write: Command) {
+/// Applies a write directly to `entries`, without going through a cluster.
+fn apply_write(entries: &mut BTreeMap<Key, Value>, write: Command) {
     match write {
-        Command::Cas { key, old, .. } if entries.get(&key) != Some(&old) => None,
-        Command::Set { key, value } | Command::Cas { key, new: value, .. } => {
-            entries.insert(key, value)
+        Command::Set { key, value } => {
+            entries.insert(key, value);
         }
-        Command::Delete { key } => entries.remove(&key),
-    };
+        Command::Cas { key, old, new, .. } => {
+            if entries.get(&key) == Some(&old) {
+                entries.insert(key, new);
+            }
+        }
+        Command::Delete { key } => {
+            entries.remove(&key);
+        }
+    }
 }
 
-/// Names the damaged lines, and the keys that can still be read in them.
-fn describe(first_line: usize, damaged: &[u8]) -> String {
+/// Tells the user which lines of the journal are damaged, and lists any keys that are still legible
+/// in them.
+fn describe_damage(first_line: usize, damaged: &[u8]) -> String {
     let text = String::from_utf8_lossy(damaged);
     let last_line = first_line + text.lines().count() - 1;
-    let mut loss = format!(
+    let mut warning = format!(
         "Lines {first_line} to {last_line} of {JOURNAL} ({} bytes) are damaged. The keys stored \
          there may be missing or out of date.",
         damaged.len()
     );
-    let stored = text.lines().filter_map(parse_entry).map(|(key, _)| key);
-    let keys: BTreeSet<Key> = stored.chain(writes(&text).map(|it| it.key().clone())).collect();
+
+    let snapshot_keys = text.lines().filter_map(parse_entry).map(|(key, _)| key);
+    let written_keys = parse_writes(&text).map(|write| write.key().clone());
+    let keys: BTreeSet<Key> = snapshot_keys.chain(written_keys).collect();
     if !keys.is_empty() {
+        // `Word` quotes a key if necessary, so that the list is unambiguous.
         let names: Vec<_> = keys.iter().map(|key| Word(key.as_str()).to_string()).collect();
-        loss += &format!(" The affected keys include: {}", names.join(" "));
+        warning += &format!(" The affected keys include: {}", names.join(" "));
     }
-    loss
+    warning
 }

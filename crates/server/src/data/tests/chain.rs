@@ -22,7 +22,7 @@ impl Writer {
     }
 
     pub(super) fn await_compaction(&self) {
-        while !self.data.is_due() {
+        while !self.data.needs_sync() {
             thread::sleep(Duration::from_millis(1));
         }
     }

@@ -42,7 +42,7 @@ fn a_journal_that_was_changed_is_rewritten_and_the_other_file_is_kept() {
         let (mut writer, backup) = store_and_backup(folder.path());
         change(&folder.path().join(JOURNAL), &backup);
         let found = fs::read(folder.path().join(JOURNAL)).ok();
-        assert!(writer.data.is_due(), "{case}");
+        assert!(writer.data.needs_sync(), "{case}");
         writer.set("color", "blue").unwrap();
         writer.assert_stored();
         assert_eq!(fs::read(folder.path().join("found-1.journal")).ok(), found, "{case}");
@@ -67,7 +67,7 @@ fn a_change_in_the_middle_of_a_write_never_loses_it_once_it_is_acknowledged() {
             let is_acknowledged = writer.set("color", "blue").is_ok();
             disk.repair();
             // A change after the last check is the same as one after the response.
-            if !is_acknowledged || writer.data.is_due() {
+            if !is_acknowledged || writer.data.needs_sync() {
                 writer.sync().unwrap();
             }
             println!("change {case} before operation {moment}");
@@ -93,7 +93,7 @@ fn a_lock_that_was_removed_is_taken_again() {
     let folder = tempdir().unwrap();
     let (mut writer, _) = store_and_backup(folder.path());
     fs::remove_file(folder.path().join("lock")).unwrap();
-    assert!(writer.data.is_due());
+    assert!(writer.data.needs_sync());
     writer.set("color", "blue").unwrap();
     assert!(matches!(DataFolder::open(folder.path()), Err(DataError::InUse(_))));
 }

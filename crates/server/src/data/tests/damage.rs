@@ -19,7 +19,7 @@ fn a_flipped_bit_costs_only_the_keys_of_its_record() {
     let folder = tempdir().unwrap();
     let writer = chain(folder.path());
     let (whole, entries) = (writer.journal(), writer.entries());
-    assert!(Salvage::of(whole.as_bytes()).finish() == (entries.clone(), Vec::new()));
+    assert!(Salvage::from_journal(whole.as_bytes()).finish() == (entries.clone(), Vec::new()));
     let starts = whole.match_indices("\n#= ").map(|(at, _)| at + 1);
     let bounds: Vec<_> = [0].into_iter().chain(starts).chain([whole.len()]).collect();
     for (&start, &end) in bounds.iter().zip(&bounds[1..]) {
@@ -41,7 +41,7 @@ fn a_flipped_bit_costs_only_the_keys_of_its_record() {
                 matches!(journal::parse(&bytes), Err(JournalError::Damaged { .. })),
                 "byte {at}"
             );
-            let (saved, losses) = Salvage::of(&bytes).finish();
+            let (saved, losses) = Salvage::from_journal(&bytes).finish();
             assert!(saved == intact, "byte {at}: {:?}, {losses:?}", saved.keys());
             let line = whole[..start].lines().count() + 1;
             assert!(losses[0].starts_with(&format!("Lines {line} to ")), "{losses:?}");
@@ -64,7 +64,7 @@ fn a_flipped_bit_costs_few_keys_after_the_journal_was_rewritten() {
     assert_eq!(DataFolder::read(folder.path()).unwrap().as_ref(), writer.data.run());
     for (key, intact) in [("k0 ", 22), ("k12 ", 22), ("k29 ", 24)] {
         let (saved, losses) =
-            Salvage::of(whole.replace(key, &key.replace('k', "j")).as_bytes()).finish();
+            Salvage::from_journal(whole.replace(key, &key.replace('k', "j")).as_bytes()).finish();
         assert_eq!(saved.len(), intact, "{key}");
         assert!(!losses.concat().contains("differs"), "{losses:?}");
     }
@@ -79,7 +79,8 @@ fn deletions_and_comparisons_after_the_damage_count() {
     for line in ["set a 1", "set b 1", "get spot", "delete a", "cas b 1 2", "cas b 1 3"] {
         writer.request(line).unwrap();
     }
-    let (saved, _) = Salvage::of(writer.journal().replace("spot", "spit").as_bytes()).finish();
+    let (saved, _) =
+        Salvage::from_journal(writer.journal().replace("spot", "spit").as_bytes()).finish();
     assert_eq!((saved.len(), saved), (1, writer.entries()));
 }
 
@@ -89,7 +90,7 @@ fn a_replay_with_another_digest_is_refused() {
     let mut writer = chain(folder.path());
     let mut position = kvorum_hub_protocol::Position::of(&writer.playground);
     position.digest ^= 1;
-    writer.data.note(RunChange { run: None, lines: String::new(), position });
+    writer.data.queue_change(RunChange { run: None, lines: String::new(), position });
     writer.data.sync(true).unwrap();
     let entries = writer.entries();
     drop(writer);
@@ -116,7 +117,7 @@ fn a_zeroed_tail_is_reported_with_its_size_and_its_bytes_are_kept() {
         fs::write(&file, &bytes).unwrap();
         let intact = whole[..end + 3].rfind("\n#= ").unwrap() + 1;
         let size = format!("{} bytes", bytes.len() - intact);
-        let (_, losses) = Salvage::of(&bytes).finish();
+        let (_, losses) = Salvage::from_journal(&bytes).finish();
         assert!(losses.concat().contains(&size), "{end}: {losses:?}");
         match DataFolder::open(folder.path()) {
             Ok(_) => {

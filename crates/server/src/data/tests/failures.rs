@@ -110,7 +110,7 @@ fn write_amid_faults(folder: &Path, disk: &FaultyDisk, rng: &mut Rng) -> Vec<Key
 
 fn assert_contains(journal: Option<&[u8]>, keys: &[Key]) {
     let Some(journal) = journal else { return assert_eq!(keys, []) };
-    let stored = journal::play(journal::parse(journal).unwrap().run).unwrap();
+    let stored = journal::replay_for_comparison(journal::parse(journal).unwrap().run).unwrap();
     assert_eq!(stored.differs_from(), None);
     let store = stored.cluster().latest_store().map(|(_, store)| store.clone()).unwrap_or_default();
     assert!(keys.iter().all(|key| store.get(key).is_some()), "{keys:?}");

@@ -81,7 +81,7 @@ impl Writer {
 
     fn note(&mut self) {
         if let Some(change) = RunChange::since(&mut self.tracker, &self.playground) {
-            self.data.note(change);
+            self.data.queue_change(change);
         }
     }
 
@@ -251,6 +251,6 @@ fn a_cluster_that_only_idles_is_not_written() {
     let mut writer = Writer::new(folder.path());
     writer.act("kill n1").unwrap();
     writer.playground.apply(Input::Step).unwrap();
-    writer.data.note(RunChange::since(&mut writer.tracker, &writer.playground).unwrap());
-    assert!(!writer.data.is_due());
+    writer.data.queue_change(RunChange::since(&mut writer.tracker, &writer.playground).unwrap());
+    assert!(!writer.data.needs_sync());
 }

@@ -20,186 +20,290 @@ use kvorum_raft::store::Store;
 use kvorum_script::{CurlAnswer, Route, served_store};
 use kvorum_sim::cluster::{Answer, Operation};
 
+use super::requests::HeldAnswer;
 use super::{StoreRun, replay};
 use crate::data::{DataError, DataFolder};
 use crate::live_run::playing::new_cluster;
 use crate::live_run::{LiveRun, reply};
 
-/// More than a line of the journal adds to its command.
+/// An upper bound on the bytes that a line in the journal takes up in addition to its command.
 const LINE_OVERHEAD_BYTES: usize = 100;
 
 /// How long the next run is postponed after a rollback.
 const NEXT_RUN_DELAY: RealTime = RealTime::from_secs(10);
 
+/// Keeps track of how the cluster in memory relates to the one on disk.
 pub(super) struct Durability {
-    /// Produces the data folder's updates.
+    /// Works out what has changed since the last change that was queued for the journal.
     tracker: UpdateTracker,
-    /// The last applied entry at the last update. Reads need no sync until that changes.
-    noted: Option<Index>,
-    has_write: bool,
-    /// The cluster that is on disk, once a read has needed it after a failed sync.
-    on_disk: Option<Box<Playground>>,
-    /// The time until a postponed next run is tried.
-    next_run_in: Option<RealTime>,
+    /// The last applied log index at the time of that change. As long as it stays the same, no keys
+    /// have changed, so reads don't have to write anything to disk.
+    queued_index: Option<Index>,
+    /// Whether a write, or a user's action in a tab, has yet to be queued for the journal.
+    has_unqueued_write: bool,
+    /// A cached replay of the run on disk, which serves reads after a sync has failed.
+    cluster_on_disk: Option<Box<Playground>>,
+    /// After a rollback, the time left until we try to start the next run.
+    next_run_delay: Option<RealTime>,
 }
 
 impl Durability {
     pub(super) fn new() -> Self {
         Self {
             tracker: UpdateTracker::new(Extent::Run),
-            noted: None,
-            has_write: false,
-            on_disk: None,
-            next_run_in: None,
+            queued_index: None,
+            has_unqueued_write: false,
+            cluster_on_disk: None,
+            next_run_delay: None,
         }
     }
 
-    pub(super) fn postpones_next_run(&self) -> bool {
-        self.next_run_in.is_some()
+    pub(super) fn is_next_run_postponed(&self) -> bool {
+        self.next_run_delay.is_some()
     }
 
-    /// Makes this batch end with a sync.
-    pub(super) fn note_write(&mut self) {
-        self.has_write = true;
+    /// Makes sure that the run is written to disk at the end of this batch, even if no keys change.
+    pub(super) fn require_sync(&mut self) {
+        self.has_unqueued_write = true;
     }
 }
 
 impl StoreRun {
-    /// Tells the data folder how far the cluster has come, after a write, or if its keys have
-    /// changed and are needed.
-    pub(super) fn note_progress(&mut self, needs_keys: bool) {
-        let (playground, Some(data)) = (&self.playground, &mut self.data) else { return };
-        let applied = playground.applied().filter(|_| !playground.has_programs());
-        let is_known = applied.is_some() && applied == self.durability.noted;
-        let has_write = std::mem::take(&mut self.durability.has_write);
-        let is_untouched = playground.base().is_none() && playground.recording().actions.is_empty();
-        if !has_write && (is_known || is_untouched || !needs_keys) {
-            return;
-        }
-        self.durability.noted = applied;
-        if let Some(change) = RunChange::since(&mut self.durability.tracker, playground) {
-            data.note(change);
+    /// Queues the run's progress for the next sync if a client or a tab has written anything.
+    pub(super) fn queue_if_written(&mut self) {
+        if self.durability.has_unqueued_write {
+            self.queue_progress();
         }
     }
 
-    /// Writes the changes of the run to the data folder, if there is one.
+    /// Queues the run's progress for the next sync if there was a write, or if the keys may have
+    /// changed for another reason. For example, a write that timed out can still commit later.
+    pub(super) fn queue_if_keys_changed(&mut self) {
+        if self.durability.has_unqueued_write || self.may_have_unqueued_keys() {
+            self.queue_progress();
+        }
+    }
+
+    /// Whether the keys may have changed since the run was last queued for the journal.
+    fn may_have_unqueued_keys(&self) -> bool {
+        // A new cluster that no one has used yet doesn't need a journal.
+        if self.playground.base().is_none() && self.playground.recording().actions.is_empty() {
+            return false;
+        }
+
+        match self.applied_index() {
+            Some(index) => self.durability.queued_index != Some(index),
+            None => true,
+        }
+    }
+
+    /// The index of the last log entry that the store has applied. Returns `None` if there isn't
+    /// one, or if the nodes run a user's program, in which case we can't rely on it.
+    fn applied_index(&self) -> Option<Index> {
+        if self.playground.has_programs() { None } else { self.playground.applied() }
+    }
+
+    /// Queues everything that has happened since the last call, so that the next sync writes it.
+    fn queue_progress(&mut self) {
+        self.durability.has_unqueued_write = false;
+        self.durability.queued_index = self.applied_index();
+
+        if let Some(data) = &mut self.data
+            && let Some(change) = RunChange::since(&mut self.durability.tracker, &self.playground)
+        {
+            data.queue_change(change);
+        }
+    }
+
+    /// Writes the queued changes to the data folder, if there is one.
     fn sync(&mut self) -> Result<(), DataError> {
         let Some(data) = &mut self.data else { return Ok(()) };
-        data.sync(self.playground.writes() > 0)?;
-        self.durability.on_disk = None;
+        let has_acked_writes = self.playground.writes() > 0;
+        data.sync(has_acked_writes)?;
+
+        // The cached replay of what was on disk is now out of date.
+        self.durability.cluster_on_disk = None;
         Ok(())
     }
 
-    /// Syncs the run, and only then sends the answers that depend on it. All answers of a batch
-    /// share one sync.
+    fn needs_sync(&self) -> bool {
+        self.data.as_ref().is_some_and(DataFolder::needs_sync)
+    }
+
+    /// Syncs the run and only then sends the responses that depend on it, so that no client sees
+    /// data that a crash could erase. The whole batch shares a single sync (a group commit).
     pub(super) fn commit(&mut self) {
-        self.note_progress(!self.requests.answers.is_empty());
-        if self.requests.answers.is_empty() && !self.data.as_ref().is_some_and(DataFolder::is_due) {
-            return;
+        if self.requests.held_answers.is_empty() {
+            // No client is waiting, but there may be other work, such as saving a tab's action.
+            self.queue_if_written();
+            if !self.needs_sync() {
+                return;
+            }
+        } else {
+            // Even a read has to wait until the keys that it saw are on disk.
+            self.queue_if_keys_changed();
         }
-        let synced = self.sync();
-        for (request, requester, answer) in std::mem::take(&mut self.requests.answers) {
-            let answer = match &synced {
+
+        let sync_result = self.sync();
+        let held_answers = std::mem::take(&mut self.requests.held_answers);
+        for HeldAnswer { request, requester, answer } in held_answers {
+            let answer = match &sync_result {
                 Ok(()) => answer,
-                Err(why) => self.read_from_disk(&request).unwrap_or_else(|| {
-                    CurlAnswer::unavailable(format!("{why} A write may or may not have happened."))
-                }),
+                Err(error) => self.answer_after_failed_sync(&request, error),
             };
             reply(requester, answer);
         }
     }
 
-    /// The last chance to restore a journal that was removed.
+    /// The response to a request whose result couldn't be synced. A read falls back on the data
+    /// that's on disk. A write's outcome is unknown, because a later sync may still save it.
+    fn answer_after_failed_sync(&mut self, request: &LiveRequest, error: &DataError) -> CurlAnswer {
+        self.read_from_disk(request).unwrap_or_else(|| {
+            CurlAnswer::unavailable(format!("{error} A write may or may not have happened."))
+        })
+    }
+
+    /// Makes a final attempt to save any unsynced changes, or to restore a journal that someone has
+    /// removed, while the data is still in memory.
     pub(super) fn sync_before_exit(&mut self) {
-        if !self.is_synced() || self.data.as_ref().is_some_and(DataFolder::is_due) {
-            // The data folder has already reported the failure.
+        if !self.is_disk_healthy() || self.needs_sync() {
+            // The data folder logs its own failures, and there's nothing else we can do.
             let _ = self.sync();
         }
     }
 
-    pub(super) fn is_synced(&self) -> bool {
-        self.data.as_ref().and_then(DataFolder::failure).is_none()
+    /// Whether the last sync succeeded. This is also true if there's no data folder.
+    pub(super) fn is_disk_healthy(&self) -> bool {
+        self.data.as_ref().and_then(DataFolder::sync_error).is_none()
     }
 
-    /// A copy of the keys, none of which a crash would lose.
+    /// Returns a copy of the store that contains only data that would survive a crash. Returns
+    /// `None` if the disk is failing and the data on it can't be served either.
     pub(super) fn durable_store(&mut self) -> Option<Store> {
-        self.note_progress(true);
-        let is_on_disk = self.is_synced() && self.sync().is_ok();
-        let playground = if is_on_disk { &self.playground } else { self.cluster_on_disk()? };
-        Some(served_store(playground.cluster()).map(|(_, store)| store.clone()).unwrap_or_default())
+        self.queue_if_keys_changed();
+
+        // If the disk is already failing, leave the retries to writes and the retry timer.
+        let is_synced = self.is_disk_healthy() && self.sync().is_ok();
+        let playground = if is_synced { &self.playground } else { self.cluster_on_disk()? };
+
+        match served_store(playground.cluster()) {
+            Some((_, store)) => Some(store.clone()),
+            // Nothing has been committed yet.
+            None => Some(Store::default()),
+        }
     }
 
-    /// Repeats a failed sync. Call it before anything changes the cluster.
-    pub(super) fn check_disk(&mut self) -> Result<(), DataError> {
-        if self.is_synced() { Ok(()) } else { self.sync() }
+    /// Retries the last sync if it failed. Call this before changing the cluster, so that changes
+    /// that can't be saved don't pile up.
+    pub(super) fn retry_failed_sync(&mut self) -> Result<(), DataError> {
+        if self.is_disk_healthy() { Ok(()) } else { self.sync() }
     }
 
-    /// Returns to the cluster that is on disk if this write is much smaller than the ones that
-    /// didn't fit, and would otherwise be stuck behind them. Returns whether it did so.
-    pub(super) fn roll_back_for(&mut self, request: &LiveRequest) -> bool {
-        let Some(data) = self.data.as_ref().filter(|data| data.failure().is_some()) else {
-            return false;
-        };
-        let (Some(backlog), Some(write)) = (data.backlog_bytes(), request.write()) else {
-            return false;
-        };
-        // A rollback costs a replay, so each one must at least halve the backlog.
-        if backlog < 2 * (write.to_string().len() + LINE_OVERHEAD_BYTES) {
+    /// On a nearly full disk, a small write can get stuck behind large ones that don't fit. If that
+    /// would happen to `request`, discards the unsynced writes and returns `true`.
+    pub(super) fn roll_back_to_unblock(&mut self, request: &LiveRequest) -> bool {
+        if self.is_disk_healthy() {
             return false;
         }
-        // Nobody may still be waiting for a write that is about to be discarded.
+        let Some(write) = request.write() else { return false };
+        let Some(backlog_bytes) = self.data.as_ref().and_then(DataFolder::backlog_bytes) else {
+            return false;
+        };
+
+        // A rollback has to replay the run, so it's only worthwhile if it halves the backlog.
+        let write_bytes = write.to_string().len() + LINE_OVERHEAD_BYTES;
+        if backlog_bytes < 2 * write_bytes {
+            return false;
+        }
+
+        // Respond to everyone first, so that no client is left waiting for a discarded write.
         self.finish_batch();
-        self.check_disk().is_err() && self.roll_back()
+
+        // Someone may have freed enough space in the meantime.
+        if self.retry_failed_sync().is_ok() {
+            return false;
+        }
+        self.try_roll_back()
     }
 
-    /// Returns whether it has succeeded.
-    fn roll_back(&mut self) -> bool {
-        let stored = self.data.as_ref().and_then(|data| data.backlog_bytes().and(data.run()));
-        let Some(run) = stored.cloned() else { return false };
-        if self.switch_to(run).is_err() {
+    /// Discards all unsynced changes and continues from the run that's on disk. Returns `false`
+    /// without changing anything if that's impossible or wouldn't help.
+    fn try_roll_back(&mut self) -> bool {
+        let Some(data) = &self.data else { return false };
+
+        // If the whole journal has to be rewritten, a smaller write wouldn't fit either.
+        let needs_rewrite = data.backlog_bytes().is_none();
+        if needs_rewrite {
+            return false;
+        }
+
+        // Switch first, so that the backlog is kept if the stored run can't be opened.
+        let Some(stored_run) = data.run().cloned() else { return false };
+        if self.switch_to(stored_run).is_err() {
             return false;
         }
         if let Some(data) = &mut self.data {
             data.discard_backlog();
         }
-        // A page may have shown the answer to its request, which the journal need not reach.
+
+        // Tabs run ahead of the journal, so a request that's still pending here may already have
+        // been shown to succeed. Finish it before serving anyone.
         self.playground.finish_run();
-        self.durability.next_run_in = Some(NEXT_RUN_DELAY);
+
+        // Starting a new run takes a large record, which would block small writes all over again.
+        self.durability.next_run_delay = Some(NEXT_RUN_DELAY);
         true
     }
 
-    /// Begins a postponed run between two batches, so that no request fails if it still doesn't fit.
-    pub(super) fn retry_next_run(&mut self, real: RealTime) {
-        let Some(delay) = &mut self.durability.next_run_in else { return };
-        *delay = delay.saturating_sub(real);
+    /// A rollback postpones the start of the next run, because its first record may not fit on the
+    /// disk. This counts down the delay and then tries again.
+    pub(super) fn retry_postponed_run(&mut self, elapsed: RealTime) {
+        let Some(delay) = &mut self.durability.next_run_delay else { return };
+        *delay = delay.saturating_sub(elapsed);
         if !delay.is_zero() {
             return;
         }
+
+        // Get all current requests onto the disk first, so that they can't fail with the new run.
         self.finish_batch();
-        if !self.is_synced() {
+        if !self.is_disk_healthy() {
             return;
         }
-        self.durability.next_run_in = None;
-        self.make_room();
-        self.durability.note_write();
+
+        self.durability.next_run_delay = None;
+        self.resume_and_trim_history();
+        self.durability.require_sync();
         self.commit();
-        if !self.is_synced() && self.roll_back() {
-            // This clears the failure, or else the data folder keeps it.
+
+        // If it still doesn't fit, go back to the old run, which also restarts the delay.
+        if !self.is_disk_healthy() && self.try_roll_back() {
+            // With the backlog gone, this should clear the error. If not, the folder remembers it.
             let _ = self.sync();
         }
     }
 
-    /// The answer to a request while the folder can't be written. A write tries again first.
-    pub(super) fn answer_without_disk(&mut self, request: &LiveRequest) -> Option<CurlAnswer> {
-        let why = self.data.as_ref()?.failure()?;
+    /// Responds to a request without involving the cluster if the last sync failed. Returns `None`
+    /// if the disk is healthy or has just recovered, so the request can proceed as usual.
+    pub(super) fn answer_if_disk_failing(&mut self, request: &LiveRequest) -> Option<CurlAnswer> {
+        let sync_error = self.data.as_ref()?.sync_error()?;
+
         if matches!(Route::try_from(request), Ok(Route::Health)) {
-            return Some(CurlAnswer::unavailable(why.to_string()));
+            return Some(CurlAnswer::unavailable(sync_error.to_string()));
         }
-        self.read_from_disk(request)
-            .or_else(|| Some(CurlAnswer::unavailable(self.sync().err()?.to_string())))
+        if let Some(answer) = self.read_from_disk(request) {
+            return Some(answer);
+        }
+
+        // Anything else needs a working disk. Rejecting a write before it reaches the cluster lets
+        // the client be sure that it didn't happen.
+        match self.sync() {
+            Ok(()) => None,
+            Err(error) => Some(CurlAnswer::unavailable(error.to_string())),
+        }
     }
 
-    /// Answers a read from the run that is on disk; `None` for other requests.
+    /// Serves a read from the data that's on disk, ignoring any unsynced writes. Returns `None` if
+    /// the request isn't a read or that data can't be used.
     fn read_from_disk(&mut self, request: &LiveRequest) -> Option<CurlAnswer> {
         match Route::try_from(request) {
             Ok(Route::List(listing)) => Some(self.cluster_on_disk()?.list(&listing)),
@@ -209,22 +313,30 @@ impl StoreRun {
                 Some(CurlAnswer::from_answer(&Answer::Value(value)))
             }
             Ok(_) => None,
-            Err(answer) => Some(answer),
+            // An invalid request gets the same response regardless of the disk.
+            Err(rejection) => Some(rejection),
         }
     }
 
-    /// `None` if its nodes run a program, which has to be asked, or if it may be out of date.
+    /// Replays the run that's on disk so that reads can be served from it, and caches the result
+    /// until the next successful sync. Returns `None` if reads can't be served that way.
     fn cluster_on_disk(&mut self) -> Option<&Playground> {
-        if self.data.as_ref()?.is_displaced() {
+        // If another server has taken over the folder, our copy of the run may be out of date.
+        let data = self.data.as_ref()?;
+        if data.is_taken_over() {
             return None;
         }
-        if self.durability.on_disk.is_none() {
-            let playground = match self.data.as_ref()?.run() {
+
+        if self.durability.cluster_on_disk.is_none() {
+            let playground = match data.run() {
                 Some(run) => replay(run.clone()).ok()?,
                 None => new_cluster(None),
             };
-            self.durability.on_disk = Some(Box::new(playground));
+            self.durability.cluster_on_disk = Some(Box::new(playground));
         }
-        self.durability.on_disk.as_deref().filter(|playground| !playground.has_programs())
+
+        // We can't look up keys in a user's program directly. It has to be sent a request.
+        let playground = self.durability.cluster_on_disk.as_deref()?;
+        if playground.has_programs() { None } else { Some(playground) }
     }
 }

@@ -38,20 +38,28 @@ const NO_PREVIOUS: &str = "nothing was changed because the previous cluster is n
 
 pub(super) struct StoreRun {
     playground: Playground,
-    /// The run of the data folder and the reason why it can't be replayed. While this is set, the
-    /// store serves nothing.
-    parked: Option<(SavedRun, ReplayError)>,
-    /// The cluster that *Start over* has replaced, until *Undo* brings it back.
+    /// Set if the data folder's run can't be replayed. All requests are rejected until the user
+    /// starts over, and `playground` is only a placeholder.
+    unplayable: Option<UnplayableRun>,
+    /// The cluster that *Start over* replaced, which *Undo* can bring back.
     previous: Option<SavedRun>,
-    /// For how long the cluster still plays in real time. Otherwise only pages set its pace.
+    /// How much longer the cluster keeps running in real time after the last request. When this
+    /// reaches zero, it only advances to keep up with an open tab or a class.
     awake_for: RealTime,
     requests: Requests,
     data: Option<DataFolder>,
     durability: Durability,
+    /// Produces the updates for open tabs, and tracks how far ahead of the server they may be.
     feed: Feed,
     pages: Pages,
     classroom: Option<Classroom>,
     presenter: Option<Presenter>,
+}
+
+/// A stored run that this server can't replay, for example because a Go module is missing.
+struct UnplayableRun {
+    run: SavedRun,
+    error: ReplayError,
 }
 
 impl LiveRun for StoreRun {
@@ -60,22 +68,29 @@ impl LiveRun for StoreRun {
     }
 
     fn ask(&mut self, request: LiveRequest, requester: Requester) {
-        self.admit(request, requester);
+        self.start_request(request, requester);
     }
 
+    /// Sends a student's request to the cluster that the class is watching. That's the store unless
+    /// the teacher's tab is showing another run, such as a lesson.
     fn ask_for_participant(&mut self, request: LiveRequest, requester: Requester) {
-        match &mut self.presenter {
-            Some(presenter) if self.pages.is_aside(presenter.page) => {
-                presenter.forward(&request, requester);
-            }
-            _ => self.admit(request, requester),
+        if let Some(presenter) = &mut self.presenter
+            && self.pages.shows_other_run(presenter.page)
+        {
+            presenter.forward(&request, requester);
+        } else {
+            self.start_request(request, requester);
         }
     }
 
+    /// Takes a copy of the store that can be streamed to a client without blocking others. Returns
+    /// `None` if that isn't possible, and the caller then sends an ordinary request instead.
     fn dump(&mut self) -> Option<Dump> {
-        if self.parked.is_some() || self.playground.has_programs() {
+        if self.unplayable.is_some() || self.playground.has_programs() {
             return None;
         }
+
+        // Catch up with the open tabs, so that the dump includes any write they've already shown.
         self.feed.overtake_pages(&mut self.playground);
         self.durable_store().map(Dump::new)
     }
@@ -89,6 +104,8 @@ impl LiveRun for StoreRun {
         self.choose_presenter();
     }
 
+    /// Runs the batch's requests to completion, syncs them, and responds. Tabs are updated last, so
+    /// that they never see a write that a crash could still undo.
     fn finish_batch(&mut self) {
         self.finish_requests();
         self.commit();
@@ -99,44 +116,41 @@ impl LiveRun for StoreRun {
         self.sync_before_exit();
     }
 
-    fn tick(&mut self, real: RealTime) {
-        self.retry_next_run(real);
-        let has_people = self.classroom.as_ref().is_some_and(|it| it.class().has_people());
-        if !self.awake_for.is_zero() || has_people && self.presenter.is_none() {
-            self.awake_for = self.awake_for.saturating_sub(real);
-            self.make_room();
-            // At the limits of a program's run time stops, and requests get that reason.
-            let _ = self.playground.apply(Input::Advance(real));
+    fn tick(&mut self, elapsed: RealTime) {
+        self.retry_postponed_run(elapsed);
+
+        if self.runs_in_real_time() {
+            self.awake_for = self.awake_for.saturating_sub(elapsed);
+            self.resume_and_trim_history();
+            // This fails once a cluster that runs a program reaches its limits. Time then stops,
+            // and clients get the reason in their responses.
+            let _ = self.playground.apply(Input::Advance(elapsed));
         }
-        let hub = if self.is_synced() { Leader::Hub(&self.playground) } else { Leader::Nobody };
-        if let Some(classroom) = &mut self.classroom {
-            let page = self.presenter.as_ref().map(|presenter| Leader::Page(&presenter.to));
-            classroom.update(page.unwrap_or(hub), self.data.as_mut());
-        }
+
+        self.update_classroom();
     }
 }
 
 impl StoreRun {
+    /// Continues the run in the data folder, or starts a new cluster if there isn't one.
     pub(super) fn new(classroom: Option<Classroom>, data: Option<DataFolder>) -> Self {
-        let stored = data.as_ref().and_then(DataFolder::run).cloned();
-        let (mut playground, parked) = match stored.map(|run| (replay(run.clone()), run)) {
-            Some((Ok(playground), _)) => (Some(playground), None),
-            Some((Err(why), run)) => (None, Some((run, why))),
-            None => (None, None),
-        };
-        if let Some(playground) = &mut playground {
-            // A page may have shown the answer to its request, which the journal need not reach.
-            playground.finish_run();
-            if let Some(advice) = repair_advice(playground) {
-                log!("Faults or experiments from the last session are still active. {advice}");
+        let mut restored = None;
+        let mut unplayable = None;
+        if let Some(run) = data.as_ref().and_then(DataFolder::run) {
+            match restore_at_startup(run.clone()) {
+                Ok(playground) => restored = Some(playground),
+                Err(error) => unplayable = Some(UnplayableRun { run: run.clone(), error }),
             }
         }
+
+        // The server has the real cluster, so students don't have to wait for a tab to bring one.
         if let Some(classroom) = &classroom {
             classroom.confirm_run();
         }
+
         Self {
-            parked,
-            playground: playground.unwrap_or_else(|| new_cluster(None)),
+            playground: restored.unwrap_or_else(|| new_cluster(None)),
+            unplayable,
             previous: None,
             awake_for: RealTime::ZERO,
             requests: Requests::default(),
@@ -149,23 +163,62 @@ impl StoreRun {
         }
     }
 
+    /// A copy of the store's run, even if this server can't replay it.
     fn saved_run(&self) -> SavedRun {
-        self.parked.as_ref().map_or_else(|| self.playground.saved_run(), |(run, _)| run.clone())
-    }
-
-    /// Drops the history if the run has grown.
-    fn make_room(&mut self) {
-        play_on(&mut self.playground);
-        if self.should_end_run() {
-            self.feed.finish_run(&mut self.playground);
-            // With all its writes in the journal, the next base can be damaged without a loss.
-            self.note_progress(self.parked.is_none());
-            self.playground.begin_next_run();
+        match &self.unplayable {
+            Some(unplayable) => unplayable.run.clone(),
+            None => self.playground.saved_run(),
         }
     }
 
+    /// Whether the server should advance the cluster on its own. It does so briefly after each
+    /// request, and while students are watching without a teacher's tab to set the pace.
+    fn runs_in_real_time(&self) -> bool {
+        let has_students =
+            self.classroom.as_ref().is_some_and(|classroom| classroom.class().has_people());
+        !self.awake_for.is_zero() || (has_students && self.presenter.is_none())
+    }
+
+    /// Brings the class up to date. It follows the teacher's tab if one is visible, and the
+    /// server's own cluster otherwise.
+    fn update_classroom(&mut self) {
+        let leader = match &self.presenter {
+            Some(presenter) => Leader::Page(&presenter.sender),
+            None if self.is_disk_healthy() => Leader::Hub(&self.playground),
+            // The cluster may contain writes that aren't on disk, which students must not see.
+            None => Leader::Nobody,
+        };
+
+        if let Some(classroom) = &mut self.classroom {
+            classroom.update(leader, self.data.as_mut());
+        }
+    }
+
+    /// Gets the cluster ready to advance. Resumes it if it's paused and, if its history has grown
+    /// too long, starts a new run from a checkpoint.
+    fn resume_and_trim_history(&mut self) {
+        play_on(&mut self.playground);
+        if !self.should_end_run() {
+            return;
+        }
+
+        self.feed.finish_run(&mut self.playground);
+
+        // Queue the old run's last writes even though the checkpoint includes them, so that they
+        // can still be salvaged if the checkpoint's record is damaged.
+        if self.unplayable.is_none() {
+            self.queue_if_keys_changed();
+        } else {
+            // The playground is only a placeholder, which must not overwrite the stored run.
+            self.queue_if_written();
+        }
+
+        self.playground.begin_next_run();
+    }
+
+    /// Whether it's time to drop the run's history and continue from a checkpoint.
     fn should_end_run(&self) -> bool {
-        if self.durability.postpones_next_run() {
+        if self.durability.is_next_run_postponed() {
             return false;
         }
 
@@ -177,11 +230,14 @@ impl StoreRun {
         Feed::is_run_complete(&self.playground)
     }
 
-    /// Serves another run. If it can't be opened, nothing changes.
+    /// Starts serving `run` instead of the current cluster. If it can't be opened, nothing changes.
     fn switch_to(&mut self, run: SavedRun) -> Result<(), Problem> {
         let mut playground = Playground::new(NODES, SEED);
         open(&mut playground, run)?;
         self.playground = playground;
+
+        // The journal, the tabs, and the class normally get incremental updates, but now they all
+        // need the whole run.
         self.durability = Durability::new();
         self.feed.forget_cluster();
         if let Some(classroom) = &mut self.classroom {
@@ -190,33 +246,58 @@ impl StoreRun {
         Ok(())
     }
 
-    /// *Start over*, and its *Undo*. The replaced cluster gets a file in the data folder.
-    fn replace(&mut self, replacement: Replacement) -> Result<(), String> {
-        let next = match (replacement, self.previous.clone()) {
-            (Replacement::New { nodes, seed }, _) => Playground::new(nodes, seed).saved_run(),
-            (Replacement::Previous, Some(previous)) => previous,
-            (Replacement::Previous, None) => return Err(NO_PREVIOUS.to_string()),
+    /// Handles *Start over*, which replaces the cluster with a new one, and *Undo*, which brings
+    /// the previous one back. Either way, the replaced cluster is backed up in the data folder.
+    fn replace_cluster(&mut self, replacement: Replacement) -> Result<(), String> {
+        let new_run = match replacement {
+            Replacement::New { nodes, seed } => Playground::new(nodes, seed).saved_run(),
+            Replacement::Previous => self.previous.clone().ok_or(NO_PREVIOUS)?,
         };
-        // The file must contain each write that gets an answer.
+
+        // The backup has to include every write that a client or a tab sees succeed.
         self.finish_requests();
         self.feed.overtake_pages(&mut self.playground);
-        let replaced = self.saved_run();
-        let store = self.playground.cluster().latest_store();
-        let is_empty =
-            store.is_none_or(|(_, store)| store.bytes() == 0) && !self.playground.has_programs();
-        self.switch_to(next).map_err(|why| ReplayError::Rejected(why).to_string())?;
-        if replacement == Replacement::Previous || !can_play(&replaced.archive) {
-            self.previous = None;
-        } else if !is_empty || self.previous.is_none() {
-            // Starting over twice must not discard the keys that *Undo* has promised.
-            self.previous = Some(replaced.clone());
-        }
-        if let Some(data) = self.data.as_mut().filter(|_| !is_untouched(&replaced)) {
-            data.set_aside(replaced);
-        }
-        self.parked = None;
+        let old_run = self.saved_run();
+        let had_data = self.may_have_data();
+
+        self.switch_to(new_run).map_err(|problem| ReplayError::Rejected(problem).to_string())?;
+        self.unplayable = None;
         self.awake_for = RealTime::ZERO;
-        self.durability.note_write();
+        self.durability.require_sync();
+
+        // Decide what *Undo* restores. An empty cluster doesn't take the place of an earlier one,
+        // or starting over twice would lose the keys that the user expects to get back.
+        if replacement == Replacement::Previous || !can_play(&old_run.archive) {
+            self.previous = None;
+        } else if had_data || self.previous.is_none() {
+            self.previous = Some(old_run.clone());
+        }
+
+        if let Some(data) = &mut self.data
+            && !is_untouched(&old_run)
+        {
+            data.queue_replaced_run(old_run);
+        }
         Ok(())
     }
+
+    /// Whether the cluster has any keys. If it runs a user's program, we have to assume it does.
+    fn may_have_data(&self) -> bool {
+        let latest_store = self.playground.cluster().latest_store();
+        latest_store.is_some_and(|(_, store)| store.bytes() > 0) || self.playground.has_programs()
+    }
+}
+
+/// Rebuilds the cluster from the data folder's run, and warns if it still has active faults.
+fn restore_at_startup(run: SavedRun) -> Result<Playground, ReplayError> {
+    let mut playground = replay(run)?;
+
+    // Tabs run ahead of the journal, so a request that's still pending here may already have been
+    // shown to succeed. Finish it before serving anyone.
+    playground.finish_run();
+
+    if let Some(advice) = repair_advice(&playground) {
+        log!("Faults or experiments from the last session are still active. {advice}");
+    }
+    Ok(playground)
 }

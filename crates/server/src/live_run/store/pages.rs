@@ -1,9 +1,14 @@
-//! The pages that follow a store. `kvorum_hub_protocol::Feed` decides what they get and may do.
+//! Handles the browser tabs (*pages*) that follow the store.
+//!
+//! A tab starts by asking for the whole run, and then asks for one update at a time, so a slow tab
+//! is never sent more than it can handle. [`Feed`] decides what goes into each update and which
+//! actions a tab may perform.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use kvorum_hub_protocol::{
-    Cursor, Feed, FromFollower, FromHub, FromPage, PageMessage, Seen, ToFollower, WholeRun,
+    Cursor, Feed, FromFollower, FromHub, FromPage, PageMessage, Replacement, Seen, ToFollower,
+    WholeRun,
 };
 use kvorum_playground::Chain;
 
@@ -12,146 +17,239 @@ use crate::live_run::handle::tell;
 use crate::live_run::playing::new_cluster;
 use crate::live_run::{Outgoing, PageId, ToPage};
 
-/// The pages that have joined.
+const NOT_SYNCED: &str = "the data folder can't be written: this may or may not have happened";
+
+/// The tabs that have joined. IDs increase with each connection, so the oldest tab comes first.
 #[derive(Default)]
-pub(super) struct Pages(BTreeMap<PageId, Page>);
+pub(super) struct Pages {
+    by_id: BTreeMap<PageId, Page>,
+}
 
 struct Page {
-    to: ToPage,
-    wish: Option<Wish>,
-    /// The results of its actions, which wait for the next sync.
-    results: Vec<Result<Cursor, String>>,
-    /// The results that wait for room in its queue. The page can't go on without them.
-    unsent: VecDeque<Result<Cursor, String>>,
-    /// Whether it shows another run than the store's.
-    is_aside: bool,
+    sender: ToPage,
+    /// What the tab has asked for and hasn't been sent yet.
+    awaiting: Option<Awaiting>,
+    /// The results of the tab's actions in this batch, which can't be sent until after the sync.
+    unsynced_results: Vec<ActionResult>,
+    /// Results that are waiting for room in the tab's queue. They must not be dropped, because the
+    /// tab can't continue without them.
+    unsent_results: VecDeque<ActionResult>,
+    /// Whether the tab is showing something other than the store, such as a lesson or a copy.
+    shows_other_run: bool,
+    /// Whether the tab is in the background, in which case it can't present to a class.
     is_hidden: bool,
 }
 
+/// Where a tab's actions were inserted into the run, or why they were rejected.
+type ActionResult = Result<Cursor, String>;
+
 #[derive(Clone, Copy)]
-enum Wish {
+enum Awaiting {
     WholeRun,
+    /// The actions that follow this cursor, as soon as there are any.
     Update(Cursor),
 }
 
 impl Pages {
-    pub(super) fn remove(&mut self, page: PageId) {
-        self.0.remove(&page);
+    pub(super) fn remove(&mut self, id: PageId) {
+        self.by_id.remove(&id);
     }
 
-    pub(super) fn is_aside(&self, page: PageId) -> bool {
-        self.0.get(&page).is_some_and(|page| page.is_aside)
+    /// Whether a tab is showing something other than the store, such as a lesson or a copy.
+    pub(super) fn shows_other_run(&self, id: PageId) -> bool {
+        self.by_id.get(&id).is_some_and(|page| page.shows_other_run)
     }
 
-    /// The oldest first.
-    pub(super) fn visible(&self) -> impl Iterator<Item = (PageId, &ToPage)> {
-        self.0.iter().filter(|(_, page)| !page.is_hidden).map(|(id, page)| (*id, &page.to))
+    /// Whether a tab is still connected and isn't in the background.
+    pub(super) fn is_visible(&self, id: PageId) -> bool {
+        self.by_id.get(&id).is_some_and(|page| !page.is_hidden)
+    }
+
+    /// The visible tab that has been connected the longest, and the channel for sending to it.
+    pub(super) fn oldest_visible(&self) -> Option<(PageId, &ToPage)> {
+        let (id, page) = self.by_id.iter().find(|(_, page)| !page.is_hidden)?;
+        Some((*id, &page.sender))
+    }
+
+    /// Holds the result of a tab's action until the end of the batch, when it has been synced.
+    fn hold_result(&mut self, id: PageId, result: ActionResult) {
+        if let Some(page) = self.by_id.get_mut(&id) {
+            page.unsynced_results.push(result);
+        }
+    }
+}
+
+impl Page {
+    /// Sends the results of the tab's actions, in order, until its queue is full. Call this after
+    /// the batch's sync. If that failed, the tab is told that the outcomes are unknown.
+    fn send_results(&mut self, is_synced: bool) {
+        for mut result in self.unsynced_results.drain(..) {
+            if result.is_ok() && !is_synced {
+                result = Err(NOT_SYNCED.to_string());
+            }
+            self.unsent_results.push_back(result);
+        }
+
+        while let Some(result) = self.unsent_results.front() {
+            let message = ToFollower::Acted(result.clone());
+            if self.sender.try_send(message.into()).is_err() {
+                break;
+            }
+            self.unsent_results.pop_front();
+        }
     }
 }
 
 impl StoreRun {
-    pub(super) fn handle_page_message(&mut self, id: PageId, message: PageMessage, to: ToPage) {
-        match (message, self.pages.0.get_mut(&id)) {
+    pub(super) fn handle_page_message(&mut self, id: PageId, message: PageMessage, sender: ToPage) {
+        let joined_page = self.pages.by_id.get_mut(&id);
+        match (message, joined_page) {
+            // Only the server may run the store, so turn down any tab that offers to.
             (PageMessage::Run(FromPage::Offer { .. }) | PageMessage::TakeOver { .. }, _) => {
-                tell(&to, FromHub::Hosted);
+                tell(&sender, FromHub::Hosted);
             }
+            (PageMessage::Hello, _) => {}
+
+            // A tab has to join before it can do anything else.
             (PageMessage::Follower(FromFollower::Join { token }), None) => {
-                self.join(id, &token, to)
+                self.join(id, &token, sender);
             }
-            (PageMessage::Hello, _) | (_, None) => {}
-            (PageMessage::StepAside, Some(page)) => (page.wish, page.is_aside) = (None, true),
+            (_, None) => {}
+
+            (PageMessage::StepAside, Some(page)) => {
+                page.shows_other_run = true;
+                page.awaiting = None;
+            }
             (PageMessage::Run(FromPage::Leave), Some(page)) => page.is_hidden = true,
-            (PageMessage::Run(message), _) => self.handle_presenter_message(id, message),
-            (PageMessage::Follower(message), Some(page)) => match message {
-                FromFollower::Join { .. } => page.is_hidden = false,
-                FromFollower::Begin => (page.wish, page.is_aside) = (Some(Wish::WholeRun), false),
-                FromFollower::Next(cursor) => page.wish = Some(Wish::Update(cursor)),
-                FromFollower::Pace(seen) => {
-                    self.feed.pace(id.0, seen, &mut self.playground);
-                    self.make_room();
-                }
-                FromFollower::Act(seen, lines) => {
-                    let result = self.act(id, seen, &lines);
-                    self.pages.0.entry(id).and_modify(|page| page.results.push(result));
-                }
-                FromFollower::Replace(replacement) => {
-                    page.wish = Some(Wish::WholeRun);
-                    let checked = self.check_disk().map_err(|why| why.to_string());
-                    if let Err(why) = checked.and_then(|()| self.replace(replacement)) {
-                        self.pages.0.entry(id).and_modify(|page| page.results.push(Err(why)));
-                    }
-                }
-            },
+            (PageMessage::Run(message), Some(_)) => self.handle_presenter_message(id, message),
+            (PageMessage::Follower(message), Some(_)) => self.handle_follower_message(id, message),
         }
+
+        // The tab may have joined, or moved to or from the background.
         self.choose_presenter();
     }
 
-    fn join(&mut self, id: PageId, token: &str, to: ToPage) {
-        if self.classroom.as_ref().is_some_and(|classroom| !classroom.is_token(token)) {
-            return tell(&to, ToFollower::NotHost);
+    /// Handles a message with which a tab follows or controls the store. Any reply is sent at the
+    /// end of the batch, after the sync.
+    fn handle_follower_message(&mut self, id: PageId, message: FromFollower) {
+        let Some(page) = self.pages.by_id.get_mut(&id) else { return };
+        match message {
+            // A tab joins again when it comes back from the background.
+            FromFollower::Join { .. } => page.is_hidden = false,
+            FromFollower::Begin => {
+                page.shows_other_run = false;
+                page.awaiting = Some(Awaiting::WholeRun);
+            }
+            FromFollower::Next(cursor) => page.awaiting = Some(Awaiting::Update(cursor)),
+            FromFollower::Pace(seen) => {
+                // Advance the cluster to the moment that the tab is showing.
+                self.feed.pace(id.0, seen, &mut self.playground);
+                self.resume_and_trim_history();
+            }
+            FromFollower::Act(seen, lines) => {
+                let result = self.perform_page_actions(id, seen, &lines);
+                self.pages.hold_result(id, result);
+            }
+            FromFollower::Replace(replacement) => {
+                page.awaiting = Some(Awaiting::WholeRun);
+                if let Err(reason) = self.replace_if_writable(replacement) {
+                    self.pages.hold_result(id, Err(reason));
+                }
+            }
         }
+    }
+
+    /// Lets a tab follow the store. During a class, only the teacher's token is accepted.
+    fn join(&mut self, id: PageId, token: &str, sender: ToPage) {
+        if let Some(classroom) = &self.classroom
+            && !classroom.is_token(token)
+        {
+            tell(&sender, ToFollower::NotHost);
+            return;
+        }
+
         let page = Page {
-            to,
-            wish: None,
-            results: Vec::new(),
-            unsent: VecDeque::new(),
-            is_aside: false,
+            sender,
+            awaiting: None,
+            unsynced_results: Vec::new(),
+            unsent_results: VecDeque::new(),
+            shows_other_run: false,
             is_hidden: false,
         };
-        self.pages.0.insert(id, page);
+        self.pages.by_id.insert(id, page);
     }
 
-    fn act(&mut self, page: PageId, seen: Seen, lines: &[String]) -> Result<Cursor, String> {
-        if let Some((_, why)) = &self.parked {
-            return Err(why.to_string());
+    /// Performs a user's actions, given as lines of script, as close as possible to the moment that
+    /// their tab was showing (`seen`).
+    fn perform_page_actions(&mut self, id: PageId, seen: Seen, lines: &[String]) -> ActionResult {
+        if let Some(unplayable) = &self.unplayable {
+            return Err(unplayable.error.to_string());
         }
-        self.check_disk().map_err(|why| why.to_string())?;
-        self.make_room();
-        let place = self.feed.act(page.0, seen, lines, &mut self.playground)?;
-        self.durability.note_write();
-        Ok(place)
+
+        // Don't change the cluster if the change can't be saved.
+        self.retry_failed_sync().map_err(|error| error.to_string())?;
+
+        self.resume_and_trim_history();
+        let cursor = self.feed.act(id.0, seen, lines, &mut self.playground)?;
+        self.durability.require_sync();
+        Ok(cursor)
     }
 
-    /// While the disk fails, a page gets only what is on it, like any other reader.
+    /// Replaces the cluster unless the disk is failing, in which case we could neither back up the
+    /// old cluster nor save the new one.
+    fn replace_if_writable(&mut self, replacement: Replacement) -> Result<(), String> {
+        self.retry_failed_sync().map_err(|error| error.to_string())?;
+        self.replace_cluster(replacement)
+    }
+
+    /// The run to send to a tab that's starting to follow the store.
     fn whole_run(&self) -> WholeRun {
-        match self.data.as_ref().filter(|_| !self.is_synced()) {
-            Some(data) => {
-                Feed::detached(data.run().cloned().unwrap_or_else(|| new_cluster(None).saved_run()))
-            }
-            None => self.feed.whole(self.saved_run(), self.previous.is_some()),
+        // While the disk is failing, a tab only gets what's already on it, like any other reader.
+        if let Some(data) = &self.data
+            && !self.is_disk_healthy()
+        {
+            let stored_run = data.run().cloned().unwrap_or_else(|| new_cluster(None).saved_run());
+            return Feed::detached(stored_run);
         }
+
+        let can_undo = self.previous.is_some();
+        self.feed.whole(self.saved_run(), can_undo)
     }
 
-    /// Sends each page what it waits for. While the disk fails, there are no updates.
+    /// Sends each tab the results of its actions, followed by the run or update that it has asked
+    /// for. Whatever doesn't fit in a tab's queue is retried after the next batch.
     pub(super) fn update_pages(&mut self) {
-        let is_synced = self.is_synced();
+        let is_synced = self.is_disk_healthy();
+
+        // Move the tabs out of `self`, so that we can borrow it while modifying them.
         let mut pages = std::mem::take(&mut self.pages);
-        for page in pages.0.values_mut() {
-            for result in page.results.drain(..) {
-                let unsynced =
-                    "the data folder can't be written: this may or may not have happened";
-                let result = result.and_then(|it| is_synced.then_some(it).ok_or(unsynced.into()));
-                page.unsent.push_back(result);
-            }
-            while let Some(result) = page.unsent.front()
-                && page.to.try_send(ToFollower::Acted(result.clone()).into()).is_ok()
-            {
-                page.unsent.pop_front();
-            }
-            if !page.unsent.is_empty() {
+        for page in pages.by_id.values_mut() {
+            // An update must not overtake the results of the actions that it contains.
+            page.send_results(is_synced);
+            if !page.unsent_results.is_empty() {
                 continue;
             }
-            let message = match page.wish {
-                Some(Wish::WholeRun) => Some(Outgoing::WholeRun(Box::new(self.whole_run()))),
-                Some(Wish::Update(cursor)) if is_synced && self.parked.is_none() => {
-                    self.feed.update(cursor, &self.playground).map(Outgoing::from)
-                }
-                Some(Wish::Update(_)) | None => None,
-            };
-            if message.is_some_and(|message| page.to.try_send(message).is_ok()) {
-                page.wish = None;
+
+            let Some(awaiting) = page.awaiting else { continue };
+            let Some(message) = self.awaited_message(awaiting) else { continue };
+            if page.sender.try_send(message).is_ok() {
+                page.awaiting = None;
             }
         }
         self.pages = pages;
+    }
+
+    /// Builds the message that a tab is waiting for, or returns `None` if it has to keep waiting.
+    fn awaited_message(&self, awaiting: Awaiting) -> Option<Outgoing> {
+        match awaiting {
+            Awaiting::WholeRun => Some(Outgoing::WholeRun(Box::new(self.whole_run()))),
+            Awaiting::Update(cursor) => {
+                // An update could reveal unsynced writes or come from a placeholder cluster.
+                if !self.is_disk_healthy() || self.unplayable.is_some() {
+                    return None;
+                }
+                self.feed.update(cursor, &self.playground).map(Outgoing::from)
+            }
+        }
     }
 }

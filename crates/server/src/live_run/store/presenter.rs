@@ -1,5 +1,7 @@
-//! The page that a store's class follows. While it shows a lesson or a copy, the participants'
-//! requests go to that run, and other clients keep the store.
+//! Handles the *presenter*, the teacher's tab that the students follow during a class.
+//!
+//! While that tab is showing a lesson or a copy of the store, the students' requests are forwarded
+//! to it. Other clients keep using the store.
 
 use std::collections::BTreeMap;
 
@@ -10,27 +12,37 @@ use super::StoreRun;
 use crate::live_run::handle::tell;
 use crate::live_run::{PageId, Requester, ToPage, refuse, reply};
 
-const LEFT: &str = "the host has left the cluster that this request was meant for";
+const HOST_LEFT: &str = "the host has left the cluster that this request was meant for";
 
 pub(super) struct Presenter {
     pub(super) page: PageId,
-    pub(super) to: ToPage,
-    /// The requests that the page has, by ticket.
+    pub(super) sender: ToPage,
+    /// The students who are waiting for the tab to respond, by the ticket number of their request.
     forwarded: BTreeMap<u64, Requester>,
     last_ticket: u64,
 }
 
 impl Presenter {
+    fn new(page: PageId, sender: ToPage) -> Self {
+        Self { page, sender, forwarded: BTreeMap::new(), last_ticket: 0 }
+    }
+
+    /// Sends a student's request to the teacher's tab, which will respond with the same ticket.
     pub(super) fn forward(&mut self, request: &LiveRequest, requester: Requester) {
+        // Forget requests that have timed out, since the tab may never respond to them.
         self.forwarded.retain(|_, requester| !requester.is_closed());
+
         self.last_ticket += 1;
-        match self.to.try_send(request.to_host(self.last_ticket).into()) {
-            Ok(()) => drop(self.forwarded.insert(self.last_ticket, requester)),
-            Err(_) => refuse(requester, "the host's tab can't keep up with the requests"),
+        let ticket = self.last_ticket;
+        if self.sender.try_send(request.to_host(ticket).into()).is_ok() {
+            self.forwarded.insert(ticket, requester);
+        } else {
+            refuse(requester, "the host's tab can't keep up with the requests");
         }
     }
 
-    fn answer(&mut self, ticket: u64, answer: CurlAnswer) {
+    /// Passes the tab's response on to the student who sent the request, if they're still waiting.
+    fn relay_answer(&mut self, ticket: u64, answer: CurlAnswer) {
         if let Some(requester) = self.forwarded.remove(&ticket) {
             reply(requester, answer);
         }
@@ -38,37 +50,48 @@ impl Presenter {
 }
 
 impl StoreRun {
-    /// Replaces a presenter that is hidden or gone by the oldest visible page.
+    /// Makes sure that the class follows a visible tab, if there is one. The current presenter
+    /// keeps its role until it's hidden or closed, and then the oldest visible tab takes over.
     pub(super) fn choose_presenter(&mut self) {
         let Some(classroom) = &mut self.classroom else { return };
-        let has_left = |it: &mut Presenter| self.pages.visible().all(|(page, _)| page != it.page);
-        if let Some(presenter) = self.presenter.take_if(has_left) {
-            presenter.forwarded.into_values().for_each(|requester| refuse(requester, LEFT));
+
+        let departed = self.presenter.take_if(|presenter| !self.pages.is_visible(presenter.page));
+        if let Some(departed) = departed {
+            for requester in departed.forwarded.into_values() {
+                refuse(requester, HOST_LEFT);
+            }
             classroom.lose_page();
         }
+
         if self.presenter.is_none()
-            && let Some((page, to)) = self.pages.visible().next()
+            && let Some((page, sender)) = self.pages.oldest_visible()
         {
-            tell(to, FromHub::Host(None));
+            // `None` tells the tab to present the run that it's already showing.
+            tell(sender, FromHub::Host(None));
             classroom.change().set_host(true);
-            let (to, forwarded) = (to.clone(), BTreeMap::new());
-            self.presenter = Some(Presenter { page, to, forwarded, last_ticket: 0 });
+            self.presenter = Some(Presenter::new(page, sender.clone()));
         }
     }
 
+    /// Handles a message about the class. It's ignored unless it comes from the presenter's tab.
     pub(super) fn handle_presenter_message(&mut self, page: PageId, message: FromPage) {
-        let presenter = self.presenter.as_mut().filter(|presenter| presenter.page == page);
-        let (Some(presenter), Some(classroom)) = (presenter, &mut self.classroom) else { return };
+        let Some(classroom) = &mut self.classroom else { return };
+        let Some(presenter) = &mut self.presenter else { return };
+        if presenter.page != page {
+            return;
+        }
+
         match message {
-            FromPage::Shows(news) => classroom.present(news),
-            FromPage::Look(look) => classroom.present_look(look),
+            FromPage::Shows(run_update) => classroom.present(run_update),
+            FromPage::Look(view_settings) => classroom.present_look(view_settings),
             FromPage::Class(command) => classroom.change().apply_command(command),
             FromPage::Answer { ticket, status, body } => {
-                presenter.answer(ticket, CurlAnswer { status, body });
+                presenter.relay_answer(ticket, CurlAnswer { status, body });
             }
             FromPage::Declined { ticket } => {
-                presenter.answer(ticket, CurlAnswer::unavailable(LEFT.to_string()));
+                presenter.relay_answer(ticket, CurlAnswer::unavailable(HOST_LEFT.to_string()));
             }
+            // The caller handles `Offer` and `Leave`, and `KeptAs` only matters in demo mode.
             FromPage::Offer { .. } | FromPage::KeptAs(_) | FromPage::Leave => {}
         }
     }

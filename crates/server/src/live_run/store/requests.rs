@@ -1,7 +1,7 @@
 //! Submits client requests to the simulated cluster and collects the responses.
 //!
-//! `admit` starts a request, and `finish_requests` runs the simulation until every pending request
-//! has finished. Responses that depend on stored data are then queued until the next sync.
+//! `start_request` submits a request, and `finish_requests` runs the simulation until every pending
+//! request has finished. Responses that depend on stored data are then held until the next sync.
 
 use std::collections::BTreeMap;
 
@@ -17,18 +17,29 @@ use super::StoreRun;
 use crate::live_run::playing::AWAKE_AFTER_REQUEST;
 use crate::live_run::{Requester, needs_store, refuse, reply};
 
-/// A new cluster waits at its beginning, so that a page shows the first election. A client finds it
-/// at this time, when that election is over.
+/// A new cluster stays at time zero so that a tab can show its first election. If a client arrives
+/// first, the cluster skips ahead to this time, when that election is over.
 const FIRST_ELECTION_END: Time = Time::from_micros(400_000);
+
+const OK: u16 = 200;
+const SERVICE_UNAVAILABLE: u16 = 503;
 
 #[derive(Default)]
 pub(super) struct Requests {
-    /// The requests that are under way in the cluster, by ticket.
+    /// The requests that the cluster is still working on, by ticket number.
     pending: BTreeMap<u64, (LiveRequest, Requester)>,
     last_ticket: u64,
+    /// Translates between HTTP requests and the operations of simulated clients.
     gateway: Gateway,
-    /// The answers that wait for the next sync.
-    pub(super) answers: Vec<(LiveRequest, Requester, CurlAnswer)>,
+    pub(super) held_answers: Vec<HeldAnswer>,
+}
+
+/// A response that can't be sent until the data it depends on has been synced.
+pub(super) struct HeldAnswer {
+    /// Kept so that a read can be served from disk if the sync fails.
+    pub(super) request: LiveRequest,
+    pub(super) requester: Requester,
+    pub(super) answer: CurlAnswer,
 }
 
 impl Requests {
@@ -38,17 +49,22 @@ impl Requests {
 }
 
 impl StoreRun {
-    pub(super) fn admit(&mut self, request: LiveRequest, requester: Requester) {
-        if let Some((_, why)) = &self.parked {
-            return refuse(requester, why.to_string());
+    /// Submits a client's request to the cluster, or responds right away if the cluster can't take
+    /// it. A submitted request normally gets its response at the end of the batch.
+    pub(super) fn start_request(&mut self, request: LiveRequest, requester: Requester) {
+        if let Some(unplayable) = &self.unplayable {
+            return refuse(requester, unplayable.error.to_string());
         }
-        let has_rolled_back = self.roll_back_for(&request);
+
+        // Roll back before checking the disk, because that may be what makes it writable again.
+        let has_rolled_back = self.roll_back_to_unblock(&request);
         if needs_store(&request)
-            && let Some(answer) = self.answer_without_disk(&request)
+            && let Some(answer) = self.answer_if_disk_failing(&request)
         {
             return reply(requester, answer);
         }
-        // No request would ever end.
+
+        // While the user is stepping through events by hand, these requests would never finish.
         if self.playground.is_by_hand()
             && matches!(Route::try_from(&request), Ok(Route::Request(..) | Route::AddNode))
         {
@@ -57,68 +73,107 @@ impl StoreRun {
                 "all timers and messages are being held; send POST /repair to release them",
             );
         }
-        self.awake_for = AWAKE_AFTER_REQUEST;
-        self.feed.overtake_pages(&mut self.playground);
-        pass_first_election(&mut self.playground);
-        self.make_room();
-        self.requests.last_ticket += 1;
-        let ticket = self.requests.last_ticket;
-        match self.requests.gateway.ask(ticket, &request, &mut self.playground) {
-            Some(answer) => self.finish(request, requester, answer),
-            None => drop(self.requests.pending.insert(ticket, (request, requester))),
-        }
+
+        self.submit_to_cluster(request, requester);
+
+        // Space is tight after a rollback, so sync this write on its own. It might not fit together
+        // with the rest of the batch.
         if has_rolled_back {
-            // Together with the rest of its batch, this write might not fit either.
             self.finish_requests();
             self.commit();
         }
     }
 
-    /// Plays until all requests have ended.
+    /// Wakes the cluster up and hands it a request. Requests that need the simulation to run stay
+    /// pending until [`Self::finish_requests`] is called.
+    fn submit_to_cluster(&mut self, request: LiveRequest, requester: Requester) {
+        self.awake_for = AWAKE_AFTER_REQUEST;
+
+        // Catch up with the open tabs, so that the request doesn't change what they've shown.
+        self.feed.overtake_pages(&mut self.playground);
+        skip_first_election(&mut self.playground);
+        self.resume_and_trim_history();
+
+        self.requests.last_ticket += 1;
+        let ticket = self.requests.last_ticket;
+        if let Some(answer) = self.requests.gateway.ask(ticket, &request, &mut self.playground) {
+            self.send_or_hold_answer(request, requester, answer);
+        } else {
+            self.requests.pending.insert(ticket, (request, requester));
+        }
+    }
+
+    /// Runs the simulation at full speed until every pending request has finished or timed out.
     pub(super) fn finish_requests(&mut self) {
-        // Only a script can fail, and the hub runs none.
+        // This can only fail while a script is running, and the server never runs one.
         let _ = self.playground.finish_outside_requests();
+
         for (ticket, answer) in self.requests.gateway.take_answers(&mut self.playground) {
             if let Some((request, requester)) = self.requests.pending.remove(&ticket) {
-                self.finish(request, requester, answer);
+                self.send_or_hold_answer(request, requester, answer);
             }
         }
     }
 
-    fn finish(&mut self, request: LiveRequest, requester: Requester, mut answer: CurlAnswer) {
+    /// Handles the cluster's response to a request. If it depends on the stored data, it's held
+    /// until the next sync, so that the client never sees anything that a crash could undo.
+    fn send_or_hold_answer(
+        &mut self,
+        request: LiveRequest,
+        requester: Requester,
+        mut answer: CurlAnswer,
+    ) {
         let path = if let LiveRequest::Store(request) = &request { &request.path } else { "" };
-        // A write that has timed out may still take effect, and pages will show it.
-        if matches!(answer.status, 200 | 503) && (path == "repair" || request.write().is_some()) {
-            self.durability.note_write();
+
+        // A write that timed out has to be synced too, because it may still take effect, and tabs
+        // will show it.
+        let changes_cluster = path == "repair" || request.write().is_some();
+        if changes_cluster && matches!(answer.status, OK | SERVICE_UNAVAILABLE) {
+            self.durability.require_sync();
         }
-        if path == "health" || answer.status == 503 {
-            answer = with_advice(answer, &self.playground);
+
+        if path == "health" || answer.status == SERVICE_UNAVAILABLE {
+            answer = with_repair_advice(answer, &self.playground);
         }
+
         if needs_store(&request) {
-            self.requests.answers.push((request, requester, answer));
+            self.requests.held_answers.push(HeldAnswer { request, requester, answer });
         } else {
             reply(requester, answer);
         }
     }
 }
 
-fn pass_first_election(playground: &mut Playground) {
-    if playground.base().is_none() && playground.now() < FIRST_ELECTION_END {
+/// Fast-forwards a brand-new cluster past its first election, so that a client finds a leader.
+fn skip_first_election(playground: &mut Playground) {
+    let is_first_run = playground.base().is_none();
+    if is_first_run && playground.now() < FIRST_ELECTION_END {
+        // Go by the clock alone, however many events it takes.
         let instant = Instant { events: u64::MAX, at: FIRST_ELECTION_END };
-        playground.skip_to(RunPosition { instant, ..playground.spot().position }, u32::MAX);
+        let max_events = u32::MAX;
+        playground.skip_to(RunPosition { instant, ..playground.spot().position }, max_events);
     }
 }
 
-/// Names `/repair` if the store can't serve, or an experiment endangers its keys.
-fn with_advice(answer: CurlAnswer, playground: &Playground) -> CurlAnswer {
+/// Adds a hint about `POST /repair` to an error response or a health check if the cluster has
+/// faults or experiments that a repair would undo.
+fn with_repair_advice(answer: CurlAnswer, playground: &Playground) -> CurlAnswer {
     let Some(advice) = repair_advice(playground) else { return answer };
-    if answer.status != 200 {
-        CurlAnswer { body: format!("{}. {advice}", answer.body.trim_end_matches('.')), ..answer }
-    } else if playground.cluster().hold() != Hold::Off {
-        CurlAnswer::unavailable(format!("The cluster's timers are held. {advice}"))
-    } else if has_experiment(playground) {
-        CurlAnswer { body: json!({ "status": "healthy", "warning": advice }).to_string(), ..answer }
-    } else {
-        answer
+
+    if answer.status != OK {
+        let error = answer.body.trim_end_matches('.');
+        return CurlAnswer { body: format!("{error}. {advice}"), ..answer };
     }
+
+    // The health check passed, but a cluster can't keep working if its timers never fire.
+    if playground.cluster().hold() != Hold::Off {
+        return CurlAnswer::unavailable(format!("The cluster's timers are held. {advice}"));
+    }
+
+    // An experiment doesn't stop the store from serving requests, but it can change or lose keys.
+    if has_experiment(playground) {
+        let body = json!({ "status": "healthy", "warning": advice }).to_string();
+        return CurlAnswer { body, ..answer };
+    }
+    answer
 }

@@ -1,7 +1,7 @@
-//! Continues the run of a data folder after a start.
+//! Rebuilds the cluster from a stored run by replaying it.
 //!
-//! A start replays the run, and a page that was left open can have added hours of heartbeats. These
-//! are left out.
+//! If a tab was left open, the run may end with hours of nothing but heartbeats. Replaying those
+//! would slow down startup, so most of them are skipped.
 
 use std::fmt;
 
@@ -13,15 +13,18 @@ use crate::live_run::modules::can_play;
 use crate::live_run::playing::open;
 use crate::live_run::{NODES, SEED};
 
-/// How much of a run is kept after its last action. Every client has its answer or has given up
-/// long before.
-const MAX_IDLE_END: Duration = Duration::from_secs(60);
+/// How much simulated time to replay after the last action when the rest is skipped. By then, every
+/// client has long since received its response or timed out.
+const IDLE_TIME_TO_KEEP: Duration = Duration::from_secs(60);
 
-/// A shorter end is replayed, so that its digest is compared. Only runs from before history was
-/// dropped have a longer one.
+/// Up to this many events after the last action are replayed in full, so that the run's final
+/// digest can be verified. Only runs from versions that never dropped their history have more.
 const MAX_IDLE_EVENTS: u64 = 500_000;
 
-/// The reason why a stored run can't be continued.
+/// How far to advance the simulation at a time while replaying the idle time that's kept.
+const REPLAY_STEP: RealTime = RealTime::from_millis(100);
+
+/// The reason why a stored run can't be replayed.
 #[derive(Debug)]
 pub enum ReplayError {
     /// This process doesn't have the program that the nodes run.
@@ -44,44 +47,66 @@ impl fmt::Display for ReplayError {
 
 impl std::error::Error for ReplayError {}
 
-/// The cluster with which a start would continue this run.
+/// Replays a stored run and returns the cluster that a server would continue with after a restart.
 pub fn replay(mut run: SavedRun) -> Result<Playground, ReplayError> {
     if !can_play(&run.archive) {
         return Err(ReplayError::MissingProgram);
     }
-    let end = cut_idle_end(&mut run.archive);
+
+    let idle_end = trim_idle_events(&mut run.archive);
     let mut playground = Playground::new(NODES, SEED);
     open(&mut playground, run).map_err(ReplayError::Rejected)?;
-    play_to(&mut playground, end.unwrap_or_default());
+
+    // A trimmed run stops at its last action, when requests may still be pending. The simulation is
+    // deterministic, so running it further gives them the outcomes that their clients saw.
+    if let Some(end) = idle_end {
+        advance_to(&mut playground, end);
+    }
     Ok(playground)
 }
 
-/// The same events happen again, so the last requests end as they were acknowledged.
-fn play_to(playground: &mut Playground, end: Time) {
+/// Runs the simulation until its clock reaches `end` or it can't make any more progress.
+fn advance_to(playground: &mut Playground, end: Time) {
     while playground.now() < end {
         let before = playground.instant();
-        let inputs = [Input::Play, Input::Advance(RealTime::from_millis(100))];
-        let result = inputs.into_iter().try_for_each(|input| playground.apply(input));
-        // No time passes while everything is held.
-        if result.is_err() || playground.instant() == before {
+
+        // A violated safety property pauses the run, so resume it before every step.
+        for input in [Input::Play, Input::Advance(REPLAY_STEP)] {
+            if playground.apply(input).is_err() {
+                return;
+            }
+        }
+
+        // Time stands still if the user is holding back all timers and messages.
+        if playground.instant() == before {
             return;
         }
     }
 }
 
-/// Ends the shown branch at its last action, if it idles for long after that. Returns the time up
-/// to which it must be played.
-fn cut_idle_end(run: &mut Archive) -> Option<Time> {
-    let branch = run.branches.get_mut(run.current)?;
-    let last = branch.recording.actions.last().map_or(Instant::default(), |last| last.when);
-    if branch.played.events.saturating_sub(last.events) <= MAX_IDLE_EVENTS {
+/// If a run was idle for a very long time after its last action, cuts it off at that action and
+/// returns the time up to which the caller should then run it. Otherwise, returns `None`.
+fn trim_idle_events(archive: &mut Archive) -> Option<Time> {
+    let branch = archive.branches.get_mut(archive.current)?;
+    let last_action =
+        branch.recording.actions.last().map_or(Instant::default(), |action| action.when);
+
+    let idle_events = branch.played.events.saturating_sub(last_action.events);
+    if idle_events <= MAX_IDLE_EVENTS {
         return None;
     }
-    let end = Some(last.at + MAX_IDLE_END).filter(|end| *end < branch.played.at)?;
-    branch.played = last;
-    branch.shown = last;
+
+    let end = last_action.at + IDLE_TIME_TO_KEEP;
+    if end >= branch.played.at {
+        return None;
+    }
+
+    branch.played = last_action;
+    branch.shown = last_action;
+    archive.playing = true;
+
+    // These describe the original end of the run, which the replay will no longer reach.
     branch.done = None;
     branch.digest = None;
-    run.playing = true;
     Some(end)
 }

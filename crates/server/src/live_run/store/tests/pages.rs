@@ -91,7 +91,7 @@ fn a_replacement_is_stored_completely_and_one_that_fails_changes_nothing() {
     let mut broken = live_run.saved_run();
     broken.archive.branches.clear();
     live_run.previous = Some(broken);
-    assert!(live_run.replace(Replacement::Previous).is_err());
+    assert!(live_run.replace_cluster(Replacement::Previous).is_err());
     assert_eq!(ask(&mut live_run, "keys", ""), r#"{"keys":["city"]}"#);
 }
 
