@@ -1,9 +1,12 @@
-//! Access control: answers local clients, participants of a class, and pages that this hub served.
-//! Pages of other sites are refused, also when they make their own host name resolve to this
-//! machine (DNS rebinding). The clients of `--listen` show a token instead.
+//! Decides which requests the server accepts.
 //!
-//! A link from another site gets `landing.html` instead of the app. The server never sees a link's
-//! fragment, so that page decides whether the user has to confirm it.
+//! The server is meant for local clients, the participants in a class, and tabs that were loaded
+//! from it. It rejects requests from other websites, even if a site makes its own host name resolve
+//! to this machine (DNS rebinding). Clients that connect to the `--listen` address can authenticate
+//! with a token instead.
+//!
+//! A link from another site leads to `landing.html` instead of the app. The server never sees a
+//! link's fragment, so it's up to that page to decide whether the user has to confirm the link.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -16,52 +19,67 @@ use axum::response::{Html, IntoResponse, Response};
 use crate::store_api;
 use crate::token::Token;
 
-/// The original `Host` header, which Trunk's proxy replaces.
+/// Trunk's proxy replaces the `Host` header and passes the original value in this one.
 const FORWARDED_HOST: &str = "x-forwarded-host";
 
 const OTHER_SITE: &str = "other websites aren't allowed to use this server";
 
-/// The paths that other sites may link to. `/open` leads to the run from the command line.
+/// The paths that other sites may link to. `/open` leads to the run given on the command line.
 const APP_PATHS: [&str; 3] = ["/", "/index.html", "/open"];
 
 /// Where requests may come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     ThisMachine,
-    /// Also from the network, except for the terminal routes: participants have names and limits,
-    /// terminals don't.
+    /// Other machines can use everything except the HTTP API, which would let participants send
+    /// requests anonymously and get around their limits.
     Network,
 }
 
-/// Middleware that refuses foreign requests with status 403.
-pub(crate) async fn check(
+/// Middleware that responds with status 403 to other websites, and to API requests from other
+/// machines.
+pub(crate) async fn check_origin(
     State(access): State<Access>,
-    ConnectInfo(from): ConnectInfo<SocketAddr>,
+    ConnectInfo(peer): ConnectInfo<SocketAddr>,
     request: Request,
     next: Next,
 ) -> Response {
-    let is_terminal = store_api::is_for_terminals(request.uri().path());
-    let why = match refusal(access, request.headers()) {
-        None if is_terminal && !from.ip().to_canonical().is_loopback() => {
-            "the HTTP API is only available on the host's machine; use a browser to join \
-             the class"
+    if let Some(reason) = rejection_reason(access, request.headers()) {
+        // Other websites can't use the server, but they're allowed to link to the app.
+        if reason == OTHER_SITE && is_link_to_app(&request) {
+            return landing_page();
         }
-        None => return next.run(request).await,
-        Some(OTHER_SITE) if is_link_to_app(&request) => return landing_page(),
-        Some(why) => why,
-    };
-    (StatusCode::FORBIDDEN, format!("{why}\n")).into_response()
+        return forbidden(reason);
+    }
+
+    let is_local = peer.ip().to_canonical().is_loopback();
+    if !is_local && store_api::is_api_path(request.uri().path()) {
+        return forbidden(
+            "the HTTP API is only available on the host's machine; use a browser to join \
+             the class",
+        );
+    }
+
+    next.run(request).await
 }
 
-/// Whether the browser is loading the app into a whole tab. A frame has another destination.
+fn forbidden(reason: &str) -> Response {
+    (StatusCode::FORBIDDEN, format!("{reason}\n")).into_response()
+}
+
+/// Whether the browser is navigating a whole tab to the app, as opposed to loading it in a frame or
+/// fetching it from a script.
 fn is_link_to_app(request: &Request) -> bool {
-    let has = |name: &str, value: &str| request.headers().get(name).is_some_and(|it| it == value);
+    let header_is = |name: &str, expected: &str| {
+        request.headers().get(name).is_some_and(|value| value == expected)
+    };
     request.method() == Method::GET
         && APP_PATHS.contains(&request.uri().path())
-        && has("sec-fetch-mode", "navigate")
-        && has("sec-fetch-dest", "document")
+        && header_is("sec-fetch-mode", "navigate")
+        && header_is("sec-fetch-dest", "document")
 }
 
+/// Returns the page that users see when they follow a link from another website.
 fn landing_page() -> Response {
     let policy = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; \
         frame-ancestors 'none'";
@@ -74,40 +92,51 @@ fn landing_page() -> Response {
     (headers, Html(include_str!("landing.html"))).into_response()
 }
 
-/// Middleware that refuses requests without the token with status 401.
+/// Middleware that responds with status 401 unless the request has the right bearer token.
 pub(crate) async fn check_token(
     State(token): State<Token>,
     request: Request,
     next: Next,
 ) -> Response {
-    let why = match bearer(request.headers()) {
-        Some(given) if token.is(given) => return next.run(request).await,
-        Some(_) => "the token is wrong\n",
-        // Many load balancers can't send a header. They learn the status, but no reason.
-        None if request.uri().path().trim_matches('/') == "health" => {
-            let response = next.run(request).await;
-            if response.status().is_server_error() {
-                return (response.status(), "this server can't serve requests right now\n")
-                    .into_response();
-            }
-            return response;
-        }
-        None => {
-            "this store requires a token; send it in the header `Authorization: Bearer TOKEN`\n"
-        }
-    };
-    (StatusCode::UNAUTHORIZED, [(WWW_AUTHENTICATE, "Bearer")], why).into_response()
+    let is_health_check = request.uri().path().trim_matches('/') == "health";
+    match bearer_token(request.headers()) {
+        Some(given) if token.matches(given) => next.run(request).await,
+        Some(_) => unauthorized("the token is wrong\n"),
+        // Many load balancers can't add a header to their health checks.
+        None if is_health_check => hide_error_details(next.run(request).await),
+        None => unauthorized(
+            "this store requires a token; send it in the header `Authorization: Bearer TOKEN`\n",
+        ),
+    }
 }
 
-fn bearer(headers: &HeaderMap) -> Option<&str> {
+fn unauthorized(message: &'static str) -> Response {
+    (StatusCode::UNAUTHORIZED, [(WWW_AUTHENTICATE, "Bearer")], message).into_response()
+}
+
+/// Replaces the body of a server error, so that a client without the token learns only the status.
+fn hide_error_details(response: Response) -> Response {
+    if response.status().is_server_error() {
+        (response.status(), "this server can't serve requests right now\n").into_response()
+    } else {
+        response
+    }
+}
+
+fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let (scheme, token) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then_some(token.trim())
 }
 
-fn refusal(access: Access, headers: &HeaderMap) -> Option<&'static str> {
+/// Returns the reason to reject a request that may have come from another website, or `None` if its
+/// headers are fine.
+fn rejection_reason(access: Access, headers: &HeaderMap) -> Option<&'static str> {
     let header = |name: &str| headers.get(name).map(|value| value.to_str().unwrap_or_default());
-    let hosts = [header("host"), header(FORWARDED_HOST)];
-    if !hosts.into_iter().flatten().all(|host| access.knows(host)) {
+    let host = header("host");
+    let forwarded_host = header(FORWARDED_HOST);
+
+    // With DNS rebinding, a request looks same-origin, and only the host name gives it away.
+    if [host, forwarded_host].into_iter().flatten().any(|host| !access.allows_host(host)) {
         return Some(match access {
             Access::ThisMachine => "this server only accepts requests to localhost or 127.0.0.1",
             Access::Network => {
@@ -115,26 +144,38 @@ fn refusal(access: Access, headers: &HeaderMap) -> Option<&'static str> {
             }
         });
     }
-    let host = header(FORWARDED_HOST).or(header("host")).unwrap_or_default();
-    let is_same = |origin: &str| origin.split_once("://").is_some_and(|(_, from)| from == host);
-    let came_from = header("sec-fetch-site").unwrap_or("none");
-    if !header("origin").is_none_or(is_same) || !["none", "same-origin"].contains(&came_from) {
-        return Some(OTHER_SITE);
+
+    // Clients such as curl send neither `Origin` nor `Sec-Fetch-Site`, so both are optional.
+    if let Some(origin) = header("origin") {
+        let requested_host = forwarded_host.or(host).unwrap_or_default();
+        let origin_host = origin.split_once("://").map(|(_scheme, host)| host);
+        if origin_host != Some(requested_host) {
+            return Some(OTHER_SITE);
+        }
     }
-    None
+    match header("sec-fetch-site") {
+        None | Some("none" | "same-origin") => None,
+        Some(_) => Some(OTHER_SITE),
+    }
 }
 
 impl Access {
-    /// Whether `host`, with or without a port, is safe from DNS rebinding: `localhost` or an
-    /// allowed IP address.
-    fn knows(self, host: &str) -> bool {
-        let without_port = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
-        let name = without_port.map_or(host, |(name, _)| name);
-        let address = name.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>().ok();
-        match (self, address) {
-            (_, None) => name.eq_ignore_ascii_case("localhost"),
-            (Self::ThisMachine, Some(address)) => address.is_loopback(),
-            (Self::Network, Some(_)) => true,
+    /// Whether a `Host` header names `localhost` or an allowed IP address. Any other name could
+    /// belong to a website that's using DNS rebinding.
+    fn allows_host(self, host: &str) -> bool {
+        let name = match host.rsplit_once(':') {
+            Some((name, port)) if port.parse::<u16>().is_ok() => name,
+            _ => host,
+        };
+
+        // IPv6 addresses are written in brackets.
+        let unbracketed = name.trim_start_matches('[').trim_end_matches(']');
+        let Ok(address) = unbracketed.parse::<IpAddr>() else {
+            return name.eq_ignore_ascii_case("localhost");
+        };
+        match self {
+            Self::ThisMachine => address.is_loopback(),
+            Self::Network => true,
         }
     }
 }
@@ -155,7 +196,7 @@ mod tests {
         let pair = |(name, value): &(&'static str, &str)| {
             (name.parse::<axum::http::HeaderName>().unwrap(), value.parse().unwrap())
         };
-        refusal(access, &pairs.iter().map(pair).collect()).is_some()
+        rejection_reason(access, &pairs.iter().map(pair).collect()).is_some()
     }
 
     #[test]
@@ -182,7 +223,7 @@ mod tests {
     async fn other_sites_can_link_to_the_app_but_not_use_or_frame_it() {
         let router = Router::new()
             .fallback(async || "the real response")
-            .layer(from_fn_with_state(Access::ThisMachine, check));
+            .layer(from_fn_with_state(Access::ThisMachine, check_origin));
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let service = router.into_make_service_with_connect_info::<SocketAddr>();

@@ -1,51 +1,64 @@
-//! The URLs of a class, as text and as a QR code for the terminal.
+//! Builds the URLs for joining or hosting a class, and draws QR codes for them in the terminal.
 
 use std::net::{IpAddr, SocketAddr};
 
 use qrcodegen::{QrCode, QrCodeEcc};
 
-/// The URLs at which other machines reach a server that listens on `listens`. Empty without a
-/// network.
-pub fn of_network(listens: SocketAddr) -> Vec<String> {
-    if !listens.ip().is_unspecified() {
-        return vec![format!("http://{listens}/")];
+/// Returns the URLs that other machines can use to reach a server that's listening on
+/// `listen_address`. The list is empty if this machine isn't on a network.
+pub fn of_network(listen_address: SocketAddr) -> Vec<String> {
+    if !listen_address.ip().is_unspecified() {
+        return vec![format!("http://{listen_address}/")];
     }
-    // If the interfaces can't be listed, the result is empty, which the caller reports.
+
+    // The server is listening on every interface. If we can't list them, the caller reports that
+    // no address was found.
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
-    let addresses = interfaces.iter().filter(|interface| !interface.is_loopback());
-    let addresses = addresses.map(if_addrs::Interface::ip).filter(IpAddr::is_ipv4);
-    addresses.map(|address| format!("http://{address}:{}/", listens.port())).collect()
+    interfaces
+        .iter()
+        .filter(|interface| !interface.is_loopback())
+        .map(if_addrs::Interface::ip)
+        .filter(IpAddr::is_ipv4)
+        .map(|ip| format!("http://{ip}:{}/", listen_address.port()))
+        .collect()
 }
 
-/// The local URL for the class's host, with the token.
-pub fn of_host(listens: SocketAddr, token: &str) -> String {
-    let port = listens.port();
-    let host = if listens.ip().is_unspecified() {
-        format!("localhost:{port}")
+/// Returns the URL that the host of a class opens on this machine. It includes the host's token.
+pub fn of_host(listen_address: SocketAddr, token: &str) -> String {
+    let host = if listen_address.ip().is_unspecified() {
+        format!("localhost:{}", listen_address.port())
     } else {
-        listens.to_string()
+        listen_address.to_string()
     };
-    // A browser never sends the part after `#` to a server.
+    // The token goes in the fragment, which browsers never send to a server.
     format!("http://{host}/#host={token}")
 }
 
-/// A QR code with two rows per line of text, dark on light regardless of the terminal's colors.
-pub fn code(address: &str) -> Option<String> {
+/// Draws a URL as a QR code for the terminal. Returns `None` if the URL is too long to encode.
+pub fn code(url: &str) -> Option<String> {
     const BORDER: i32 = 2;
-    let code = QrCode::encode_text(address, QrCodeEcc::Low).ok()?;
-    let end = code.size() + BORDER;
+    // Scanners expect dark squares on a light background, whatever the terminal's theme is.
+    const BLACK_ON_WHITE: &str = "\u{1b}[30;107m";
+    const RESET_COLORS: &str = "\u{1b}[0m";
+
+    let qr_code = QrCode::encode_text(url, QrCodeEcc::Low).ok()?;
+    let end = qr_code.size() + BORDER;
+
+    // A character is about twice as tall as it is wide, so each line of text shows two rows.
     let mut text = String::new();
     for y in (-BORDER..end).step_by(2) {
-        text.push_str("  \u{1b}[30;107m");
+        text.push_str("  ");
+        text.push_str(BLACK_ON_WHITE);
         for x in -BORDER..end {
-            text.push(match (code.get_module(x, y), code.get_module(x, y + 1)) {
+            text.push(match (qr_code.get_module(x, y), qr_code.get_module(x, y + 1)) {
                 (true, true) => '█',
                 (true, false) => '▀',
                 (false, true) => '▄',
                 (false, false) => ' ',
             });
         }
-        text.push_str("\u{1b}[0m\n");
+        text.push_str(RESET_COLORS);
+        text.push('\n');
     }
     Some(text)
 }

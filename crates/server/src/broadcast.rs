@@ -1,118 +1,141 @@
-//! Sends the host's run to all pages that follow it: the current state first, then the news. A slow
-//! page skips outdated news.
+//! Shares the host's run with the participants in a class.
+//!
+//! There's a single [`Broadcast`] with the latest state, and each connection has a cursor that
+//! tracks how much of it has been sent. A slow tab skips outdated positions but never misses an
+//! action.
 
 use std::sync::Arc;
 
 use kvorum_hub_protocol::{ClassView, Position, RunUpdate, ToParticipant};
 
-/// The current state that all participants receive.
+/// The latest state of everything that participants see.
 #[derive(Debug, Default)]
 pub(crate) struct Broadcast {
-    /// Counts the runs and branches that were shown.
-    runs: u64,
-    /// The current run's text, as it was first sent.
-    text: String,
-    /// The lines that were added since.
-    added: String,
+    /// Increases whenever the host switches to another run or branch.
+    run_number: u64,
+    /// The text of the current run when the host switched to it.
+    run_text: String,
+    /// The lines that have been added to the run since then.
+    added_lines: String,
     position: Option<Position>,
-    /// The host's encoded view, once the host has sent one.
+    /// The host's encoded view settings, once the host has sent them.
     look: Option<Arc<[u8]>>,
     class: Arc<ClassView>,
     has_ended: bool,
-    /// Whether the run comes from a host or a data folder, and is not just the hub's new cluster.
     is_confirmed: bool,
 }
 
 impl Broadcast {
+    /// Records that the run is the one that the class is meant to see.
     pub(crate) fn confirm_run(&mut self) {
         self.is_confirmed = true;
     }
 
+    /// Whether the run came from the host or a store, as opposed to being the placeholder cluster
+    /// that the server starts with.
     pub(crate) fn is_confirmed(&self) -> bool {
         self.is_confirmed
     }
 
-    pub(crate) fn show(&mut self, news: RunUpdate) {
+    /// Applies an update, which either replaces the current run or extends it.
+    pub(crate) fn update_run(&mut self, update: RunUpdate) {
+        // Participants must not see what the host does after the class.
         if self.has_ended {
-            // Participants must not see what the host does after the class.
             return;
         }
-        if let Some(run) = news.run {
-            self.text = run;
-            self.runs += 1;
-            self.added.clear();
+
+        if let Some(run_text) = update.run {
+            self.run_text = run_text;
+            self.run_number += 1;
+            self.added_lines.clear();
         }
-        self.added.push_str(&news.lines);
-        self.position = Some(news.position);
+        self.added_lines.push_str(&update.lines);
+        self.position = Some(update.position);
     }
 
-    pub(crate) fn look(&mut self, look: Vec<u8>) {
-        if self.has_ended {
-            return;
+    /// Replaces the host's encoded view settings, unless the class has ended.
+    pub(crate) fn set_look(&mut self, look: Vec<u8>) {
+        if !self.has_ended {
+            self.look = Some(look.into());
         }
-        self.look = Some(look.into());
     }
 
     /// Sets the state of the class. Returns whether it changed.
-    pub(crate) fn class(&mut self, class: ClassView) -> bool {
-        let is_new = *self.class != class;
-        if is_new {
+    pub(crate) fn set_class(&mut self, class: ClassView) -> bool {
+        let has_changed = *self.class != class;
+        if has_changed {
             self.class = class.into();
         }
-        is_new
+        has_changed
     }
 
-    pub(crate) fn end(&mut self) {
+    pub(crate) fn end_class(&mut self) {
         self.has_ended = true;
     }
 }
 
-/// How much of the broadcast one participant has received.
+/// Tracks how much of the broadcast has been sent to one participant.
 #[derive(Debug, Default)]
 pub(crate) struct BroadcastCursor {
-    runs: u64,
-    /// How many bytes of the added lines were sent.
-    added: usize,
+    run_number: u64,
+    /// How much of the broadcast's `added_lines` has been sent.
+    sent_bytes: usize,
     position: Option<Position>,
     look: Option<Arc<[u8]>>,
     class: Option<Arc<ClassView>>,
 }
 
-/// Records `now` as sent. Returns whether it had not been sent before.
-fn mark_sent<T: ?Sized>(now: &Arc<T>, sent: &mut Option<Arc<T>>) -> bool {
-    let is_known = sent.as_ref().is_some_and(|sent| Arc::ptr_eq(sent, now));
-    *sent = Some(Arc::clone(now));
-    !is_known
+impl BroadcastCursor {
+    /// Returns the messages that bring this participant up to date, and marks them as sent.
+    pub(crate) fn catch_up(&mut self, broadcast: &Broadcast) -> Vec<ToParticipant> {
+        let mut messages = Vec::new();
+
+        if let Some(update) = self.next_run_update(broadcast) {
+            messages.push(ToParticipant::Shows(update));
+        }
+        if let Some(look) = &broadcast.look
+            && replace_if_new(&mut self.look, look)
+        {
+            messages.push(ToParticipant::Look(look.to_vec()));
+        }
+        if replace_if_new(&mut self.class, &broadcast.class) {
+            messages.push(ToParticipant::Class(ClassView::clone(&broadcast.class)));
+        }
+        if broadcast.has_ended {
+            messages.push(ToParticipant::Ended);
+        }
+
+        messages
+    }
+
+    /// Returns the changes to the run that this participant hasn't seen, and marks them as sent.
+    fn next_run_update(&mut self, broadcast: &Broadcast) -> Option<RunUpdate> {
+        // There's no position until the first run has been broadcast.
+        let position = broadcast.position?;
+
+        let is_new_run = self.run_number != broadcast.run_number;
+        let sent_bytes = if is_new_run { 0 } else { self.sent_bytes };
+        let new_lines = broadcast.added_lines.get(sent_bytes..).unwrap_or_default();
+        if !is_new_run && new_lines.is_empty() && self.position == Some(position) {
+            return None;
+        }
+
+        self.run_number = broadcast.run_number;
+        self.sent_bytes = broadcast.added_lines.len();
+        self.position = Some(position);
+
+        let run = is_new_run.then(|| broadcast.run_text.clone());
+        Some(RunUpdate { run, lines: new_lines.to_string(), position })
+    }
 }
 
-impl BroadcastCursor {
-    /// Returns the messages that this participant still lacks, and marks them as sent.
-    pub(crate) fn news(&mut self, now: &Broadcast) -> Vec<ToParticipant> {
-        let mut news = Vec::new();
-        let is_other = self.runs != now.runs;
-        let known = if is_other { 0 } else { self.added };
-        let has_changed = is_other || known < now.added.len() || self.position != now.position;
-        if has_changed && let Some(position) = now.position {
-            let run = is_other.then(|| now.text.clone());
-            let lines = now.added.get(known..).unwrap_or_default().to_string();
-            news.push(ToParticipant::Shows(RunUpdate { run, lines, position }));
-            self.runs = now.runs;
-            self.added = now.added.len();
-            self.position = now.position;
-        }
-        if let Some(look) = &now.look
-            && mark_sent(look, &mut self.look)
-        {
-            news.push(ToParticipant::Look(look.to_vec()));
-        }
-        if mark_sent(&now.class, &mut self.class) {
-            news.push(ToParticipant::Class(ClassView::clone(&now.class)));
-        }
-        if now.has_ended {
-            news.push(ToParticipant::Ended);
-        }
-        news
+/// Makes `last_sent` point to `current`. Returns `false` if it already did.
+fn replace_if_new<T: ?Sized>(last_sent: &mut Option<Arc<T>>, current: &Arc<T>) -> bool {
+    if last_sent.as_ref().is_some_and(|sent| Arc::ptr_eq(sent, current)) {
+        return false;
     }
+    *last_sent = Some(Arc::clone(current));
+    true
 }
 
 #[cfg(test)]
@@ -127,19 +150,19 @@ mod tests {
     #[test]
     fn whoever_is_slow_gets_all_actions_and_the_last_position() {
         let (mut now, mut cursor) = (Broadcast::default(), BroadcastCursor::default());
-        assert_eq!(cursor.news(&now), [ToParticipant::Class(ClassView::default())]);
-        now.show(news(Some("run"), "", 1));
-        now.show(news(None, "a\n", 2));
+        assert_eq!(cursor.catch_up(&now), [ToParticipant::Class(ClassView::default())]);
+        now.update_run(news(Some("run"), "", 1));
+        now.update_run(news(None, "a\n", 2));
         let shows = |news| vec![ToParticipant::Shows(news)];
-        assert_eq!(cursor.news(&now), shows(news(Some("run"), "a\n", 2)));
-        assert_eq!(cursor.news(&now), []);
-        now.show(news(None, "b\n", 3));
-        now.show(news(None, "", 4));
-        now.show(news(None, "c\n", 5));
-        assert_eq!(cursor.news(&now), shows(news(None, "b\nc\n", 5)));
-        now.show(news(Some("other"), "", 1));
-        assert_eq!(cursor.news(&now), shows(news(Some("other"), "", 1)));
-        let first = BroadcastCursor::default().news(&now).remove(0);
+        assert_eq!(cursor.catch_up(&now), shows(news(Some("run"), "a\n", 2)));
+        assert_eq!(cursor.catch_up(&now), []);
+        now.update_run(news(None, "b\n", 3));
+        now.update_run(news(None, "", 4));
+        now.update_run(news(None, "c\n", 5));
+        assert_eq!(cursor.catch_up(&now), shows(news(None, "b\nc\n", 5)));
+        now.update_run(news(Some("other"), "", 1));
+        assert_eq!(cursor.catch_up(&now), shows(news(Some("other"), "", 1)));
+        let first = BroadcastCursor::default().catch_up(&now).remove(0);
         assert_eq!(first, ToParticipant::Shows(news(Some("other"), "", 1)), "a late comer");
     }
 }

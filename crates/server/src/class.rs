@@ -11,76 +11,119 @@ use kvorum_raft::store::ClientId;
 use kvorum_script::CurlAnswer;
 use serde::{Deserialize, Serialize};
 
-/// A data folder stores the fields that are not skipped, so their names are part of a format.
+/// How many client numbers HTTP requests rotate through, and therefore how many of those requests
+/// can be in progress at once.
+const MAX_HTTP_CLIENTS: usize = 20;
+
+/// This is saved in the data folder, so renaming a serialized field would change the file format.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Class {
-    /// The addresses of the class for participants.
+    /// The URLs that participants use to join.
     #[serde(skip)]
     addresses: Vec<String>,
     people: Vec<Member>,
+    /// How often participants may send requests to the cluster.
     may_ask: RequestPolicy,
-    /// The current question, and whether its answers are revealed.
+    /// The current question, and whether its answers have been revealed.
     question: Option<(ClassQuestion, bool)>,
-    /// The number of the last question.
+    /// The number of the most recent question.
     last_question: u32,
     is_over: bool,
     #[serde(skip)]
     has_host: bool,
-    /// Counts terminal requests, to rotate through the free client numbers.
+    /// Used to rotate through the free client numbers.
     #[serde(skip)]
-    terminals: u32,
+    http_request_count: u32,
 }
 
-/// A participant, connected or not.
+/// A participant, who may or may not be connected.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Member {
     id: String,
     name: String,
+    /// The number of the simulated client that sends this participant's requests, if one was free.
     client: Option<u32>,
-    /// Open connections. An old one may close after its replacement has opened.
+    /// This is a count because an old connection can close after its replacement has opened.
     #[serde(skip)]
     connections: u32,
     #[serde(skip)]
-    asked_at: Option<Instant>,
-    /// The choice for the current question.
+    last_request_at: Option<Instant>,
+    /// The participant's choice for the current question.
     answer: Option<u8>,
 }
 
-impl Class {
-    /// Continues a stored class, unless its host has ended it. Otherwise begins a new one.
-    pub(crate) fn resume(stored: Option<Self>, addresses: Vec<String>) -> Self {
-        Self { addresses, ..stored.filter(|class| !class.is_over).unwrap_or_default() }
+impl Member {
+    fn is_connected(&self) -> bool {
+        self.connections > 0
     }
 
-    /// Whether a participant with this id has joined before.
-    pub(crate) fn knows(&self, id: &str) -> bool {
+    /// Records that the participant is sending a request, unless the host's policy forbids one now.
+    fn throttle(&mut self, policy: RequestPolicy) -> Result<(), CurlAnswer> {
+        let min_interval = match policy {
+            RequestPolicy::Freely => Duration::ZERO,
+            RequestPolicy::Slowly => Duration::from_secs(RequestPolicy::REST_SECS),
+            RequestPolicy::Never => return Err(forbidden("the host has switched requests off")),
+        };
+
+        if let Some(elapsed) = self.last_request_at.map(|time| time.elapsed())
+            && elapsed < min_interval
+        {
+            // Round up so that we never tell the participant to wait 0 seconds.
+            let seconds_left = (min_interval - elapsed).as_secs() + 1;
+            return Err(forbidden(&format!(
+                "you can send one request every {} seconds; try again in {seconds_left} s",
+                min_interval.as_secs()
+            )));
+        }
+
+        self.last_request_at = Some(Instant::now());
+        Ok(())
+    }
+}
+
+fn forbidden(reason: &str) -> CurlAnswer {
+    CurlAnswer { status: 403, body: reason.to_string() }
+}
+
+impl Class {
+    /// Resumes a saved class, or starts a new one if there's none or its host has ended it.
+    pub(crate) fn resume(saved: Option<Self>, addresses: Vec<String>) -> Self {
+        let class = match saved {
+            Some(class) if !class.is_over => class,
+            _ => Self::default(),
+        };
+        Self { addresses, ..class }
+    }
+
+    /// Whether a participant with this ID has joined before.
+    pub(crate) fn has_member(&self, id: &str) -> bool {
         self.people.iter().any(|member| member.id == id)
     }
 
-    /// Records whether the host's page is connected.
+    /// Records whether the host's tab is connected.
     pub(crate) fn set_host(&mut self, has_host: bool) {
         self.has_host = has_host;
     }
 
-    /// Adds or reconnects a participant, and returns its client number: `former_client`, if that is
-    /// free. Fails if the class is full.
+    /// Adds or reconnects a participant. Returns their client number, which is `None` if all the
+    /// numbers are taken. Fails if the class is full.
     pub(crate) fn join(
         &mut self,
         id: &str,
         former_client: Option<u32>,
     ) -> Result<Option<u32>, &'static str> {
-        if let Some(member) = self.people.iter_mut().find(|member| member.id == id) {
+        if let Some(member) = self.member_mut(id) {
             member.connections += 1;
             return Ok(member.client);
         }
+
+        // If the class is full, make room by evicting someone who has disconnected.
         if self.people.len() >= LIMITS.participants {
-            // Evict a disconnected participant.
-            let gone = self.people.iter().position(|member| member.connections == 0);
-            self.people.remove(gone.ok_or("this class is full")?);
+            let index = self.people.iter().position(|member| !member.is_connected());
+            self.people.remove(index.ok_or("this class is full")?);
         }
-        let is_client = |number: &u32| (1..=ClientId::MOST_NAMED).contains(number);
-        let mut free = former_client.filter(is_client).into_iter().chain(1..=ClientId::MOST_NAMED);
-        let client = free.find(|number| self.is_free(*number));
+
+        let client = self.choose_client_number(former_client);
         self.people.push(Member {
             id: id.to_string(),
             client,
@@ -90,69 +133,64 @@ impl Class {
         Ok(client)
     }
 
-    fn is_free(&self, client: u32) -> bool {
+    /// Returns the preferred client number if it's valid and free, or else the lowest free one.
+    fn choose_client_number(&self, preferred: Option<u32>) -> Option<u32> {
+        let mut valid_numbers = 1..=ClientId::MOST_NAMED;
+        if let Some(number) = preferred
+            && valid_numbers.contains(&number)
+            && self.is_client_free(number)
+        {
+            return Some(number);
+        }
+        valid_numbers.find(|number| self.is_client_free(*number))
+    }
+
+    fn is_client_free(&self, client: u32) -> bool {
         self.people.iter().all(|member| member.client != Some(client))
     }
 
     /// Records that one of a participant's connections has closed.
     pub(crate) fn leave(&mut self, id: &str) {
-        if let Some(member) = self.member(id) {
+        if let Some(member) = self.member_mut(id) {
             member.connections = member.connections.saturating_sub(1);
         }
     }
 
+    /// Sets a participant's name, after cleaning it up and limiting its length.
     pub(crate) fn rename(&mut self, id: &str, name: &str) {
-        if let Some(member) = self.member(id) {
+        if let Some(member) = self.member_mut(id) {
             member.name = tidy(name, LIMITS.name_letters).unwrap_or_default();
         }
     }
 
-    fn member(&mut self, id: &str) -> Option<&mut Member> {
+    fn member_mut(&mut self, id: &str) -> Option<&mut Member> {
         self.people.iter_mut().find(|member| member.id == id)
     }
 
-    /// Checks that a participant may send this request now, and attributes it to the participant's
-    /// client. The error is the response to send instead.
-    pub(crate) fn permit(
+    /// Checks that a participant may send this request now, and labels it with their client number.
+    /// If they may not, returns the error response to send.
+    pub(crate) fn authorize(
         &mut self,
         id: &str,
         request: LiveRequest,
     ) -> Result<LiveRequest, CurlAnswer> {
-        let may_ask = self.may_ask;
-        let refuse = |why: &str| Err(CurlAnswer { status: 403, body: why.to_string() });
-        let Some(member) = self.member(id) else {
-            return refuse("this page is not part of the class");
+        let policy = self.may_ask;
+        let Some(member) = self.member_mut(id) else {
+            return Err(forbidden("this page is not part of the class"));
         };
         let Some(client) = member.client else {
-            return refuse("only the first hundred participants can send requests");
+            return Err(forbidden("only the first hundred participants can send requests"));
         };
+
         let request = request.sent_by(client)?;
-        let pause = Duration::from_secs(match may_ask {
-            RequestPolicy::Freely => 0,
-            RequestPolicy::Slowly => RequestPolicy::REST_SECS,
-            RequestPolicy::Never => return refuse("the host has switched requests off"),
-        });
-        let elapsed = member.asked_at.map_or(pause, |at| at.elapsed());
-        if elapsed < pause {
-            let left = (pause - elapsed).as_secs() + 1;
-            return refuse(&format!(
-                "you can send one request every {} seconds; try again in {left} s",
-                pause.as_secs()
-            ));
-        }
-        member.asked_at = Some(Instant::now());
+        member.throttle(policy)?;
         Ok(request)
     }
 
-    /// Gives a terminal's request an unassigned client number, so that it is not shown under a
-    /// participant's name.
-    pub(crate) fn of_terminal(&mut self, request: LiveRequest) -> LiveRequest {
-        /// The number of terminals that can have a request open at once.
-        const MAX_TERMINALS: usize = 20;
-        let free = (1..=ClientId::MOST_NAMED).rev().filter(|number| self.is_free(*number));
-        let free: Vec<u32> = free.take(MAX_TERMINALS).collect();
-        self.terminals = self.terminals.wrapping_add(1);
-        let client = free.get(self.terminals as usize % free.len().max(1)).copied();
+    /// Labels an HTTP request with a client number that no participant has, so that the app doesn't
+    /// show it under a participant's name.
+    pub(crate) fn assign_spare_client(&mut self, request: LiveRequest) -> LiveRequest {
+        let client = self.next_spare_client();
         match request {
             LiveRequest::Store(request) if request.client.is_none() => {
                 LiveRequest::Store(StoreRequest { client, ..request })
@@ -161,50 +199,55 @@ impl Class {
         }
     }
 
-    /// Records or replaces a participant's answer. Ignored once the answers are revealed.
-    pub(crate) fn answer(&mut self, id: &str, question: u32, choice: u8) {
-        let is_valid = self.question.as_ref().is_some_and(|(put, is_revealed)| {
-            put.number == question && !is_revealed && usize::from(choice) < put.choices.len()
-        });
-        if is_valid && let Some(member) = self.member(id) {
+    /// Rotates through the highest free client numbers, so that concurrent HTTP requests get
+    /// different clients. Returns `None` if participants have taken all the numbers.
+    fn next_spare_client(&mut self) -> Option<u32> {
+        self.http_request_count = self.http_request_count.wrapping_add(1);
+
+        let spare_clients: Vec<u32> = (1..=ClientId::MOST_NAMED)
+            .rev()
+            .filter(|number| self.is_client_free(*number))
+            .take(MAX_HTTP_CLIENTS)
+            .collect();
+        if spare_clients.is_empty() {
+            return None;
+        }
+        Some(spare_clients[self.http_request_count as usize % spare_clients.len()])
+    }
+
+    /// Records or replaces a participant's answer to the current question. Late or invalid answers
+    /// are ignored.
+    pub(crate) fn record_answer(&mut self, id: &str, question_number: u32, choice: u8) {
+        let Some((question, is_revealed)) = &self.question else { return };
+        if question.number != question_number || *is_revealed {
+            return;
+        }
+        if usize::from(choice) >= question.choices.len() {
+            return;
+        }
+
+        if let Some(member) = self.member_mut(id) {
             member.answer = Some(choice);
         }
     }
 
-    /// Applies a command of the host.
+    /// Applies a command from the host.
     pub(crate) fn apply_command(&mut self, command: Command) {
         match command {
-            Command::MayAsk(may_ask) => self.may_ask = may_ask,
+            Command::MayAsk(policy) => self.may_ask = policy,
             Command::Put { text, choices, is_of_lesson } => {
-                // Input from a page is untrusted: validate it again.
-                let put = Command::put(&text, &choices, is_of_lesson);
-                let Some(Command::Put { text, choices, .. }) = put else { return };
-                self.last_question += 1;
-                for member in &mut self.people {
-                    member.answer = None;
-                }
-                let number = self.last_question;
-                let question = ClassQuestion {
-                    number,
-                    text,
-                    choices,
-                    tally: None,
-                    right: None,
-                    because: None,
-                    is_of_lesson,
-                };
-                self.question = Some((question, false));
+                self.start_question(&text, &choices, is_of_lesson);
             }
             Command::Reveal => {
                 if let Some((_, is_revealed)) = &mut self.question {
                     *is_revealed = true;
                 }
             }
-            Command::Right { choice, because } => {
-                if let Some((put, _)) = &mut self.question {
-                    let because = because.and_then(|why| tidy(&why, LIMITS.question_letters));
-                    put.right = Some(choice);
-                    put.because = because;
+            Command::Right { choice, because: explanation } => {
+                if let Some((question, _)) = &mut self.question {
+                    question.right = Some(choice);
+                    question.because =
+                        explanation.and_then(|text| tidy(&text, LIMITS.question_letters));
                 }
             }
             Command::Withdraw => self.question = None,
@@ -215,60 +258,97 @@ impl Class {
         }
     }
 
+    /// Replaces the current question and clears everyone's answers. Ignores an invalid question.
+    fn start_question(&mut self, text: &str, choices: &[String], is_of_lesson: bool) {
+        // The tab has already validated the question, but we can't trust that.
+        let validated = Command::put(text, choices, is_of_lesson);
+        let Some(Command::Put { text, choices, .. }) = validated else { return };
+
+        for member in &mut self.people {
+            member.answer = None;
+        }
+
+        self.last_question += 1;
+        let question = ClassQuestion {
+            number: self.last_question,
+            text,
+            choices,
+            tally: None,
+            right: None,
+            because: None,
+            is_of_lesson,
+        };
+        let is_revealed = false;
+        self.question = Some((question, is_revealed));
+    }
+
     pub(crate) fn is_over(&self) -> bool {
         self.is_over
     }
 
-    /// Whether a lesson's prediction question is open. The cluster must pause meanwhile, or it
-    /// would give the answer away.
+    /// Whether a lesson is waiting for the class to predict what happens next. The cluster has to
+    /// pause in the meantime, or it would give away the answer.
     pub(crate) fn has_open_question(&self) -> bool {
-        let question = self.question.as_ref();
-        question.is_some_and(|(put, is_revealed)| put.is_of_lesson && !is_revealed)
+        let Some((question, is_revealed)) = &self.question else { return false };
+        question.is_of_lesson && !is_revealed
     }
 
     /// Whether any participant is connected.
     pub(crate) fn has_people(&self) -> bool {
-        self.people.iter().any(|member| member.connections > 0)
+        self.people.iter().any(Member::is_connected)
     }
 
-    /// The class as participants see it.
+    /// Returns the state of the class that participants are allowed to see.
     pub(crate) fn view(&self) -> ClassView {
-        let tally = |question: &ClassQuestion| {
-            let count = |choice| {
-                let chose = self.people.iter().filter(|member| member.answer == Some(choice));
-                u32::try_from(chose.count()).unwrap_or(u32::MAX)
-            };
-            (0..question.choices.len())
-                .map(|choice| u8::try_from(choice).map_or(0, count))
-                .collect()
-        };
-        let question = self.question.as_ref().map(|(question, is_revealed)| ClassQuestion {
-            tally: is_revealed.then(|| tally(question)),
-            // The actual outcome would give the answer away.
-            right: question.right.filter(|_| *is_revealed),
-            because: question.because.clone().filter(|_| *is_revealed),
-            ..question.clone()
-        });
-        let names = self.people.iter().filter(|member| !member.name.is_empty());
+        let names = self
+            .people
+            .iter()
+            .filter(|member| !member.name.is_empty())
+            .filter_map(|member| Some((member.client?, member.name.clone())))
+            .collect();
         ClassView {
             may_ask: self.may_ask,
             has_host: self.has_host,
-            question,
-            names: names.filter_map(|member| Some((member.client?, member.name.clone()))).collect(),
+            question: self.visible_question(),
+            names,
         }
     }
 
-    /// The class as its host sees it.
+    /// Returns the current question as participants see it. The tally, the correct choice, and its
+    /// explanation stay hidden until the host reveals them.
+    fn visible_question(&self) -> Option<ClassQuestion> {
+        let (question, is_revealed) = self.question.as_ref()?;
+        let mut question = question.clone();
+
+        if *is_revealed {
+            let choices = 0..question.choices.len();
+            question.tally = Some(choices.map(|choice| self.count_answers(choice)).collect());
+        } else {
+            question.tally = None;
+            question.right = None;
+            question.because = None;
+        }
+        Some(question)
+    }
+
+    /// Counts the participants who picked this choice for the current question.
+    fn count_answers(&self, choice: usize) -> u32 {
+        let answers = self.people.iter().filter_map(|member| member.answer);
+        let count = answers.filter(|answer| usize::from(*answer) == choice).count();
+        u32::try_from(count).unwrap_or(u32::MAX)
+    }
+
+    /// Returns the state of the class for the host, who also sees who's connected and has answered.
     pub(crate) fn host_view(&self) -> HostView {
-        let person = |member: &Member| Person {
+        let people = self.people.iter().map(|member| Person {
             client: member.client,
             name: member.name.clone(),
-            is_here: member.connections > 0,
+            is_here: member.is_connected(),
             has_answered: member.answer.is_some(),
-        };
+        });
         HostView {
             addresses: self.addresses.clone(),
-            people: self.people.iter().map(person).collect(),
+            people: people.collect(),
             class: self.view(),
             has_ended: self.is_over,
         }
@@ -315,10 +395,10 @@ mod tests {
         class.leave("b");
         assert_eq!(class.host_view().counts(), (1, 0));
         assert_eq!(class.join("b", None), Ok(Some(2)));
-        let asked = class.permit("b", set()).unwrap().to_host(1);
+        let asked = class.authorize("b", set()).unwrap().to_host(1);
         let line = "as c2 set city Oslo".to_string();
         assert_eq!(asked, FromHub::Request { ticket: 1, line }, "and asks as itself");
-        let Ok(LiveRequest::Store(asked)) = class.permit("b", of_terminal("set")) else {
+        let Ok(LiveRequest::Store(asked)) = class.authorize("b", of_terminal("set")) else {
             panic!("it may")
         };
         assert_eq!(asked.client, Some(2), "whatever it says");
@@ -332,7 +412,7 @@ mod tests {
         let (path, parameters) = ("set".to_string(), Vec::new());
         let request = StoreRequest { path, parameters, client: None };
         let clients: Vec<_> = (0..30)
-            .map(|_| match class.of_terminal(request.clone().into()) {
+            .map(|_| match class.assign_spare_client(request.clone().into()) {
                 LiveRequest::Store(request) => request.client.unwrap(),
                 LiveRequest::Client(_) => unreachable!("it is a terminal's"),
             })
@@ -354,16 +434,16 @@ mod tests {
     fn answers_are_hidden_until_they_are_revealed() {
         let mut class = class_of(&["a", "b", "c"]);
         put(&mut class);
-        class.answer("a", 1, 0);
-        class.answer("a", 1, 1);
-        class.answer("b", 1, 9);
-        class.answer("c", 2, 0);
+        class.record_answer("a", 1, 0);
+        class.record_answer("a", 1, 1);
+        class.record_answer("b", 1, 9);
+        class.record_answer("c", 2, 0);
         class.apply_command(Command::Right { choice: 1, because: None });
         assert_eq!(class.host_view().counts(), (3, 1), "one answer, changed once; two are none");
         let question = class.view().question.unwrap();
         assert_eq!((question.tally, question.right), (None, None));
         class.apply_command(Command::Reveal);
-        class.answer("b", 1, 0);
+        class.record_answer("b", 1, 0);
         let question = class.view().question.unwrap();
         assert_eq!((question.tally, question.right), (Some(vec![0, 1]), Some(1)));
         put(&mut class);
@@ -373,7 +453,8 @@ mod tests {
     #[test]
     fn the_host_can_slow_requests_down_or_switch_them_off() {
         let mut class = class_of(&["a"]);
-        let refused = |class: &mut Class| class.permit("a", set()).err().map(|answer| answer.body);
+        let refused =
+            |class: &mut Class| class.authorize("a", set()).err().map(|answer| answer.body);
         assert_eq!((refused(&mut class), refused(&mut class)), (None, None));
         class.apply_command(Command::MayAsk(RequestPolicy::Slowly));
         assert!(
@@ -381,7 +462,7 @@ mod tests {
         );
         class.apply_command(Command::MayAsk(RequestPolicy::Never));
         assert_eq!(refused(&mut class).unwrap(), "the host has switched requests off");
-        assert!(class.permit("a", of_terminal("keys")).is_err());
+        assert!(class.authorize("a", of_terminal("keys")).is_err());
     }
 
     #[test]

@@ -1,9 +1,11 @@
-//! The lines of a dump, a few at a time. They come from a copy of the store, which shares its keys
-//! with the cluster. So a dump shows one instant, needs little memory, and holds no write up.
+//! Streams the contents of the store as lines of JSON, a chunk at a time.
+//!
+//! A dump reads from a copy of the store that shares its data with the original. As a result, it
+//! shows a single point in time, needs little memory, and doesn't block writes.
 
 use std::convert::Infallible;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use axum::body::{Body, Bytes, HttpBody};
 use axum::http::header::CONTENT_TYPE;
@@ -15,17 +17,19 @@ use kvorum_script::{Listing, Route};
 
 use crate::store_api::DUMP_CONTENT_TYPE;
 
-/// A part ends with the first entry that brings its keys and values to this size.
-const PART_BYTES: usize = 16_000;
+/// A chunk ends once its keys and values add up to at least this size.
+const CHUNK_BYTES: usize = 16_000;
 
+/// An iterator over the chunks of a dump.
 pub(crate) struct Dump {
     store: Store,
-    /// The next part begins with this key, or after it.
+    /// The next chunk starts at the first key that's greater than or equal to this one.
     next_key: String,
 }
 
 impl Dump {
-    pub(crate) fn is_asked_by(request: &StoreRequest) -> bool {
+    /// Whether this is a request for `/dump` with valid parameters.
+    pub(crate) fn is_dump_request(request: &StoreRequest) -> bool {
         request.path == "dump" && Route::parse(&request.path, &request.parameters).is_ok()
     }
 
@@ -37,31 +41,37 @@ impl Dump {
 impl Iterator for Dump {
     type Item = String;
 
+    /// Formats the next chunk of entries, one per line.
     fn next(&mut self) -> Option<String> {
-        let (mut part, mut bytes) = (Vec::new(), 0);
-        let mut entries = self.store.entries_from(&self.next_key);
-        while bytes < PART_BYTES
-            && let Some((key, value)) = entries.next()
-        {
-            bytes += key.as_str().len() + value.as_str().len();
-            part.push((key.as_str(), value.as_str()));
+        let mut chunk = Vec::new();
+        let mut chunk_bytes = 0;
+        for (key, value) in self.store.entries_from(&self.next_key) {
+            chunk.push((key.as_str(), value.as_str()));
+            chunk_bytes += key.as_str().len() + value.as_str().len();
+            if chunk_bytes >= CHUNK_BYTES {
+                break;
+            }
         }
-        self.next_key = format!("{}\0", part.last()?.0);
-        Some(Listing::Dump.of(part.into_iter()).body + "\n")
+
+        // Appending a null character gives the smallest key that sorts after the last one.
+        let (last_key, _) = chunk.last()?;
+        self.next_key = format!("{last_key}\0");
+
+        Some(Listing::Dump.of(chunk.into_iter()).body + "\n")
     }
 }
 
 impl IntoResponse for Dump {
     fn into_response(self) -> Response {
-        let body = Body::new(DumpBody { dump: self, pause: None });
+        let body = Body::new(DumpBody { dump: self, pending_yield: None });
         ([(CONTENT_TYPE, DUMP_CONTENT_TYPE)], body).into_response()
     }
 }
 
 struct DumpBody {
     dump: Dump,
-    /// The server has one thread for all connections, so the others get a turn after each part.
-    pause: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
+    /// Completes once other tasks have had a turn since the previous chunk.
+    pending_yield: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
 }
 
 impl HttpBody for DumpBody {
@@ -72,11 +82,13 @@ impl HttpBody for DumpBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        if self.pause.as_mut().is_some_and(|pause| pause.as_mut().poll(context).is_pending()) {
-            return Poll::Pending;
+        // All connections share one thread, so yield between chunks to avoid starving the others.
+        if let Some(pending_yield) = &mut self.pending_yield {
+            ready!(pending_yield.as_mut().poll(context));
         }
-        self.pause = Some(Box::pin(tokio::task::yield_now()));
-        Poll::Ready(self.dump.next().map(|lines| Ok(Frame::data(lines.into()))))
+        self.pending_yield = Some(Box::pin(tokio::task::yield_now()));
+
+        Poll::Ready(self.dump.next().map(|chunk| Ok(Frame::data(chunk.into()))))
     }
 }
 
@@ -90,7 +102,7 @@ mod tests {
     fn the_parts_are_small_and_have_each_key_once() {
         assert_eq!(Dump::new(Store::new()).next(), None);
         let keys = ["\0", "a", "a\0", "a\0\0", "b", "ü"];
-        for (size, parts) in [(0, 1), (PART_BYTES / 2, 3), (PART_BYTES, 6)] {
+        for (size, parts) in [(0, 1), (CHUNK_BYTES / 2, 3), (CHUNK_BYTES, 6)] {
             let value = Value::new("x".repeat(size)).unwrap();
             let entries = keys.map(|key| (Key::new(key).unwrap(), value.clone()));
             let dump: Vec<_> = Dump::new(with_entries(&Store::new(), &entries)).collect();

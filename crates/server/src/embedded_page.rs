@@ -1,5 +1,5 @@
-//! The page that is embedded in the binary, as the zip archive that `cargo xtask release` packs.
-//! Its files are served without being compressed again.
+//! Serves the copy of the app that's embedded in the binary. `cargo xtask release` packs it as a
+//! zip archive, and its files are sent to browsers without being recompressed.
 
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
@@ -15,77 +15,95 @@ use axum::routing::any;
 use flate2::read::GzDecoder;
 use zip::{CompressionMethod, ZipArchive};
 
-/// The gzipped files by name.
+/// A gzip header for a deflate stream with no file name or timestamp (RFC 1952).
+const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
+
 #[derive(Clone)]
-pub(crate) struct EmbeddedPage(BTreeMap<String, Bytes>);
+pub(crate) struct EmbeddedPage {
+    gzipped_files: BTreeMap<String, Bytes>,
+}
 
 impl EmbeddedPage {
-    /// Fails if the archive is damaged.
-    pub(crate) fn read(archive: &[u8]) -> Result<Self> {
+    /// Converts each file in a zip archive to gzip format. Fails if the archive is damaged.
+    pub(crate) fn from_zip(archive: &[u8]) -> Result<Self> {
         const DAMAGED: &str = "The app embedded in this binary is damaged. Reinstall Kvorum.";
+
         let mut archive = ZipArchive::new(Cursor::new(archive)).context(DAMAGED)?;
-        let mut files = BTreeMap::new();
-        for place in 0..archive.len() {
-            let mut file = archive.by_index_raw(place).context(DAMAGED)?;
+        let mut gzipped_files = BTreeMap::new();
+        for index in 0..archive.len() {
+            let mut file = archive.by_index_raw(index).context(DAMAGED)?;
             ensure!(file.compression() == CompressionMethod::Deflated, DAMAGED);
-            // Zip and gzip both wrap a deflate stream; only header and trailer differ.
-            let mut packed = vec![0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
-            file.read_to_end(&mut packed).context(DAMAGED)?;
-            packed.extend(file.crc32().to_le_bytes());
-            packed.extend((file.size() as u32).to_le_bytes());
-            files.insert(file.name()?.into_owned(), packed.into());
+
+            // Zip and gzip both wrap a deflate stream, so we only have to add gzip's header and its
+            // trailer, which holds the checksum and the uncompressed size.
+            let mut gzipped = GZIP_HEADER.to_vec();
+            file.read_to_end(&mut gzipped).context(DAMAGED)?;
+            gzipped.extend(file.crc32().to_le_bytes());
+            gzipped.extend((file.size() as u32).to_le_bytes());
+
+            gzipped_files.insert(file.name()?.into_owned(), gzipped.into());
         }
-        Ok(Self(files))
+        Ok(Self { gzipped_files })
     }
 
+    /// Returns a file's uncompressed contents.
     pub(crate) fn file(&self, name: &str) -> Result<Vec<u8>> {
-        unpacked(
-            self.0
-                .get(name)
-                .with_context(|| format!("The embedded app has no file named {name}."))?,
-        )
+        let gzipped = self
+            .gzipped_files
+            .get(name)
+            .with_context(|| format!("The embedded app has no file named {name}."))?;
+        gunzip(gzipped)
     }
 
-    /// Answers with the file that the path names.
+    /// Builds a router that treats every path as the name of an embedded file.
     pub(crate) fn into_router(self) -> Router {
-        Router::new().fallback_service(any(file).with_state(Arc::new(self)))
+        Router::new().fallback_service(any(serve_file).with_state(Arc::new(self)))
     }
 }
 
-fn unpacked(packed: &[u8]) -> Result<Vec<u8>> {
+fn gunzip(gzipped: &[u8]) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    GzDecoder::new(packed).read_to_end(&mut bytes)?;
+    GzDecoder::new(gzipped).read_to_end(&mut bytes)?;
     Ok(bytes)
 }
 
-async fn file(State(inside): State<Arc<EmbeddedPage>>, request: Request) -> Response {
+/// Responds with an embedded file, decompressing it only if the client doesn't accept gzip.
+async fn serve_file(State(app): State<Arc<EmbeddedPage>>, request: Request) -> Response {
     let name = request.uri().path().trim_start_matches('/');
-    let Some(packed) = inside.0.get(name) else { return StatusCode::NOT_FOUND.into_response() };
+    let Some(gzipped) = app.gzipped_files.get(name) else {
+        return StatusCode::NOT_FOUND.into_response();
+    };
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();
     }
-    let kind = mime_guess::from_path(name).first_or_octet_stream();
-    let mut response = if takes_gzip(request.headers()) {
-        ([(header::CONTENT_ENCODING, "gzip")], packed.clone()).into_response()
+
+    let mut response = if accepts_gzip(request.headers()) {
+        ([(header::CONTENT_ENCODING, "gzip")], gzipped.clone()).into_response()
     } else {
-        match unpacked(packed) {
+        match gunzip(gzipped) {
             Ok(bytes) => bytes.into_response(),
             Err(_) => return StatusCode::INTERNAL_SERVER_ERROR.into_response(),
         }
     };
+
     let headers = response.headers_mut();
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-    if let Ok(kind) = kind.as_ref().parse() {
-        headers.insert(header::CONTENT_TYPE, kind);
+    let mime_type = mime_guess::from_path(name).first_or_octet_stream();
+    if let Ok(content_type) = mime_type.as_ref().parse() {
+        headers.insert(header::CONTENT_TYPE, content_type);
     }
     response
 }
 
-fn takes_gzip(headers: &HeaderMap) -> bool {
-    let all = headers.get_all(header::ACCEPT_ENCODING).iter().filter_map(|line| line.to_str().ok());
-    let mut encodings =
-        all.flat_map(|line| line.split(',')).map(|encoding| encoding.replace(' ', ""));
-    encodings.any(|encoding| encoding.starts_with("gzip") && !encoding.ends_with(";q=0"))
+/// Whether the `Accept-Encoding` header lists gzip without ruling it out with `q=0`.
+fn accepts_gzip(headers: &HeaderMap) -> bool {
+    headers
+        .get_all(header::ACCEPT_ENCODING)
+        .iter()
+        .filter_map(|value| value.to_str().ok())
+        .flat_map(|list| list.split(','))
+        .map(|encoding| encoding.replace(' ', ""))
+        .any(|encoding| encoding.starts_with("gzip") && !encoding.ends_with(";q=0"))
 }
 
 #[cfg(test)]
@@ -95,14 +113,14 @@ mod tests {
     #[test]
     fn a_browser_says_whether_it_takes_gzip() {
         let takes = |line: &str| {
-            takes_gzip(&[(header::ACCEPT_ENCODING, line.parse().unwrap())].into_iter().collect())
+            accepts_gzip(&[(header::ACCEPT_ENCODING, line.parse().unwrap())].into_iter().collect())
         };
         assert!(takes("gzip, deflate") && takes("br;q=1.0, gzip;q=0.8"));
-        assert!(!takes("br") && !takes("gzip;q=0, br") && !takes_gzip(&HeaderMap::new()));
+        assert!(!takes("br") && !takes("gzip;q=0, br") && !accepts_gzip(&HeaderMap::new()));
     }
 
     #[test]
     fn what_is_no_archive_is_refused() {
-        assert!(EmbeddedPage::read(b"PK and more").is_err());
+        assert!(EmbeddedPage::from_zip(b"PK and more").is_err());
     }
 }

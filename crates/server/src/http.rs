@@ -1,6 +1,5 @@
-//! Accepts HTTP connections within the budget of open files, and closes idle ones.
+//! Accepts HTTP connections without exceeding the limit on open files, and closes idle ones.
 
-use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -10,6 +9,7 @@ use axum::Router;
 use axum::extract::{ConnectInfo, Request};
 use axum::http::header::CONNECTION;
 use axum::http::{HeaderValue, StatusCode};
+use axum::response::Response;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
@@ -28,13 +28,14 @@ const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 #[derive(Clone)]
 pub(crate) struct HttpServer {
     pub(crate) router: Router,
-    /// How long a connection may wait for its next request.
+    /// How long to keep a connection open while waiting for its next request.
     pub(crate) idle_timeout: Duration,
-    /// When its sender is dropped, the server answers its open requests, and returns.
+    /// Dropping this channel's sender starts a graceful shutdown.
     pub(crate) stopping: watch::Receiver<()>,
 }
 
 impl HttpServer {
+    /// Accepts connections until shutdown begins, and then waits for open requests to finish.
     pub(crate) async fn serve(mut self, listener: TcpListener) {
         let mut connections = JoinSet::new();
         loop {
@@ -43,30 +44,32 @@ impl HttpServer {
                 _ = self.stopping.changed() => break,
             };
             connections.spawn(self.clone().serve_connection(stream, peer));
+
+            // Remove finished tasks so that the set doesn't keep growing.
             while connections.try_join_next().is_some() {}
         }
+
         drop(listener);
         while connections.join_next().await.is_some() {}
     }
 
+    /// Serves requests on one connection until it closes or the server shuts down.
     async fn serve_connection(mut self, stream: ExplainingStream, peer: SocketAddr) {
         let router = TowerToHyperService::new(self.router);
         let service = service_fn(move |mut request: Request<Incoming>| {
+            // The access check needs the client's address.
             request.extensions_mut().insert(ConnectInfo(peer));
             let response = router.call(request);
-            async move {
-                let mut response = response.await?;
-                if OPEN_FILES.are_scarce() && response.status() != StatusCode::SWITCHING_PROTOCOLS {
-                    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
-                }
-                Ok::<_, Infallible>(response)
-            }
+            async move { response.await.map(close_if_files_are_scarce) }
         });
+
         let mut builder = http1::Builder::new();
         builder.timer(TokioTimer::new()).header_read_timeout(self.idle_timeout);
         let mut connection =
             pin!(builder.serve_connection(TokioIo::new(stream), service).with_upgrades());
-        // An error concerns only this client, which has gone or has been answered.
+
+        // Errors are ignored because they affect only this client, which has either disconnected or
+        // already received a response.
         tokio::select! {
             _ = connection.as_mut() => return,
             _ = self.stopping.changed() => connection.as_mut().graceful_shutdown(),
@@ -75,8 +78,19 @@ impl HttpServer {
     }
 }
 
+/// Turns off keep-alive when the server is running out of file descriptors, which leaves the rest
+/// for WebSockets. A response that upgrades to a WebSocket is left alone.
+fn close_if_files_are_scarce(mut response: Response) -> Response {
+    if OPEN_FILES.are_scarce() && response.status() != StatusCode::SWITCHING_PROTOCOLS {
+        response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+    }
+    response
+}
+
+/// Waits until there's a file descriptor to spare, and then accepts a connection. Retries on
+/// errors.
 async fn accept(listener: &TcpListener) -> (ExplainingStream, SocketAddr) {
-    let permit = OPEN_FILES.permit().await;
+    let permit = OPEN_FILES.acquire_permit().await;
     loop {
         match listener.accept().await.map_err(|error| error.kind()) {
             Ok((stream, peer)) => {
@@ -84,9 +98,11 @@ async fn accept(listener: &TcpListener) -> (ExplainingStream, SocketAddr) {
                 let _ = stream.set_nodelay(true);
                 return (ExplainingStream::new(stream, permit), peer);
             }
+            // The client gave up before we accepted its connection.
             Err(ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) => {}
+            // Any other error most likely means that we've run out of file descriptors.
             Err(_) => {
-                OPEN_FILES.warn();
+                OPEN_FILES.warn_once();
                 sleep(ACCEPT_RETRY_DELAY).await;
             }
         }

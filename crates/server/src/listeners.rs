@@ -1,4 +1,4 @@
-//! The server's sockets, what each offers, and the server's end.
+//! Binds the server's sockets, decides which routes each one serves, and handles shutdown.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::pin::Pin;
@@ -21,102 +21,134 @@ use crate::http::HttpServer;
 use crate::store_api;
 use crate::token::Token;
 
-/// Browsers keep six connections open for minutes, although the page loads in seconds.
+/// The app loads in seconds, but each browser would keep six idle connections open for minutes. A
+/// class has too many browsers for that.
 const CLASS_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Longer than the pools of nginx (60 s), Go (90 s) and Google Cloud's load balancers (600 s) keep
-/// a connection, so that they never send a write into one that is being closed.
+/// This is longer than the idle timeouts of nginx (60 s), Go (90 s), and Google Cloud's load
+/// balancers (600 s), so they never send a write on a connection that we're about to close.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(620);
 
-/// Windows takes seconds to refuse a connection.
+/// How long to wait when checking whether a port is in use. Windows takes several seconds to report
+/// that nothing is listening.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// A running server. The future of an `async fn` is compiled in the crate that awaits it, and
-/// `cargo install` does not optimize the command line. A boxed one is compiled here.
+/// A running server.
+///
+/// The future is boxed so that it's compiled in this crate. An `async fn` would be compiled in the
+/// command-line crate that awaits it, which `cargo install` doesn't optimize.
 pub type Serving = Pin<Box<dyn Future<Output = Result<()>> + Send>>;
 
 pub struct Listeners {
-    /// Offers the page, its faults and the store.
+    /// Serves the app, including its fault controls, as well as the HTTP API.
     pub page: TcpListener,
     pub store: Option<StoreListener>,
-    /// When this future ends, the server answers its open requests, and returns.
+    /// When this future completes, the server finishes its open requests and returns.
     pub stop: Pin<Box<dyn Future<Output = ()> + Send>>,
 }
 
-/// Offers only the store's routes. Without a token, it answers only this machine.
+/// A socket that serves only the HTTP API. Without a token, it accepts only local requests.
 pub struct StoreListener {
     pub listener: TcpListener,
     pub token: Option<Token>,
 }
 
 impl From<TcpListener> for Listeners {
-    fn from(page: TcpListener) -> Self {
-        Self { page, store: None, stop: Box::pin(future::pending()) }
+    /// Serves everything on a single socket and never stops.
+    fn from(listener: TcpListener) -> Self {
+        Self { page: listener, store: None, stop: Box::pin(future::pending()) }
     }
 }
 
 impl Listeners {
-    pub(crate) async fn serve(self, store: Router, page: Router, access: Access) -> Result<()> {
-        let (stop, stopping) = watch::channel(());
-        let all = store.clone().merge(page).layer(from_fn_with_state(access, access::check));
-        let idle_timeout = match access {
-            Access::Network => CLASS_IDLE_TIMEOUT,
-            Access::ThisMachine => IDLE_TIMEOUT,
-        };
-        let server = |router: Router| HttpServer {
+    /// Serves all routes on the main socket, and only the API on the store's socket if there is
+    /// one. Returns after `self.stop` completes and the open requests have finished or timed out.
+    pub(crate) async fn serve(
+        self,
+        api_routes: Router,
+        app_routes: Router,
+        access: Access,
+    ) -> Result<()> {
+        let (stop_sender, stopping) = watch::channel(());
+        let new_server = |router: Router| HttpServer {
             router: router
                 .layer(map_response(store_api::explain_status))
                 .layer(map_response(forbid_caching)),
-            idle_timeout,
+            idle_timeout: idle_timeout(access),
             stopping: stopping.clone(),
         };
-        let page_server = server(all).serve(self.page);
+
+        let all_routes = api_routes
+            .clone()
+            .merge(app_routes)
+            .layer(from_fn_with_state(access, access::check_origin));
+        let main_server = new_server(all_routes).serve(self.page);
         let store_server = async {
-            let Some(StoreListener { listener, token }) = self.store else { return };
-            let guarded = match token {
-                Some(token) => store.layer(from_fn_with_state(token, access::check_token)),
-                None => store.layer(from_fn_with_state(Access::ThisMachine, access::check)),
-            };
-            server(guarded).serve(listener).await;
+            if let Some(StoreListener { listener, token }) = self.store {
+                new_server(restrict_access(api_routes, token)).serve(listener).await;
+            }
         };
-        let deadline = async {
+
+        let shutdown_deadline = async {
             self.stop.await;
-            drop(stop);
+            // Dropping the sender tells both servers to shut down.
+            drop(stop_sender);
             // A client that never completes its request must not keep the server alive.
             sleep(LIMITS.patience).await;
         };
         tokio::select! {
-            _ = async { tokio::join!(page_server, store_server) } => Ok(()),
-            () = deadline => Ok(()),
+            _ = async { tokio::join!(main_server, store_server) } => Ok(()),
+            () = shutdown_deadline => Ok(()),
         }
     }
 }
 
-/// Middleware without which a cache could answer a read with an old value, or swallow a write that
-/// uses `GET`. The page's files have their own header.
+fn idle_timeout(access: Access) -> Duration {
+    match access {
+        Access::Network => CLASS_IDLE_TIMEOUT,
+        Access::ThisMachine => IDLE_TIMEOUT,
+    }
+}
+
+/// Requires the token on every route or, if there's no token, accepts only local requests.
+fn restrict_access(routes: Router, token: Option<Token>) -> Router {
+    match token {
+        Some(token) => routes.layer(from_fn_with_state(token, access::check_token)),
+        None => routes.layer(from_fn_with_state(Access::ThisMachine, access::check_origin)),
+    }
+}
+
+/// Middleware that forbids caching unless the response has its own policy, as the app's files do.
+/// Otherwise, a cache could return a stale value for a read, or swallow a write that uses `GET`.
 async fn forbid_caching(mut response: Response) -> Response {
     response.headers_mut().entry(CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     response
 }
 
-/// Binds to an address, unless another program answers there. `bind` alone does not always notice
-/// that: macOS and Windows let 127.0.0.1 and a wildcard share a port, and `localhost` may mean ::1.
+/// Binds to an address, unless another program is already accepting connections there.
+///
+/// Binding alone doesn't always detect a conflict. macOS and Windows let 127.0.0.1 share a port
+/// with a wildcard address, and `localhost` may resolve to another program on `::1`.
 pub async fn bind(address: SocketAddr) -> io::Result<TcpListener> {
-    if address.port() != 0 && is_answered(address).await {
+    if address.port() != 0 && is_in_use(address).await {
         return Err(io::ErrorKind::AddrInUse.into());
     }
     TcpListener::bind(address).await
 }
 
-async fn is_answered(address: SocketAddr) -> bool {
-    let hosts = if address.ip().is_unspecified() || address.ip() == Ipv4Addr::LOCALHOST {
+/// Checks whether another program is listening on an address by trying to connect to it.
+async fn is_in_use(address: SocketAddr) -> bool {
+    // Browsers may resolve `localhost` to either loopback address, so both have to be free.
+    let serves_localhost = address.ip().is_unspecified() || address.ip() == Ipv4Addr::LOCALHOST;
+    let ips = if serves_localhost {
         vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()]
     } else {
         vec![address.ip()]
     };
-    for host in hosts {
-        if let Ok(Ok(_)) = timeout(PROBE_TIMEOUT, TcpStream::connect((host, address.port()))).await
-        {
+
+    for ip in ips {
+        let connect = TcpStream::connect((ip, address.port()));
+        if let Ok(Ok(_)) = timeout(PROBE_TIMEOUT, connect).await {
             return true;
         }
     }
@@ -132,8 +164,8 @@ mod tests {
     async fn a_wildcard_notices_a_program_on_loopback() {
         let other = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let wildcard = (Ipv4Addr::UNSPECIFIED, other.local_addr().unwrap().port()).into();
-        assert!(is_answered(wildcard).await);
+        assert!(is_in_use(wildcard).await);
         drop(other);
-        assert!(!is_answered(wildcard).await);
+        assert!(!is_in_use(wildcard).await);
     }
 }

@@ -1,5 +1,7 @@
-//! A stream that adds an explanation to the empty responses with which hyper refuses malformed
-//! requests. Those never reach a handler or middleware, so the response is patched on the socket.
+//! Explains why a malformed request was rejected.
+//!
+//! Hyper rejects such a request with an empty response before it reaches any handler or middleware.
+//! To add an explanation, we have to patch the response as it's written to the socket.
 
 use std::io;
 use std::pin::Pin;
@@ -10,8 +12,8 @@ use tokio::net::TcpStream;
 
 use crate::open_files::Permit;
 
-/// The explanations, by the start of the response.
-const REFUSALS: [(&[u8], &str); 3] = [
+/// The start of each status line that we patch, and the explanation to add.
+const EXPLANATIONS: [(&[u8], &str); 3] = [
     (b"HTTP/1.1 400 ", "this request is malformed\n"),
     (
         b"HTTP/1.1 414 ",
@@ -20,11 +22,13 @@ const REFUSALS: [(&[u8], &str); 3] = [
     (b"HTTP/1.1 431 ", "the request headers are too long\n"),
 ];
 
+/// A TCP stream that adds an explanation to hyper's empty error responses.
 pub(crate) struct ExplainingStream {
     stream: TcpStream,
-    /// The unwritten rest of a patched response.
+    /// The part of a patched response that hasn't been written yet.
     pending: Vec<u8>,
-    /// It stays with the socket, which outlives its HTTP connection as a WebSocket.
+    /// The permit is stored here because the socket outlives the HTTP connection if it's upgraded
+    /// to a WebSocket.
     _permit: Permit,
 }
 
@@ -33,6 +37,7 @@ impl ExplainingStream {
         Self { stream, pending: Vec::new(), _permit: permit }
     }
 
+    /// Finishes writing the patched response, if there is one.
     fn write_pending(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.pending.is_empty() {
             let written = ready!(Pin::new(&mut self.stream).poll_write(context, &self.pending))?;
@@ -45,16 +50,26 @@ impl ExplainingStream {
     }
 }
 
-/// Adds the explanation to a refusal with an empty body; `None` for any other response.
-fn with_explanation(answer: &[u8]) -> Option<Vec<u8>> {
-    const NOTHING: &str = "content-length: 0\r\n";
-    let (_, words) = REFUSALS.iter().find(|(status, _)| answer.starts_with(status))?;
-    let head = std::str::from_utf8(answer).ok()?.strip_suffix("\r\n\r\n")?;
-    let head = format!("{head}\r\n");
-    let length =
-        format!("content-type: text/plain; charset=utf-8\r\ncontent-length: {}\r\n", words.len());
-    head.contains(NOTHING)
-        .then(|| format!("{}\r\n{words}", head.replace(NOTHING, &length)).into_bytes())
+/// If `response` is one of hyper's empty error responses, returns a copy with an explanation as its
+/// body.
+fn with_explanation(response: &[u8]) -> Option<Vec<u8>> {
+    const EMPTY_BODY_HEADER: &str = "content-length: 0\r\n";
+
+    let (_, explanation) =
+        EXPLANATIONS.iter().find(|(status_line, _)| response.starts_with(status_line))?;
+
+    // A response without a body ends with the blank line that follows its headers.
+    let head = std::str::from_utf8(response).ok()?.strip_suffix("\r\n")?;
+    if !head.ends_with("\r\n") || !head.contains(EMPTY_BODY_HEADER) {
+        return None;
+    }
+
+    let body_headers = format!(
+        "content-type: text/plain; charset=utf-8\r\ncontent-length: {}\r\n",
+        explanation.len()
+    );
+    let head = head.replace(EMPTY_BODY_HEADER, &body_headers);
+    Some(format!("{head}\r\n{explanation}").into_bytes())
 }
 
 impl AsyncRead for ExplainingStream {
@@ -74,11 +89,14 @@ impl AsyncWrite for ExplainingStream {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         ready!(self.write_pending(context))?;
-        let Some(words) = with_explanation(bytes) else {
+
+        let Some(patched) = with_explanation(bytes) else {
             return Pin::new(&mut self.stream).poll_write(context, bytes);
         };
-        self.pending = words;
-        // The patched response is written on flush or shutdown.
+
+        // Report the original as written. The patched response goes out with the next write, flush,
+        // or shutdown.
+        self.pending = patched;
         Poll::Ready(Ok(bytes.len()))
     }
 

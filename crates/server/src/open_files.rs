@@ -1,5 +1,7 @@
-//! The process's budget of open files. A browser opens up to seven connections, so a full class
-//! needs 1,400, and macOS starts a program with a limit of 256.
+//! Keeps the number of connections within the process's limit on open files.
+//!
+//! A browser opens up to seven connections, so a full class needs 1,400 file descriptors, but the
+//! default limit on macOS is only 256.
 
 use std::sync::LazyLock;
 
@@ -8,82 +10,99 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
 use crate::logging::log;
 
-/// The highest limit that every version of macOS accepts, its `OPEN_MAX`.
-const WANTED_FILES: u64 = 10_240;
+/// The limit that we ask for. It's `OPEN_MAX` on macOS, the highest that every version accepts.
+const DESIRED_LIMIT: u64 = 10_240;
 
-/// Connections leave these to the data folder and the runtime, so that a write never fails for
-/// them.
+/// The file descriptors that are set aside for the data folder and the runtime, so that having too
+/// many connections can't make a write fail.
 const RESERVED_FILES: u64 = 32;
 
-/// The first use raises the limit.
+/// The bounds on the number of connections, however low or high the system's limit is.
+const MIN_CONNECTIONS: u64 = 8;
+const MAX_CONNECTIONS: u64 = 1 << 20;
+
+/// Enough connections for every participant's WebSocket, plus a few more.
+const WEBSOCKET_RESERVE: usize = LIMITS.participants + 10;
+
+/// The process's budget of open files. Using it for the first time raises the system's limit.
 pub(crate) static OPEN_FILES: LazyLock<OpenFiles> = LazyLock::new(|| OpenFiles::new(raise_limit()));
 
-/// The right to keep one connection open.
+/// Permission to keep one connection open.
 pub(crate) type Permit = SemaphorePermit<'static>;
 
 pub(crate) struct OpenFiles {
     limit: u64,
     permits: Semaphore,
+    /// Set when a connection first has to wait because of the limit.
     warning: watch::Sender<Option<String>>,
 }
 
 impl OpenFiles {
     fn new(limit: u64) -> Self {
-        let connections = limit.saturating_sub(RESERVED_FILES).clamp(8, 1 << 20);
+        let connections =
+            limit.saturating_sub(RESERVED_FILES).clamp(MIN_CONNECTIONS, MAX_CONNECTIONS);
         let permits = Semaphore::new(connections as usize);
         Self { limit, permits, warning: watch::Sender::new(None) }
     }
 
-    /// Waits until another connection fits.
-    pub(crate) async fn permit(&'static self) -> Permit {
+    /// Waits until there's room for another connection. Warns the user if it has to wait.
+    pub(crate) async fn acquire_permit(&'static self) -> Permit {
         if self.permits.available_permits() == 0 {
-            self.warn();
+            self.warn_once();
         }
         self.permits.acquire().await.expect("the semaphore is never closed")
     }
 
-    /// Whether a class may need all that are left for its WebSockets.
+    /// Whether so few file descriptors are left that a class might need them all for WebSockets.
     pub(crate) fn are_scarce(&self) -> bool {
-        self.permits.available_permits() < LIMITS.participants + 10
+        self.permits.available_permits() < WEBSOCKET_RESERVE
     }
 
-    /// Tells the terminal and the host's page, once.
-    pub(crate) fn warn(&self) {
+    /// Warns that the limit is too low, both in the terminal and in the host's tab.
+    pub(crate) fn warn_once(&self) {
         if self.warning.borrow().is_some() {
             return;
         }
-        let sentence = format!(
+
+        let warning = format!(
             "Some connections have to wait, because this system lets Kvorum open only {} files. \
              If people can't join, raise the limit that `ulimit -H -n` shows, and start Kvorum \
              again.",
             self.limit
         );
-        log!("{sentence}");
-        self.warning.send_replace(Some(sentence));
+        log!("{warning}");
+        self.warning.send_replace(Some(warning));
     }
 
-    /// The warning, as soon as there is one.
-    pub(crate) async fn warning(&self) -> Option<String> {
-        self.warning.subscribe().wait_for(Option::is_some).await.ok()?.clone()
+    /// Waits until there's a warning about the limit, and returns it.
+    pub(crate) async fn wait_for_warning(&self) -> Option<String> {
+        let mut receiver = self.warning.subscribe();
+        let warning = receiver.wait_for(Option::is_some).await.ok()?;
+        warning.clone()
     }
 }
 
-/// Raises the soft limit as far as the hard one allows, and returns it.
+/// Raises the soft limit on open files to `DESIRED_LIMIT`, or as close as the hard limit allows.
+/// Returns the limit that's now in effect.
 #[cfg(unix)]
 fn raise_limit() -> u64 {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+    // `None` means unlimited.
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
-    let current = current.unwrap_or(u64::MAX);
-    let wanted = WANTED_FILES.min(maximum.unwrap_or(u64::MAX)).max(current);
-    match setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum }) {
-        Ok(()) => wanted,
-        Err(_) => current,
+    let soft_limit = current.unwrap_or(u64::MAX);
+    let hard_limit = maximum.unwrap_or(u64::MAX);
+
+    // Don't lower a limit that's already higher.
+    let new_limit = DESIRED_LIMIT.min(hard_limit).max(soft_limit);
+    match setrlimit(Resource::Nofile, Rlimit { current: Some(new_limit), maximum }) {
+        Ok(()) => new_limit,
+        Err(_) => soft_limit,
     }
 }
 
-/// Windows has no such limit for sockets.
+/// Windows doesn't limit the number of sockets this way, so there's nothing to raise.
 #[cfg(not(unix))]
 fn raise_limit() -> u64 {
-    WANTED_FILES
+    DESIRED_LIMIT
 }

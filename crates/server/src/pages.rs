@@ -1,98 +1,114 @@
-//! The messages from and to a page that can play the live run, or follow a store.
+//! Relays messages between the live run and a tab that can run the cluster or, in store mode,
+//! follow it.
 
 use kvorum_hub_protocol::{FromHub, FromPage, HubMessage, LIMITS, PageMessage, write};
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 
-use crate::connection::Connection;
+use crate::connection::{Connection, Disconnected};
 use crate::live_run::{Handle, Outgoing};
 use crate::open_files::OPEN_FILES;
 
-/// How many messages may wait for a page: all open requests, and some others.
+/// A tab's queue has room for every pending request, plus a few other messages.
 const MAX_QUEUED_MESSAGES: usize = LIMITS.waiting + 32;
 
 pub(crate) const TOO_LARGE: &str =
     "The cluster is too large for a page. Remove the nodes that are down or behind.";
 
-/// A page of version 3 has no [`PageMessage::TakeOver`]: it repeats an offer that was not accepted.
+/// Supports tabs that use version 3 of the protocol, which has no [`PageMessage::TakeOver`]. Such a
+/// tab asks to take over by repeating an offer that wasn't accepted.
 #[derive(Default)]
-struct RepeatedOffers {
-    /// Only pages after version 3 say hello.
+struct LegacyOffers {
+    /// Only tabs with a version after 3 send [`PageMessage::Hello`].
     has_said_hello: bool,
     has_unaccepted_offer: bool,
 }
 
-impl RepeatedOffers {
-    fn convert(&mut self, message: PageMessage) -> PageMessage {
-        match message {
-            PageMessage::Hello => self.has_said_hello = true,
-            _ if self.has_said_hello => {}
-            PageMessage::Run(FromPage::Offer { brings, token }) if self.has_unaccepted_offer => {
-                return PageMessage::TakeOver { brings, token };
-            }
-            PageMessage::Run(FromPage::Offer { .. }) => self.has_unaccepted_offer = true,
-            _ => {}
+impl LegacyOffers {
+    /// Turns an old tab's repeated offer into a takeover. Other messages are returned unchanged.
+    fn translate(&mut self, message: PageMessage) -> PageMessage {
+        if matches!(message, PageMessage::Hello) {
+            self.has_said_hello = true;
         }
-        message
+        // Newer tabs ask for a takeover explicitly.
+        if self.has_said_hello {
+            return message;
+        }
+
+        match message {
+            PageMessage::Run(FromPage::Offer { brings, token }) if self.has_unaccepted_offer => {
+                PageMessage::TakeOver { brings, token }
+            }
+            PageMessage::Run(FromPage::Offer { .. }) => {
+                self.has_unaccepted_offer = true;
+                message
+            }
+            _ => message,
+        }
     }
 
-    fn note_answer(&mut self, message: &Outgoing) {
+    /// Watches outgoing messages for the one that accepts the offer by making the tab the host.
+    fn on_outgoing(&mut self, message: &Outgoing) {
         if matches!(message, Outgoing::Run(FromHub::Host(_))) {
             self.has_unaccepted_offer = false;
         }
     }
 }
 
-/// Serves a page's connection until either side closes it.
-pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
-    let page = live_run.new_page();
-    let (to, mut from_hub) = mpsc::channel(MAX_QUEUED_MESSAGES);
-    // A page of version 3 says no hello, and can't read the warning.
-    let mut awaits_warning = false;
-    let mut offers = RepeatedOffers::default();
+/// Serves a tab's connection until either side closes it.
+pub(crate) async fn serve_connection(live_run: Handle, mut connection: Connection) {
+    let page = live_run.next_page_id();
+    let (to_page, mut outbox) = mpsc::channel(MAX_QUEUED_MESSAGES);
+    let mut legacy_offers = LegacyOffers::default();
+    // Tabs that are too old to send `Hello` can't parse the warning about open files.
+    let mut wants_warning = false;
+
     loop {
-        tokio::select! {
+        let sent = tokio::select! {
             received = connection.receive() => {
                 let Some(bytes) = received else { break };
-                match PageMessage::read(&bytes).map(|message| offers.convert(message)) {
+                match PageMessage::read(&bytes).map(|message| legacy_offers.translate(message)) {
                     Ok(PageMessage::Hello) => {
-                        awaits_warning = true;
-                        let location = live_run.location.clone();
-                        if connection.send(&HubMessage::Folder(location)).await.is_none() {
-                            break;
-                        }
+                        wants_warning = true;
+                        connection.send(&HubMessage::Folder(live_run.location.clone())).await
                     }
-                    Ok(message) => live_run.pass_on(page, message, to.clone()),
-                    Err(why) => {
-                        connection.refuse(&why.to_string()).await;
+                    Ok(message) => {
+                        live_run.forward(page, message, to_page.clone());
+                        continue;
+                    }
+                    Err(error) => {
+                        connection.reject(&error.to_string()).await;
                         break;
                     }
                 }
             }
-            Some(warning) = OPEN_FILES.warning(), if awaits_warning => {
-                awaits_warning = false;
-                if connection.send(&HubMessage::Warning(warning)).await.is_none() {
-                    break;
-                }
+            Some(warning) = OPEN_FILES.wait_for_warning(), if wants_warning => {
+                wants_warning = false;
+                connection.send(&HubMessage::Warning(warning)).await
             }
-            Some(message) = from_hub.recv() => {
-                offers.note_answer(&message);
-                if send(&mut connection, message).await.is_none() {
-                    break;
-                }
+            Some(message) = outbox.recv() => {
+                legacy_offers.on_outgoing(&message);
+                send(&mut connection, message).await
             }
+        };
+        if sent.is_err() {
+            break;
         }
     }
-    live_run.left(page);
+
+    live_run.report_disconnect(page);
 }
 
-async fn send(connection: &mut Connection, message: Outgoing) -> Option<()> {
+/// Encodes a message and sends it to a tab. If a run is too large, sends a warning instead.
+async fn send(connection: &mut Connection, message: Outgoing) -> Result<(), Disconnected> {
     match message {
         Outgoing::Run(message) => connection.send(&message).await,
         Outgoing::Follower(message) => connection.send(&HubMessage::Follower(message)).await,
         Outgoing::WholeRun(run) => {
+            // Encoding a large run on this thread would hold up every other connection.
             let encode = move || write(&HubMessage::Follower((*run).into()));
-            let bytes = spawn_blocking(encode).await.ok()?;
+            let bytes = spawn_blocking(encode).await.map_err(|_| Disconnected)?;
+
             if bytes.len() > LIMITS.host_message_bytes {
                 return connection.send(&HubMessage::Warning(TOO_LARGE.to_string())).await;
             }

@@ -1,5 +1,7 @@
-//! The connection of a participant of a class. Its messages are limited in length, number and rate;
-//! a participant who exceeds a limit is disconnected with the reason.
+//! Serves the connection of a participant in a class.
+//!
+//! A participant who sends messages that are too long or too frequent is disconnected and told why.
+//! If they have too many requests pending, further requests are dropped.
 #![expect(clippy::disallowed_methods, reason = "messages are counted in real time")]
 
 use std::time::{Duration, Instant};
@@ -11,38 +13,55 @@ use kvorum_script::CurlAnswer;
 use tokio::sync::mpsc;
 
 use crate::broadcast::BroadcastCursor;
+use crate::class::Class;
 use crate::connection::Connection;
 use crate::live_run::{Handle, ParticipantId};
 
-/// How many requests of a participant may wait for an answer.
-const MAX_OPEN_REQUESTS: usize = 8;
+/// How many of a participant's requests can be waiting for a response at once.
+const MAX_PENDING_REQUESTS: usize = 8;
 
-/// The length limit of the random id that a page chooses.
+/// The maximum length of the random ID that a tab chooses.
 const MAX_ID_BYTES: usize = 64;
 
-/// Counts the messages in the current second.
+const NO_CLASS: &str = "there is no class here";
+
+/// Limits the number of messages in each one-second window.
 struct RateLimiter {
-    since: Instant,
-    count: u32,
+    window_start: Instant,
+    message_count: u32,
 }
 
 impl RateLimiter {
-    /// Counts a message. Returns whether the rate limit is exceeded.
-    fn exceeds(&mut self) -> bool {
-        if self.since.elapsed() >= Duration::from_secs(1) {
-            *self = Self { since: Instant::now(), count: 0 };
+    fn new() -> Self {
+        Self { window_start: Instant::now(), message_count: 0 }
+    }
+
+    /// Counts a message. Fails if there have been too many in the current second.
+    fn count_message(&mut self) -> Result<(), String> {
+        if self.window_start.elapsed() >= Duration::from_secs(1) {
+            *self = Self::new();
         }
-        self.count += 1;
-        self.count > LIMITS.participant_messages
+
+        self.message_count += 1;
+        if self.message_count > LIMITS.participant_messages {
+            return Err(format!("more than {} messages in a second", LIMITS.participant_messages));
+        }
+        Ok(())
     }
 }
 
 /// Serves a participant's connection until either side closes it.
-pub(crate) async fn talk(live_run: Handle, connection: Connection) {
-    let (to, answers) = mpsc::channel(MAX_OPEN_REQUESTS);
-    let rate = RateLimiter { since: Instant::now(), count: 0 };
-    let mut participant = Participant { live_run, id: None, awaits_host: false, rate, to };
-    participant.talk(connection, answers).await;
+pub(crate) async fn serve_connection(live_run: Handle, connection: Connection) {
+    let (to_participant, outbox) = mpsc::channel(MAX_PENDING_REQUESTS);
+    let mut participant = Participant {
+        live_run,
+        id: None,
+        awaits_host: false,
+        rate_limiter: RateLimiter::new(),
+        to_participant,
+    };
+    participant.relay_messages(connection, outbox).await;
+
     if let Some(id) = participant.id {
         participant.live_run.with_class(move |class| class.leave(&id)).await;
     }
@@ -52,45 +71,55 @@ struct Participant {
     live_run: Handle,
     /// `None` until the participant has joined.
     id: Option<ParticipantId>,
-    /// Whether the participant was in the class before the hub was restarted. Its page keeps that
-    /// cluster until the host is back.
+    /// Whether the participant was in the class before the server restarted. If so, their tab keeps
+    /// showing the old cluster until the host reconnects.
     awaits_host: bool,
-    rate: RateLimiter,
-    /// Messages for this participant alone. The capacity bounds its open requests.
-    to: mpsc::Sender<ToParticipant>,
+    rate_limiter: RateLimiter,
+    /// Queues messages for this participant alone. Its capacity limits their pending requests.
+    to_participant: mpsc::Sender<ToParticipant>,
 }
 
 impl Participant {
-    async fn talk(&mut self, mut connection: Connection, mut own: mpsc::Receiver<ToParticipant>) {
-        let (mut broadcast, mut cursor) =
-            (self.live_run.broadcast.clone(), BroadcastCursor::default());
+    /// Handles the participant's messages, and sends them their own responses as well as the
+    /// updates for the whole class. Returns when the connection closes or the class ends.
+    async fn relay_messages(
+        &mut self,
+        mut connection: Connection,
+        mut outbox: mpsc::Receiver<ToParticipant>,
+    ) {
+        let mut cursor = BroadcastCursor::default();
+        let mut broadcast = self.live_run.broadcast.clone();
+        // Send the current state as soon as the participant joins.
         broadcast.mark_changed();
+
         loop {
             tokio::select! {
-                // The welcome must precede the first broadcast.
+                // Check the outbox first, because `Welcome` has to arrive before any broadcast.
                 biased;
-                Some(message) = own.recv() => {
-                    if connection.send(&message).await.is_none() {
+                Some(message) = outbox.recv() => {
+                    if connection.send(&message).await.is_err() {
                         return;
                     }
                 }
                 received = connection.receive() => {
                     let Some(bytes) = received else { return };
-                    if let Err(why) = self.handle_message(&bytes).await {
-                        return connection.refuse(&why).await;
+                    if let Err(reason) = self.handle_message(&bytes).await {
+                        return connection.reject(&reason).await;
                     }
                 }
                 changed = broadcast.changed(), if self.id.is_some() => {
                     if changed.is_err() {
                         return;
                     }
+                    // After a restart, don't replace the participant's cluster with an empty one.
                     if self.awaits_host && !broadcast.borrow().is_confirmed() {
                         continue;
                     }
-                    let news = cursor.news(&broadcast.borrow_and_update());
-                    for message in news {
-                        let is_over = message == ToParticipant::Ended;
-                        if connection.send(&message).await.is_none() || is_over {
+
+                    let messages = cursor.catch_up(&broadcast.borrow_and_update());
+                    for message in messages {
+                        let has_class_ended = message == ToParticipant::Ended;
+                        if connection.send(&message).await.is_err() || has_class_ended {
                             return;
                         }
                     }
@@ -99,69 +128,82 @@ impl Participant {
         }
     }
 
-    /// Handles a message. The error is the reason for disconnecting the participant.
+    /// Handles a message from the participant. An error gives the reason for disconnecting them.
     async fn handle_message(&mut self, bytes: &[u8]) -> Result<(), String> {
-        if self.rate.exceeds() {
-            return Err(format!("more than {} messages in a second", LIMITS.participant_messages));
-        }
-        let message = kvorum_hub_protocol::read(bytes, LIMITS.participant_message_bytes);
-        match (message.map_err(|why| why.to_string())?, self.id.clone()) {
-            (FromParticipant::Join { id, name, client }, known) => {
-                let id = known.unwrap_or(id);
-                if id.len() > MAX_ID_BYTES {
-                    return Err("the message is damaged".to_string());
-                }
-                self.join(id, name, client).await?;
+        self.rate_limiter.count_message()?;
+        let message = kvorum_hub_protocol::read(bytes, LIMITS.participant_message_bytes)
+            .map_err(|error| error.to_string())?;
+
+        match message {
+            FromParticipant::Join { id, name, client } => match self.id.clone() {
+                None => self.join(id, name, client).await?,
+                // Joining again only changes the participant's name.
+                Some(current_id) => self.rename(current_id, name).await?,
+            },
+            FromParticipant::Ask(request) => self.submit(self.joined_id()?, Ok(request.into())),
+            FromParticipant::Request(line) => {
+                self.submit(self.joined_id()?, ClientRequest::parse(&line).map(LiveRequest::from));
             }
-            (_, None) => return Err("this page is not part of the class".to_string()),
-            (FromParticipant::Ask(request), Some(id)) => self.ask(id, Ok(request.into())),
-            (FromParticipant::Request(line), Some(id)) => {
-                self.ask(id, ClientRequest::parse(&line).map(LiveRequest::from));
-            }
-            (FromParticipant::Answer { question, choice }, Some(id)) => {
-                self.live_run.with_class(move |class| class.answer(&id, question, choice)).await;
+            FromParticipant::Answer { question, choice } => {
+                let id = self.joined_id()?;
+                let record = move |class: &mut Class| class.record_answer(&id, question, choice);
+                self.live_run.with_class(record).await;
             }
         }
         Ok(())
     }
 
-    /// Forwards a request and queues its answer. An invalid request is answered at once.
-    fn ask(&self, id: ParticipantId, request: Result<LiveRequest, ClientRequestError>) {
-        // Drop the request if the queue has no room for its answer.
-        let Ok(room) = self.to.clone().try_reserve_owned() else { return };
+    /// Returns the participant's ID, or an error if they haven't joined yet.
+    fn joined_id(&self) -> Result<ParticipantId, &'static str> {
+        self.id.clone().ok_or("this page is not part of the class")
+    }
+
+    /// Sends a request to the cluster in the background and queues the response for the
+    /// participant. A request that couldn't be parsed gets an error response right away.
+    fn submit(&self, id: ParticipantId, request: Result<LiveRequest, ClientRequestError>) {
+        // If there's no room for the response, too many requests are pending, so drop this one.
+        let Ok(response_slot) = self.to_participant.clone().try_reserve_owned() else { return };
+
         let live_run = self.live_run.clone();
         tokio::spawn(async move {
             let CurlAnswer { status, body } = match request {
-                Ok(request) => live_run.ask(request, Some(id)).await,
-                Err(why) => CurlAnswer::bad_request(why.to_string()),
+                Ok(request) => live_run.submit(request, Some(id)).await,
+                Err(error) => CurlAnswer::bad_request(error.to_string()),
             };
-            room.send(ToParticipant::Answer { status, body });
+            response_slot.send(ToParticipant::Answer { status, body });
         });
     }
 
-    /// Joins the class, or renames a participant that has joined. Fails if the class is full or
-    /// there is none.
+    /// Adds the participant to the class and welcomes them. Fails if the ID is too long, the class
+    /// is full, or the server isn't hosting a class.
     async fn join(
         &mut self,
         id: ParticipantId,
         name: String,
         former_client: Option<u32>,
     ) -> Result<(), String> {
-        let (is_new, own_id) = (self.id.is_none(), id.clone());
-        let joined = self.live_run.with_class(move |class| {
-            let is_returning = former_client.is_some() && !class.knows(&own_id);
-            let client =
-                if is_new { class.join(&own_id, former_client).map(Some) } else { Ok(None) };
-            class.rename(&own_id, &name);
-            client.map(|client| (client, is_returning))
-        });
-        let (client, is_returning) = joined.await.ok_or("there is no class here")??;
-        self.awaits_host |= is_returning;
-        self.id = Some(id);
-        if let Some(client) = client {
-            // Can't fail: a new participant's queue is empty.
-            let _ = self.to.try_send(ToParticipant::Welcome { client });
+        if id.len() > MAX_ID_BYTES {
+            return Err("the message is damaged".to_string());
         }
+
+        let member_id = id.clone();
+        let join_class = move |class: &mut Class| {
+            let was_member = class.has_member(&member_id);
+            let client = class.join(&member_id, former_client)?;
+            class.rename(&member_id, &name);
+            Ok::<_, &str>((client, was_member))
+        };
+        let (client, was_member) = self.live_run.with_class(join_class).await.ok_or(NO_CLASS)??;
+
+        self.id = Some(id);
+        // A new member who already had a client number probably got it before a server restart.
+        self.awaits_host = former_client.is_some() && !was_member;
+        // This can't fail, because a new participant's queue is empty.
+        let _ = self.to_participant.try_send(ToParticipant::Welcome { client });
         Ok(())
+    }
+
+    async fn rename(&self, id: ParticipantId, name: String) -> Result<(), &'static str> {
+        self.live_run.with_class(move |class| class.rename(&id, &name)).await.ok_or(NO_CLASS)
     }
 }

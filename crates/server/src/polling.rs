@@ -1,9 +1,10 @@
-//! Connections over plain HTTP, for pages whose network blocks WebSockets.
+//! Emulates a WebSocket over plain HTTP, for tabs on networks that block WebSockets.
 //!
-//! The page picks a random id of at most 64 bytes, and repeatedly sends `POST /hub/page/poll?id=ID`
-//! or `POST /hub/class/poll?id=ID`. The request body holds the page's messages, the response those
-//! of the hub; both may be empty. Each message is prefixed with its length as four little-endian
-//! bytes. Status 410 means that the connection has ended, and gives the reason.
+//! The tab picks a random ID of at most 64 bytes, and repeatedly sends `POST /hub/page/poll?id=ID`
+//! or `POST /hub/class/poll?id=ID`. The request body carries the tab's messages, and the response
+//! body carries the server's. Either can be empty. Each message is prefixed with its length as four
+//! little-endian bytes. Once the connection is closed, the server responds with status 410 and the
+//! reason.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,17 +16,19 @@ use axum::response::{IntoResponse, Response};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::timeout;
 
-/// How long a poll waits for a message from the hub.
+use crate::connection::Disconnected;
+
+/// How long a poll waits for a message from the server.
 const POLL_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// How many messages may be queued in each direction.
+/// How many messages can be queued in each direction.
 const MAX_QUEUED_MESSAGES: usize = 64;
 
-/// The hub's end of a polling connection.
+/// The server's end of a polling connection.
 pub(crate) struct PollingConnection {
     from_page: Receiver<Bytes>,
     to_page: Sender<Vec<u8>>,
-    refusal: Arc<Mutex<String>>,
+    close_reason: Arc<Mutex<String>>,
 }
 
 impl PollingConnection {
@@ -33,73 +36,112 @@ impl PollingConnection {
         self.from_page.recv().await
     }
 
-    pub(crate) async fn send(&mut self, message: Vec<u8>) -> Option<()> {
-        self.to_page.send(message).await.ok()
+    /// Queues a message for the tab's next poll.
+    pub(crate) async fn send(&mut self, message: Vec<u8>) -> Result<(), Disconnected> {
+        self.to_page.send(message).await.map_err(|_| Disconnected)
     }
 
-    pub(crate) fn refuse(self, why: &str) {
-        *lock(&self.refusal) = why.to_string();
+    /// Closes the connection by dropping it, and leaves the reason for the tab's next poll.
+    pub(crate) fn close(self, reason: &str) {
+        *lock(&self.close_reason) = reason.to_string();
     }
 }
 
-/// The page's end of a polling connection, used by the handler of its polls.
+/// The tab's end of a polling connection. The HTTP handler uses it on the tab's behalf.
 #[derive(Clone)]
 struct PageEnd {
-    to_hub: Sender<Bytes>,
-    from_hub: Arc<tokio::sync::Mutex<Receiver<Vec<u8>>>>,
-    refusal: Arc<Mutex<String>>,
+    to_server: Sender<Bytes>,
+    from_server: Arc<tokio::sync::Mutex<Receiver<Vec<u8>>>>,
+    close_reason: Arc<Mutex<String>>,
 }
 
-/// All polling connections, by the pages' ids.
-#[derive(Clone, Default)]
-pub(crate) struct PollingPages(Arc<Mutex<BTreeMap<String, PageEnd>>>);
+impl PageEnd {
+    /// Opens a connection and passes the server's end to `on_connect`.
+    fn connect(on_connect: impl FnOnce(PollingConnection)) -> Self {
+        let (to_server, from_page) = channel(MAX_QUEUED_MESSAGES);
+        let (to_page, from_server) = channel(MAX_QUEUED_MESSAGES);
+        let close_reason = Arc::<Mutex<String>>::default();
 
-impl PollingPages {
-    /// Answers a poll. The first poll with an id opens a connection and passes it to `begin`.
-    pub(crate) async fn answer(
-        &self,
-        id: String,
-        body: Bytes,
-        begin: impl FnOnce(PollingConnection),
-    ) -> Response {
-        let end = self.end(id.clone(), begin);
-        let Some(messages) = kvorum_hub_protocol::split(&body) else {
-            return (StatusCode::BAD_REQUEST, "the messages are damaged").into_response();
-        };
-        // The extra empty message is a keepalive.
-        for message in messages.into_iter().chain([&[][..]]) {
-            if end.to_hub.send(Bytes::copy_from_slice(message)).await.is_err() {
+        on_connect(PollingConnection {
+            from_page,
+            to_page,
+            close_reason: Arc::clone(&close_reason),
+        });
+        Self { to_server, from_server: Arc::new(from_server.into()), close_reason }
+    }
+
+    fn is_closed(&self) -> bool {
+        self.to_server.is_closed()
+    }
+
+    /// Delivers the tab's messages to the server, followed by an empty message as a keepalive.
+    async fn send_batch(&self, messages: Vec<&[u8]>) {
+        let keepalive: &[u8] = &[];
+        for message in messages.into_iter().chain([keepalive]) {
+            if self.to_server.send(Bytes::copy_from_slice(message)).await.is_err() {
                 break;
             }
         }
-        let mut from_hub = end.from_hub.lock().await;
-        let mut answer = Vec::new();
-        let mut next = timeout(POLL_TIMEOUT, from_hub.recv()).await;
-        while let Ok(Some(message)) = next {
-            kvorum_hub_protocol::add(&mut answer, &message);
-            next = Ok(from_hub.try_recv().ok());
-        }
-        if answer.is_empty() && end.to_hub.is_closed() {
-            lock(&self.0).remove(&id);
-            return (StatusCode::GONE, lock(&end.refusal).clone()).into_response();
-        }
-        answer.into_response()
     }
 
-    fn end(&self, id: String, begin: impl FnOnce(PollingConnection)) -> PageEnd {
-        let mut ends = lock(&self.0);
-        ends.retain(|known, end| *known == id || !end.to_hub.is_closed());
-        let new = || {
-            let ((to_hub, from_page), (to_page, from_hub)) =
-                (channel(MAX_QUEUED_MESSAGES), channel(MAX_QUEUED_MESSAGES));
-            let refusal = Arc::<Mutex<String>>::default();
-            begin(PollingConnection { from_page, to_page, refusal: Arc::clone(&refusal) });
-            PageEnd { to_hub, from_hub: Arc::new(from_hub.into()), refusal }
-        };
-        ends.entry(id).or_insert_with(new).clone()
+    /// Waits briefly for a message from the server, and then encodes all the queued messages as a
+    /// response body. The body is empty if nothing arrived in time.
+    async fn receive_batch(&self) -> Vec<u8> {
+        let mut from_server = self.from_server.lock().await;
+        let mut batch = Vec::new();
+
+        if let Ok(Some(first)) = timeout(POLL_TIMEOUT, from_server.recv()).await {
+            kvorum_hub_protocol::add(&mut batch, &first);
+            while let Ok(message) = from_server.try_recv() {
+                kvorum_hub_protocol::add(&mut batch, &message);
+            }
+        }
+        batch
     }
 }
 
+/// All polling connections, keyed by the IDs that the tabs chose.
+#[derive(Clone, Default)]
+pub(crate) struct PollingPages {
+    connections: Arc<Mutex<BTreeMap<String, PageEnd>>>,
+}
+
+impl PollingPages {
+    /// Handles one poll by delivering the tab's messages and responding with the server's. The
+    /// first poll with a given ID opens a connection and passes it to `on_connect`.
+    pub(crate) async fn exchange_messages(
+        &self,
+        id: String,
+        body: Bytes,
+        on_connect: impl FnOnce(PollingConnection),
+    ) -> Response {
+        let connection = self.get_or_connect(id.clone(), on_connect);
+        let Some(messages) = kvorum_hub_protocol::split(&body) else {
+            return (StatusCode::BAD_REQUEST, "the messages are damaged").into_response();
+        };
+
+        connection.send_batch(messages).await;
+        let replies = connection.receive_batch().await;
+
+        // Report a closed connection only after the tab has received the remaining messages.
+        if replies.is_empty() && connection.is_closed() {
+            lock(&self.connections).remove(&id);
+            let reason = lock(&connection.close_reason).clone();
+            return (StatusCode::GONE, reason).into_response();
+        }
+        replies.into_response()
+    }
+
+    /// Returns the connection with this ID, opening it if necessary.
+    fn get_or_connect(&self, id: String, on_connect: impl FnOnce(PollingConnection)) -> PageEnd {
+        let mut connections = lock(&self.connections);
+        // Clean up closed connections, but keep this one so that its tab learns why it was closed.
+        connections.retain(|other_id, connection| *other_id == id || !connection.is_closed());
+        connections.entry(id).or_insert_with(|| PageEnd::connect(on_connect)).clone()
+    }
+}
+
+/// Locks a mutex, even if it's poisoned.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,5 @@
-//! The connections of pages to a real cluster.
+//! Serves a cluster of real processes. Tabs receive its trace as it grows, and can send it
+//! commands.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,52 +22,59 @@ use crate::real_store::RealStore;
 use crate::site::{Backend, Site};
 use crate::store_api;
 
-/// New events are batched for this long, so that a busy cluster causes few messages.
+/// How long to collect new events before sending them, so that a busy cluster doesn't flood tabs
+/// with messages.
 const BATCH_DELAY: Duration = Duration::from_millis(10);
 
-/// The limit of trace text per message, in bytes.
+/// The maximum amount of trace text in one message.
 const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
-/// Serves a real cluster to terminals, and a page that shows it.
+/// Serves the HTTP API from a real cluster, along with the app for watching that cluster.
 pub fn serve_live(listeners: Listeners, site: Site, cluster: Arc<dyn LiveStore>) -> Serving {
-    let store = store_api::routes(RealStore::new(Arc::clone(&cluster)));
-    let pages = Router::new().route("/hub/etcd", get(watch)).with_state(cluster);
-    let pages = pages.merge(site.into_router_for(Backend::Etcd));
-    Box::pin(listeners.serve(store, pages, Access::ThisMachine))
+    let api_routes = store_api::routes(RealStore::new(Arc::clone(&cluster)));
+    let app_routes = Router::new()
+        .route("/hub/etcd", get(accept_websocket))
+        .with_state(cluster)
+        .merge(site.into_router_for(Backend::Etcd));
+    Box::pin(listeners.serve(api_routes, app_routes, Access::ThisMachine))
 }
 
-/// Accepts the WebSocket of a page that shows a real cluster.
-async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
-    upgrade.on_upgrade(|socket| talk(cluster, Connection::of_socket(socket)))
+/// Accepts a WebSocket connection from a tab that shows a real cluster.
+async fn accept_websocket(
+    State(cluster): State<Arc<dyn Live>>,
+    upgrade: WebSocketUpgrade,
+) -> Response {
+    upgrade.on_upgrade(|socket| serve_connection(cluster, Connection::from_websocket(socket)))
 }
 
-/// Serves a page's connection until either side closes it.
-async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
-    let (to, mut answers) = unbounded_channel();
-    let mut news = cluster.journal().listen();
-    let mut offset = 0;
-    // Send the existing trace at once.
-    news.mark_changed();
+/// Streams the cluster's trace to a tab and runs the tab's commands, until either side disconnects.
+async fn serve_connection(cluster: Arc<dyn Live>, mut connection: Connection) {
+    let (to_page, mut outbox) = unbounded_channel();
+    let mut trace_updates = cluster.journal().listen();
+    let mut trace_offset = 0;
+    // Send the existing trace right away, without waiting for a new event.
+    trace_updates.mark_changed();
+
     loop {
         tokio::select! {
             received = connection.receive() => {
                 let Some(bytes) = received else { return };
-                match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
-                    Ok(command) => {
-                        tokio::spawn(run_page_command(Arc::clone(&cluster), command, to.clone()));
-                    }
-                    Err(why) => return connection.refuse(&why.to_string()).await,
-                }
+                let command = match kvorum_hub_protocol::read(&bytes, LIMITS.host_message_bytes) {
+                    Ok(command) => command,
+                    Err(error) => return connection.reject(&error.to_string()).await,
+                };
+                tokio::spawn(run_command(Arc::clone(&cluster), command, to_page.clone()));
             }
-            Some(answer) = answers.recv() => {
-                if connection.send(&answer).await.is_none() {
+            Some(reply) = outbox.recv() => {
+                if connection.send(&reply).await.is_err() {
                     return;
                 }
             }
-            _ = news.changed() => {
+            _ = trace_updates.changed() => {
                 sleep(BATCH_DELAY).await;
-                for part in parts(&cluster.journal().read_from(&mut offset)) {
-                    if connection.send(&FromObserver::Trace(part.to_string())).await.is_none() {
+                let new_lines = cluster.journal().read_from(&mut trace_offset);
+                for chunk in split_into_chunks(&new_lines) {
+                    if connection.send(&FromObserver::Trace(chunk.to_string())).await.is_err() {
                         return;
                     }
                 }
@@ -75,45 +83,53 @@ async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
     }
 }
 
-/// Splits a text at line ends into parts that fit into a message.
-fn parts(text: &str) -> impl Iterator<Item = &str> {
+/// Splits text at line breaks into chunks of at most `MAX_CHUNK_BYTES`. If a line is longer than
+/// that, the last chunk contains all the remaining text.
+fn split_into_chunks(text: &str) -> impl Iterator<Item = &str> {
     let mut rest = text;
     std::iter::from_fn(move || {
         if rest.is_empty() {
             return None;
         }
-        let chunk = &rest.as_bytes()[..rest.len().min(MAX_CHUNK_BYTES)];
-        let end = chunk.iter().rposition(|byte| *byte == b'\n').unwrap_or(rest.len() - 1);
-        let (part, after) = rest.split_at(end + 1);
-        rest = after;
-        Some(part)
+
+        let window = &rest.as_bytes()[..rest.len().min(MAX_CHUNK_BYTES)];
+        let last_newline = window.iter().rposition(|byte| *byte == b'\n');
+        let chunk_len = last_newline.map_or(rest.len(), |index| index + 1);
+
+        let (chunk, remainder) = rest.split_at(chunk_len);
+        rest = remainder;
+        Some(chunk)
     })
 }
 
-/// Runs a page's command. The page may have disconnected; ignore send errors.
-async fn run_page_command(
+/// Runs a script that a tab sent. The kind of command determines what's reported back. Send errors
+/// are ignored because the tab may have disconnected by then.
+async fn run_command(
     cluster: Arc<dyn Live>,
     command: FromPage,
-    to: UnboundedSender<FromObserver>,
+    to_page: UnboundedSender<FromObserver>,
 ) {
+    let discard_output = Arc::new(drop);
     match command {
-        FromPage::Do(text) => {
-            let script = LiveScriptRunner::new(cluster, Arc::new(drop));
-            if let Err(error) = script.run(&text).await {
-                let _ = to.send(FromObserver::Refused(format!("{error:#}")));
+        // Report only errors.
+        FromPage::Do(script) => {
+            if let Err(error) = LiveScriptRunner::new(cluster, discard_output).run(&script).await {
+                let _ = to_page.send(FromObserver::Refused(format!("{error:#}")));
             }
         }
-        FromPage::Try(text) => {
-            let _ = LiveScriptRunner::new(cluster, Arc::new(drop)).run(&text).await;
+        // Report nothing.
+        FromPage::Try(script) => {
+            let _ = LiveScriptRunner::new(cluster, discard_output).run(&script).await;
         }
-        FromPage::Type(text) => {
-            let printer = to.clone();
-            let print = move |text| {
-                let _ = printer.send(FromObserver::Printed { text, is_problem: false });
-            };
-            if let Err(error) = LiveScriptRunner::new(cluster, Arc::new(print)).run(&text).await {
-                let _ =
-                    to.send(FromObserver::Printed { text: format!("{error:#}"), is_problem: true });
+        // The user typed this script, so show both its output and its errors.
+        FromPage::Type(script) => {
+            let output = to_page.clone();
+            let print = Arc::new(move |text| {
+                let _ = output.send(FromObserver::Printed { text, is_problem: false });
+            });
+            if let Err(error) = LiveScriptRunner::new(cluster, print).run(&script).await {
+                let text = format!("{error:#}");
+                let _ = to_page.send(FromObserver::Printed { text, is_problem: true });
             }
         }
     }

@@ -1,4 +1,4 @@
-//! A real cluster behind the store's routes.
+//! Serves the HTTP API from a cluster of real processes.
 
 use std::sync::Arc;
 
@@ -15,28 +15,31 @@ use crate::store_api::Store;
 #[derive(Clone)]
 pub(crate) struct RealStore {
     cluster: Arc<dyn LiveStore>,
-    /// Has a permit for each request that may wait.
-    places: Arc<Semaphore>,
+    /// Limits how many requests can be in progress at once.
+    request_permits: Arc<Semaphore>,
 }
 
 impl RealStore {
     pub(crate) fn new(cluster: Arc<dyn LiveStore>) -> Self {
-        Self { cluster, places: Arc::new(Semaphore::new(LIMITS.waiting)) }
+        Self { cluster, request_permits: Arc::new(Semaphore::new(LIMITS.waiting)) }
     }
 
-    async fn follow(self, route: Route) -> CurlAnswer {
-        let Ok(_place) = self.places.try_acquire() else {
-            let why = format!(
+    /// Executes a parsed API request on the real cluster.
+    async fn execute(self, route: Route) -> CurlAnswer {
+        let Ok(_permit) = self.request_permits.try_acquire() else {
+            let reason = format!(
                 "the server is busy with {} other requests; try again later",
                 LIMITS.waiting
             );
-            return CurlAnswer::unavailable(why);
+            return CurlAnswer::unavailable(reason);
         };
+
+        // The journal records everything that we've observed about the cluster.
         let journal = self.cluster.journal();
         let is_unknown = |node| journal.look(|cluster| members::one(cluster, node).is_none());
         match route {
-            Route::Request(_, Some(node)) if is_unknown(node) => {
-                CurlAnswer::bad_request(ActionError::Unknown(node).to_string())
+            Route::Request(_, Some(via)) if is_unknown(via) => {
+                CurlAnswer::bad_request(ActionError::Unknown(via).to_string())
             }
             Route::Request(Operation::Change(Change::Remove(node)), _) if is_unknown(node) => {
                 let body =
@@ -60,14 +63,15 @@ impl RealStore {
 }
 
 impl Store for RealStore {
-    async fn answer(&self, request: StoreRequest) -> CurlAnswer {
+    async fn respond(&self, request: StoreRequest) -> CurlAnswer {
         let route = match Route::parse(&request.path, &request.parameters) {
             Ok(route) => route,
-            Err(answer) => return answer,
+            Err(error) => return error,
         };
-        // A task of its own goes on if the client hangs up, so no request or new member stays half
-        // done.
-        let answer = tokio::spawn(self.clone().follow(route)).await;
-        answer.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string()))
+
+        // This future is dropped if the client disconnects. A separate task keeps running, so an
+        // operation such as adding a node is never left half finished.
+        let task = tokio::spawn(self.clone().execute(route));
+        task.await.unwrap_or_else(|error| CurlAnswer::unavailable(error.to_string()))
     }
 }

@@ -1,4 +1,5 @@
-//! Reads a request's body within limits of size and time. Hyper's own timeout covers only the head.
+//! Reads a request's body, with limits on size and time. Hyper's own timeout covers only the
+//! headers.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -8,36 +9,43 @@ use axum::body::{Body, Bytes, HttpBody};
 use axum::http::StatusCode;
 use tokio::time::timeout;
 
-/// The longest pause within a body. A slow upload may take longer as a whole.
+/// How long to wait for more of a body. A slow upload can take longer than this overall.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The error is the response to send instead.
+/// Reads a body of at most `max_bytes`. On failure, returns the status and message to respond with.
 pub(crate) async fn read(body: Body, max_bytes: usize) -> Result<Bytes, (StatusCode, String)> {
-    read_within(body, max_bytes, STALL_TIMEOUT).await
+    read_with_limits(body, max_bytes, STALL_TIMEOUT).await
 }
 
-async fn read_within(
+/// Reads a body, giving up if it exceeds `max_bytes` or nothing arrives for `stall_timeout`.
+async fn read_with_limits(
     mut body: Body,
     max_bytes: usize,
-    max_pause: Duration,
+    stall_timeout: Duration,
 ) -> Result<Bytes, (StatusCode, String)> {
-    let mut bytes = Vec::new();
-    let (status, why) = loop {
-        let frame = poll_fn(|context| Pin::new(&mut body).poll_frame(context));
-        match timeout(max_pause, frame).await {
-            Ok(None) => return Ok(bytes.into()),
-            Ok(Some(Ok(frame))) => bytes.extend_from_slice(&frame.into_data().unwrap_or_default()),
-            Ok(Some(Err(_))) => break (StatusCode::BAD_REQUEST, "is incomplete".to_string()),
-            Err(_) => {
-                let why = format!("stalled for {} seconds", max_pause.as_secs());
-                break (StatusCode::REQUEST_TIMEOUT, why);
-            }
-        }
-        if bytes.len() > max_bytes {
-            break (StatusCode::PAYLOAD_TOO_LARGE, format!("is longer than {max_bytes} bytes"));
-        }
+    let error = |status: StatusCode, problem: &str| {
+        Err((status, format!("the request body {problem}, so nothing was changed")))
     };
-    Err((status, format!("the request body {why}, so nothing was changed")))
+
+    let mut bytes = Vec::new();
+    loop {
+        let next_frame = poll_fn(|context| Pin::new(&mut body).poll_frame(context));
+        let Ok(frame) = timeout(stall_timeout, next_frame).await else {
+            let problem = format!("stalled for {} seconds", stall_timeout.as_secs());
+            return error(StatusCode::REQUEST_TIMEOUT, &problem);
+        };
+
+        match frame {
+            Some(Ok(frame)) => bytes.extend_from_slice(&frame.into_data().unwrap_or_default()),
+            Some(Err(_)) => return error(StatusCode::BAD_REQUEST, "is incomplete"),
+            None => return Ok(bytes.into()),
+        }
+
+        if bytes.len() > max_bytes {
+            let problem = format!("is longer than {max_bytes} bytes");
+            return error(StatusCode::PAYLOAD_TOO_LARGE, &problem);
+        }
+    }
 }
 
 #[cfg(test)]
@@ -50,7 +58,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_body_that_stalls_breaks_or_overflows_is_refused_and_its_connection_ends() {
-        let echo = |body: Body| read_within(body, 5, Duration::from_millis(300));
+        let echo = |body: Body| read_with_limits(body, 5, Duration::from_millis(300));
         for (rest, status) in [
             ("content-length: 5\r\n\r\nabcde", 200),
             ("content-length: 6\r\n\r\nabcdef", 413),

@@ -1,4 +1,4 @@
-//! The HTTP server: its routes, and the handlers that accept the connections of pages.
+//! Sets up the HTTP routes and accepts connections from browser tabs.
 
 use std::sync::Arc;
 
@@ -25,86 +25,92 @@ use crate::site::{Backend, Site};
 use crate::token::Token;
 use crate::{pages, participants, request_body, store_api};
 
-/// Above the participant limit, since a participant may reconnect before its old connection times
-/// out.
+/// The maximum number of connected tabs. It's higher than the participant limit because a
+/// participant may reconnect before their old connection times out.
 const MAX_CONNECTIONS: usize = LIMITS.participants + 50;
 
-/// The clients that the live run is served to.
+const MAX_POLL_ID_BYTES: usize = 64;
+
+/// Who the server is for.
 pub enum Audience {
-    /// Local terminals, and a local page that another server delivers.
+    /// Clients on this machine. The app's files have to come from another server.
     Terminals,
-    /// Local terminals, and this page for local browsers.
+    /// Clients on this machine, which can also load the app from this server.
     Own(Site),
-    /// Everybody who can reach this machine.
+    /// Everyone who can reach this machine over the network.
     Class(ClassOptions),
 }
 
 pub struct ClassOptions {
     pub site: Site,
-    /// The secret that identifies the host's page.
+    /// The secret that identifies the host's tab.
     pub token: Token,
-    /// The addresses of the class for participants.
+    /// The URLs that participants use to join the class.
     pub addresses: Vec<String>,
 }
 
-/// The state that all handlers share.
+/// The state that the handlers for tabs share.
 #[derive(Clone)]
-struct Hub {
+struct ServerState {
     live_run: Handle,
     polling: PollingPages,
-    connections: Arc<Semaphore>,
+    connection_permits: Arc<Semaphore>,
 }
 
-/// Serves a live run, starting with the one in the data folder or with a new cluster. Without a
-/// class, any local page can play or follow the run.
+/// Serves the cluster that's stored in the data folder, or a new cluster if there isn't one. Unless
+/// the audience is a class, any local tab can run or follow the cluster.
 pub fn serve(listeners: Listeners, audience: Audience, data: Option<DataFolder>) -> Serving {
     Box::pin(serve_live_run(listeners, audience, data))
 }
 
+/// Starts the thread that owns the cluster, and then serves requests until the server is stopped.
 async fn serve_live_run(
     listeners: Listeners,
     audience: Audience,
     data: Option<DataFolder>,
 ) -> Result<()> {
     let lab = if let Audience::Own(site) = &audience { site.lab() } else { None };
-    let (access, site, class) = match audience {
+    let (access, site_routes, class) = match audience {
         Audience::Terminals => (Access::ThisMachine, Router::new(), None),
         Audience::Own(site) => (Access::ThisMachine, site.into_router_for(Backend::Hub), None),
         Audience::Class(ClassOptions { site, token, addresses }) => {
-            let stored = data.as_ref().and_then(DataFolder::class);
-            let class = (Class::resume(stored, addresses), token);
-            (Access::Network, site.into_router_for(Backend::Class), Some(class))
+            let saved_class = data.as_ref().and_then(DataFolder::class);
+            let class = Class::resume(saved_class, addresses);
+            (Access::Network, site.into_router_for(Backend::Class), Some((class, token)))
         }
     };
-    let live_run = if data.is_some() || listeners.store.is_some() {
-        Handle::of_store(class, data)?
-    } else {
-        Handle::of_demo(class, lab)?
-    };
-    let hub = Hub {
+
+    let is_store = data.is_some() || listeners.store.is_some();
+    let live_run =
+        if is_store { Handle::spawn_store(class, data)? } else { Handle::spawn_demo(class, lab)? };
+
+    let api_routes = store_api::routes(live_run.clone());
+    let state = ServerState {
         live_run,
         polling: PollingPages::default(),
-        connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
+        connection_permits: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
     };
-    let store = store_api::routes(hub.live_run.clone());
-    let pages =
-        Router::new().route("/hub/{whom}", get(connect)).route("/hub/{whom}/poll", post(poll));
-    listeners.serve(store, pages.with_state(hub).merge(site), access).await
+    let app_routes = Router::new()
+        .route("/hub/{whom}", get(accept_websocket))
+        .route("/hub/{whom}/poll", post(handle_poll))
+        .with_state(state)
+        .merge(site_routes);
+    listeners.serve(api_routes, app_routes, access).await
 }
 
-/// The role that a page requests in its URL.
+/// The role that a tab asks for in the URL that it connects to.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum ConnectionRole {
-    /// A page that can play the live run, or follow a store.
+    /// A tab that can run the cluster, or follow it in store mode.
     Page,
-    /// A participant of the class.
+    /// A participant in the class.
     Class,
 }
 
-/// Accepts a page's WebSocket.
-async fn connect(
-    State(hub): State<Hub>,
+/// Accepts a WebSocket connection from a tab.
+async fn accept_websocket(
+    State(state): State<ServerState>,
     Path(role): Path<ConnectionRole>,
     upgrade: WebSocketUpgrade,
 ) -> Response {
@@ -112,45 +118,51 @@ async fn connect(
         ConnectionRole::Page => LIMITS.host_message_bytes,
         ConnectionRole::Class => LIMITS.participant_message_bytes,
     };
-    let upgrade = upgrade.max_message_size(max_bytes).max_frame_size(max_bytes);
-    upgrade.on_upgrade(move |socket| hub.talk(role, Connection::of_socket(socket)))
+    upgrade
+        .max_message_size(max_bytes)
+        .max_frame_size(max_bytes)
+        .on_upgrade(move |socket| state.serve_connection(role, Connection::from_websocket(socket)))
 }
 
-/// The parameter of a poll.
 #[derive(Deserialize)]
-struct Poll {
+struct PollQuery {
+    /// The random ID that the tab chose for its connection.
     id: String,
 }
 
-/// Answers a poll from a page that has no WebSocket.
-async fn poll(
-    State(hub): State<Hub>,
+/// Handles a poll from a tab that can't use WebSockets.
+async fn handle_poll(
+    State(state): State<ServerState>,
     Path(role): Path<ConnectionRole>,
-    Query(Poll { id }): Query<Poll>,
+    Query(PollQuery { id }): Query<PollQuery>,
     body: Body,
 ) -> Response {
-    if id.len() > 64 {
+    if id.len() > MAX_POLL_ID_BYTES {
         return StatusCode::BAD_REQUEST.into_response();
     }
     let body = match request_body::read(body, LIMITS.host_message_bytes).await {
         Ok(body) => body,
-        Err(refusal) => return refusal.into_response(),
+        Err(error) => return error.into_response(),
     };
-    let begin = |polls| {
-        tokio::spawn(hub.clone().talk(role, Connection::new(Transport::Polls(polls))));
+
+    let on_connect = |polling| {
+        let connection = Connection::new(Transport::Polling(polling));
+        tokio::spawn(state.clone().serve_connection(role, connection));
     };
-    hub.polling.answer(id, body, begin).await
+    state.polling.exchange_messages(id, body, on_connect).await
 }
 
-impl Hub {
-    /// Serves a page's connection until either side closes it.
-    async fn talk(self, role: ConnectionRole, connection: Connection) {
-        let Ok(_place) = self.connections.try_acquire() else {
-            return connection.refuse("too many pages are connected").await;
+impl ServerState {
+    /// Serves a tab's connection until either side closes it.
+    async fn serve_connection(self, role: ConnectionRole, connection: Connection) {
+        let Ok(_permit) = self.connection_permits.try_acquire() else {
+            return connection.reject("too many pages are connected").await;
         };
+
+        let live_run = self.live_run.clone();
         match role {
-            ConnectionRole::Page => pages::talk(self.live_run.clone(), connection).await,
-            ConnectionRole::Class => participants::talk(self.live_run.clone(), connection).await,
+            ConnectionRole::Page => pages::serve_connection(live_run, connection).await,
+            ConnectionRole::Class => participants::serve_connection(live_run, connection).await,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Serves the files of the release page, and tells the page which backend it has.
+//! Serves the app's files, and tells the app what kind of server it was loaded from.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,20 +19,23 @@ use tower_http::services::ServeDir;
 use crate::embedded_page::EmbeddedPage;
 use crate::lab::{ModuleFinder, ServedLab, modules_router};
 
-/// The marker in `index.html`. When the page is served, the backend's name replaces `none`.
+/// The tag in `index.html` that names the backend. The server replaces `none` with the real name.
 const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;
 
-/// The kind of server behind the page.
+/// The kind of server that's behind the app.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Backend {
-    /// One live run, for this machine.
+    /// A simulated cluster for clients on this machine.
     Hub,
+    /// A simulated cluster that's shared with a class.
     Class,
+    /// A cluster of real processes, whether or not they run etcd.
     #[cfg(feature = "real-clusters")]
     Etcd,
 }
 
 impl Backend {
+    /// The name that the app looks for in `index.html`.
     const fn name(self) -> &'static str {
         match self {
             Self::Hub => "here",
@@ -48,57 +51,64 @@ enum Files {
     Embedded(EmbeddedPage),
 }
 
-/// The files of a release page.
+/// A release build of the app, ready to be served.
 pub struct Site {
-    index: String,
+    index_html: String,
     files: Files,
-    others: Router,
+    /// Serves everything except `index.html`, the modules, and the lab.
+    router: Router,
     modules: Option<ModuleFinder>,
     lab: Option<ServedLab>,
 }
 
 impl Site {
-    /// Fails if the folder contains no Kvorum page.
+    /// Loads the app from a folder. Fails if the folder doesn't contain a build of the app.
     pub fn of_folder(folder: &Path) -> Result<Self> {
-        let index = fs::read_to_string(folder.join("index.html"))
+        let index_html = fs::read_to_string(folder.join("index.html"))
             .with_context(|| format!("Can't read the app's index.html in {}", folder.display()))?;
-        Self::new(index, Files::Folder(folder.into())).with_context(|| folder.display().to_string())
+        Self::new(index_html, Files::Folder(folder.into()))
+            .with_context(|| folder.display().to_string())
     }
 
-    /// The page that is embedded in the binary, from its zip archive.
+    /// Loads the app from the zip archive that's embedded in the binary.
     pub fn inside(archive: &[u8]) -> Result<Self> {
-        let inside = EmbeddedPage::read(archive)?;
-        Self::new(String::from_utf8(inside.file("index.html")?)?, Files::Embedded(inside))
+        let app = EmbeddedPage::from_zip(archive)?;
+        let index_html = String::from_utf8(app.file("index.html")?)?;
+        Self::new(index_html, Files::Embedded(app))
     }
 
-    fn new(index: String, files: Files) -> Result<Self> {
-        ensure!(index.matches(NO_HUB).count() == 1, "This isn't a build of the Kvorum app");
-        let others = match &files {
+    fn new(index_html: String, files: Files) -> Result<Self> {
+        let has_backend_tag = index_html.matches(NO_HUB).count() == 1;
+        ensure!(has_backend_tag, "This isn't a build of the Kvorum app");
+
+        let router = match &files {
             Files::Folder(folder) => Router::new().fallback_service(ServeDir::new(folder)),
-            Files::Embedded(page) => page.clone().into_router(),
+            Files::Embedded(app) => app.clone().into_router(),
         };
-        Ok(Self { index, files, others, modules: None, lab: None })
+        Ok(Self { index_html, files, router, modules: None, lab: None })
     }
 
+    /// Reads one of the app's files.
     pub fn file(&self, name: &str) -> Result<Vec<u8>> {
         match &self.files {
             Files::Folder(folder) => fs::read(folder.join(name))
                 .with_context(|| format!("Can't read {name} in {}", folder.display())),
-            Files::Embedded(page) => page.file(name),
+            Files::Embedded(app) => app.file(name),
         }
     }
 
-    /// Adds a path that leads to the page with this link's fragment. A fragment can be too long for
-    /// a command line or a header, so a small document holds it.
+    /// Makes `path` redirect to the app with the given URL fragment. The redirect is an HTML
+    /// document because a fragment can be too long for a command line or a `Location` header.
     #[must_use]
     pub fn with_link(self, path: &str, fragment: &str) -> Self {
-        let document = format!(
+        let redirect = format!(
             r#"<!DOCTYPE html><title>Kvorum</title><meta http-equiv="refresh" content="0; url=/#{fragment}">"#
         );
-        Self { others: self.others.route(path, get(move || async move { Html(document) })), ..self }
+        let router = self.router.route(path, get(move || async move { Html(redirect) }));
+        Self { router, ..self }
     }
 
-    /// Lets the page fetch Go modules. `find` returns the file for a digest.
+    /// Lets the app download Go modules. `find` looks up a module's file by its digest.
     #[must_use]
     pub fn with_modules(
         self,
@@ -107,7 +117,7 @@ impl Site {
         Self { modules: Some(Arc::new(find)), ..self }
     }
 
-    /// Lets the page and the hub run this lab instead of Kvorum's own Raft.
+    /// Makes the app and the server run the user's Go lab instead of the built-in Raft.
     #[must_use]
     pub fn with_lab(self, lab: ServedLab) -> Self {
         Self { lab: Some(lab), ..self }
@@ -117,44 +127,63 @@ impl Site {
         self.lab.clone()
     }
 
-    /// A router that serves the files compressed, with the backend's name in `index.html`.
+    /// Builds the routes that serve the app. The app finds out which backend and optional routes
+    /// are available from the `<meta>` tags in `index.html`.
     pub(crate) fn into_router_for(self, backend: Backend) -> Router {
-        let mut index = self.index.replace(NO_HUB, &NO_HUB.replace("none", backend.name()));
-        let mut private = Router::new();
-        let modules = self.modules.map(|find| ("modules", modules_router(find)));
-        let lab = self.lab.map(|lab| ("lab", lab.into_router()));
-        // A module contains its source, which a class must not get.
+        let backend_tag = NO_HUB.replace("none", backend.name());
+        let mut index_html = self.index_html.replace(NO_HUB, &backend_tag);
+
+        // A Go module includes the user's source code, so it must not be served to a class.
+        let mut private_routes = Router::new();
         if backend == Backend::Hub {
-            for (name, routes) in modules.into_iter().chain(lab) {
-                index =
-                    index.replacen("</head>", &format!("<meta name=\"kvorum-{name}\"></head>"), 1);
-                private = private.merge(routes);
+            if let Some(find) = self.modules {
+                index_html = add_meta_tag(&index_html, "kvorum-modules");
+                private_routes = private_routes.merge(modules_router(find));
+            }
+            if let Some(lab) = self.lab {
+                index_html = add_meta_tag(&index_html, "kvorum-lab");
+                private_routes = private_routes.merge(lab.into_router());
             }
         }
-        let index = get(move || async move { Html(index) });
-        let router = self.others.route("/", index.clone()).route("/index.html", index);
-        router.layer(from_fn(set_cache_control)).layer(CompressionLayer::new()).merge(private)
+
+        let serve_index = get(move || async move { Html(index_html) });
+        self.router
+            .route("/", serve_index.clone())
+            .route("/index.html", serve_index)
+            .layer(from_fn(set_cache_control))
+            .layer(CompressionLayer::new())
+            .merge(private_routes)
     }
 }
 
-/// Middleware that sets `Cache-Control`.
+fn add_meta_tag(html: &str, name: &str) -> String {
+    html.replacen("</head>", &format!("<meta name=\"{name}\"></head>"), 1)
+}
+
+/// Middleware that lets browsers cache a file for a year if its name includes a content hash. They
+/// have to revalidate everything else, including errors.
 async fn set_cache_control(request: Request, next: Next) -> Response {
-    let is_immutable = is_named_by_content(request.uri().path());
+    let is_immutable = has_content_hash(request.uri().path());
     let mut response = next.run(request).await;
-    let is_there = response.status().is_success();
-    let value = if is_immutable && is_there { "max-age=31536000, immutable" } else { "no-cache" };
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(value));
+
+    let policy = if is_immutable && response.status().is_success() {
+        "max-age=31536000, immutable"
+    } else {
+        "no-cache"
+    };
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(policy));
     response
 }
 
-/// Whether the name contains a content hash, as in `base-7e5ace33c22f0de5.css`.
-fn is_named_by_content(path: &str) -> bool {
-    /// Trunk writes no leading zeros.
+/// Whether a file name includes a content hash, as in `base-7e5ace33c22f0de5.css`.
+fn has_content_hash(path: &str) -> bool {
+    /// A full hash has 16 digits, but Trunk drops leading zeros.
     const MIN_HASH_DIGITS: usize = 12;
 
-    let name = path.rsplit_once('.').map_or("", |(name, _)| name.trim_end_matches("_bg"));
-    let digits = name.rsplit_once('-').map_or("", |(_, digits)| digits);
-    digits.len() >= MIN_HASH_DIGITS && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+    let Some((stem, _extension)) = path.rsplit_once('.') else { return false };
+    // In the name of a WebAssembly file, `_bg` follows the hash.
+    let Some((_, hash)) = stem.trim_end_matches("_bg").rsplit_once('-') else { return false };
+    hash.len() >= MIN_HASH_DIGITS && hash.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -178,11 +207,11 @@ mod tests {
     #[test]
     fn only_a_name_by_content_stands_for_ever() {
         for path in ["/kvorum-da02911720113813_bg.wasm", "/observed-e1dfe0334adbf28.css"] {
-            assert!(is_named_by_content(path), "{path}");
+            assert!(has_content_hash(path), "{path}");
         }
         for path in ["/", "/index.html", "/service-worker.js", "/icon-512.png", "/kvorum-later.js"]
         {
-            assert!(!is_named_by_content(path), "{path}");
+            assert!(!has_content_hash(path), "{path}");
         }
     }
 

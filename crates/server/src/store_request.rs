@@ -1,5 +1,7 @@
-//! Parses a request to the store. Parameters are in the query, or in the body as JSON or as a
-//! URL-encoded or multipart form. [`parameter_text`] decides which bytes are text.
+//! Parses a request to the HTTP API.
+//!
+//! Parameters can be in the query string or in the body, which can be JSON, a URL-encoded form, or
+//! a multipart form. Values have to be text, as determined by [`parameter_text`].
 
 use std::borrow::Cow;
 use std::fmt;
@@ -17,180 +19,243 @@ use crate::request_body;
 
 type Parameters = Vec<(String, String)>;
 
-pub(crate) fn path_of(request: &Request) -> String {
+/// Returns the request's path without leading or trailing slashes, such as `set` or `nodes/n1`.
+pub(crate) fn route_name(request: &Request) -> String {
     request.uri().path().trim_matches('/').to_string()
 }
 
-/// Parses a request. The error is the response to send instead.
-pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
-    let path = path_of(&request);
+/// Collects a request's parameters from its query string and its body. If the request is invalid,
+/// returns the error response to send.
+pub(crate) async fn parse_request(request: Request) -> Result<StoreRequest, CurlAnswer> {
+    let path = route_name(&request);
     Route::check_method(request.method().as_str(), &path)?;
+
     let (head, body) = request.into_parts();
-    let body = request_body::read(body, LIMITS.request_bytes).await;
-    let body = body.map_err(|(status, body)| CurlAnswer { status: status.as_u16(), body })?;
-    let mut parameters = parse_form(head.uri.query().unwrap_or_default().as_bytes())?;
-    let kind = head.headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
-    if kind.is_some_and(|kind| kind.starts_with("multipart/form-data")) {
-        parameters.extend(of_parts(Request::from_parts(head, Body::from(body))).await?);
+    let body = request_body::read(body, LIMITS.request_bytes)
+        .await
+        .map_err(|(status, message)| CurlAnswer { status: status.as_u16(), body: message })?;
+
+    let query = head.uri.query().unwrap_or_default();
+    let mut parameters = parse_form(query.as_bytes())?;
+
+    let content_type = head.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    if content_type.is_some_and(|value| value.starts_with("multipart/form-data")) {
+        let request = Request::from_parts(head, Body::from(body));
+        parameters.extend(parse_multipart(request).await?);
     } else {
-        for (name, value) in of_body(&body)? {
-            check_charset(kind, &value)?;
+        for (name, value) in parse_body(&body)? {
+            check_charset(content_type, &value)?;
             parameters.push((name, value));
         }
     }
+
     Ok(StoreRequest { path, parameters, client: None })
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum BadBody {
-    Json { line: usize, column: usize },
-    NoObject,
+enum BodyError {
+    InvalidJson { line: usize, column: usize },
+    NotAnObject,
     WrongType { parameter: String },
-    NullExpected,
-    NoParts,
-    Surrogate,
-    Charset,
+    ExpectedIsNull,
+    InvalidMultipart,
+    UnpairedSurrogate,
+    UnsupportedEncoding,
 }
 
-impl fmt::Display for BadBody {
+impl fmt::Display for BodyError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Json { line, column } => {
+            Self::InvalidJson { line, column } => {
                 write!(f, "the request body has invalid JSON at line {line}, column {column}")
             }
-            Self::NoObject => {
+            Self::NotAnObject => {
                 write!(f, "the JSON in the body must be an object, such as {{\"key\":\"color\"}}")
             }
             Self::WrongType { parameter } => {
                 write!(f, "the parameter `{parameter:.40}` must be a string or a number")
             }
-            Self::NullExpected => write!(
+            Self::ExpectedIsNull => write!(
                 f,
                 "`expected` can't be null. It must be the key's current value, so you can't use \
                  it to create a key. Leave it out to write unconditionally. If you need a lock, \
                  create its key once beforehand, as shown in docs/clients.md#a-lock"
             ),
-            Self::Surrogate => write!(f, "a string in the body contains an unpaired surrogate"),
-            Self::Charset => write!(
+            Self::UnpairedSurrogate => {
+                write!(f, "a string in the body contains an unpaired surrogate")
+            }
+            Self::UnsupportedEncoding => write!(
                 f,
                 "the body's encoding isn't supported; use UTF-8 for \
                 text and Base64 for binary data"
             ),
-            Self::NoParts => {
+            Self::InvalidMultipart => {
                 write!(f, "the multipart form is incomplete, or one of its parts has no name")
             }
         }
     }
 }
 
-impl From<BadBody> for CurlAnswer {
-    fn from(why: BadBody) -> Self {
-        Self::bad_request(why.to_string())
+impl From<BodyError> for CurlAnswer {
+    fn from(error: BodyError) -> Self {
+        Self::bad_request(error.to_string())
     }
 }
 
-/// Refuses letters whose content type names an encoding that would be mistaken for Windows-1252.
-fn check_charset(content_type: Option<&str>, text: &str) -> Result<(), BadBody> {
-    const KNOWN: [&str; 6] = ["usascii", "ascii", "iso88591", "latin1", "windows1252", "cp1252"];
-    let content_type = content_type.unwrap_or_default().to_ascii_lowercase();
-    let content_type = content_type.replace([' ', '"', '-', '_'], "");
-    let charset = content_type.split(';').find_map(|field| field.strip_prefix("charset="));
-    let is_known = charset.is_none_or(|name| name.starts_with("utf") || KNOWN.contains(&name));
-    if is_known || text.is_ascii() { Ok(()) } else { Err(BadBody::Charset) }
+/// Rejects non-ASCII text if the content type declares a charset that we don't support. Such text
+/// could be mistaken for Windows-1252 and stored with the wrong characters.
+fn check_charset(content_type: Option<&str>, text: &str) -> Result<(), BodyError> {
+    const WINDOWS_1252_COMPATIBLE: [&str; 6] =
+        ["usascii", "ascii", "iso88591", "latin1", "windows1252", "cp1252"];
+
+    // Ignore differences in spelling, such as `"ISO-8859-1"` and `iso_8859_1`.
+    let normalized =
+        content_type.unwrap_or_default().to_ascii_lowercase().replace([' ', '"', '-', '_'], "");
+    let Some(charset) = normalized.split(';').find_map(|field| field.strip_prefix("charset="))
+    else {
+        return Ok(());
+    };
+
+    let is_supported = charset.starts_with("utf") || WINDOWS_1252_COMPATIBLE.contains(&charset);
+    if is_supported || text.is_ascii() { Ok(()) } else { Err(BodyError::UnsupportedEncoding) }
 }
 
-/// Parses the parameters in a body. The first character distinguishes JSON from a form, since users
-/// forget the header.
-fn of_body(body: &[u8]) -> Result<Parameters, CurlAnswer> {
-    let body = without_file_encoding(body)?;
+/// Parses a body that's either JSON or a URL-encoded form. Users often forget the `Content-Type`
+/// header, so we tell the two apart by their first character.
+fn parse_body(body: &[u8]) -> Result<Parameters, CurlAnswer> {
+    let body = normalize_encoding(body)?;
     match body.trim_ascii_start() {
         [] => Ok(Vec::new()),
-        [b'{' | b'[', ..] => of_json(&body),
-        _ => parse_form(without_line_end(&body)),
+        [b'{' | b'[', ..] => parse_json(&body),
+        _ => parse_form(strip_trailing_newline(&body)),
     }
 }
 
-/// A body may be a file that Windows has saved with a byte order mark, or as UTF-16.
-fn without_file_encoding(body: &[u8]) -> Result<Cow<'_, [u8]>, BadBody> {
-    let (text, Encoding::Utf16) = decode(body) else {
-        return Ok(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).into());
-    };
-    let is_exact = [u16::to_le_bytes, u16::to_be_bytes].into_iter().any(|order| {
-        let unmarked = body.strip_prefix(&order(0xfeff)).unwrap_or(body);
-        text.encode_utf16().flat_map(order).eq(unmarked.iter().copied())
-    });
-    if is_exact { Ok(text.into_owned().into_bytes().into()) } else { Err(BadBody::Charset) }
+/// Removes a byte order mark and converts UTF-16 to UTF-8. A body that comes from a file saved on
+/// Windows can need either.
+fn normalize_encoding(body: &[u8]) -> Result<Cow<'_, [u8]>, BodyError> {
+    let (text, encoding) = decode(body);
+    if !matches!(encoding, Encoding::Utf16) {
+        const UTF8_BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
+        return Ok(body.strip_prefix(UTF8_BYTE_ORDER_MARK).unwrap_or(body).into());
+    }
+
+    // `decode` is lossy, and we'd rather reject a value than store a corrupted one.
+    if !is_exact_utf16_encoding(body, &text) {
+        return Err(BodyError::UnsupportedEncoding);
+    }
+    Ok(text.into_owned().into_bytes().into())
 }
 
-/// `echo` and editors end a form's only line. In a form of several lines, all breaks are data.
-fn without_line_end(form: &[u8]) -> &[u8] {
-    let line = form.strip_suffix(b"\r\n").or(form.strip_suffix(b"\n"));
-    line.filter(|line| !line.contains(&b'\n')).unwrap_or(form)
+/// Whether `bytes` is exactly `text` in UTF-16, in either byte order and with an optional byte
+/// order mark.
+fn is_exact_utf16_encoding(bytes: &[u8], text: &str) -> bool {
+    const BYTE_ORDER_MARK: u16 = 0xfeff;
+
+    [u16::to_le_bytes, u16::to_be_bytes].into_iter().any(|to_bytes| {
+        let content = bytes.strip_prefix(&to_bytes(BYTE_ORDER_MARK)).unwrap_or(bytes);
+        text.encode_utf16().flat_map(to_bytes).eq(content.iter().copied())
+    })
 }
 
-fn of_json(body: &[u8]) -> Result<Parameters, CurlAnswer> {
+/// Removes the newline that `echo` or an editor adds to a one-line form. If the form has several
+/// lines, every line break counts as data, including the last one.
+fn strip_trailing_newline(form: &[u8]) -> &[u8] {
+    match form.strip_suffix(b"\r\n").or(form.strip_suffix(b"\n")) {
+        Some(line) if !line.contains(&b'\n') => line,
+        _ => form,
+    }
+}
+
+/// Parses a JSON object whose values are strings or numbers.
+fn parse_json(body: &[u8]) -> Result<Parameters, CurlAnswer> {
     let text = parameter_text("the body", body)?;
-    let damaged =
-        |error: serde_json::Error| BadBody::Json { line: error.line(), column: error.column() };
-    if text.trim_start().starts_with('[') {
-        serde_json::from_str::<&RawValue>(&text).map_err(damaged)?;
-        return Err(BadBody::NoObject.into());
-    }
-    let Pairs(object) = serde_json::from_str(&text).map_err(damaged)?;
-    let pair = |(name, value): (String, &RawValue)| {
-        let value: String = match value.get().as_bytes() {
-            [b'"', ..] => serde_json::from_str(value.get()).map_err(|_| BadBody::Surrogate)?,
-            // Keep numbers as they were typed: `1.10` and `1.1` are different versions.
-            [b'-' | b'0'..=b'9', ..] => value.get().to_string(),
-            b"null" if name == "expected" => return Err(BadBody::NullExpected.into()),
-            _ => return Err(BadBody::WrongType { parameter: name }.into()),
-        };
-        // Escapes have hidden these signs of binary data from the check of the whole body.
-        let is_control = |letter: char| letter.is_control() && !letter.is_ascii_whitespace();
-        if value.contains(is_control) && text.as_bytes() != body {
-            return Err(BadBody::Charset.into());
-        }
-        Ok((name, value))
+    let syntax_error = |error: serde_json::Error| BodyError::InvalidJson {
+        line: error.line(),
+        column: error.column(),
     };
-    object.into_iter().map(pair).collect()
+
+    // An array is never accepted, but if it also has a syntax error, report that first.
+    if text.trim_start().starts_with('[') {
+        serde_json::from_str::<&RawValue>(&text).map_err(syntax_error)?;
+        return Err(BodyError::NotAnObject.into());
+    }
+
+    let JsonMembers(members) = serde_json::from_str(&text).map_err(syntax_error)?;
+    let mut parameters = Vec::new();
+    for (name, raw_value) in members {
+        let value = json_value_to_string(&name, raw_value)?;
+
+        // Control characters in a body that isn't UTF-8 suggest binary data. `parameter_text`
+        // couldn't see them while they were still escaped.
+        if value.contains(is_binary_control) && text.as_bytes() != body {
+            return Err(BodyError::UnsupportedEncoding.into());
+        }
+        parameters.push((name, value));
+    }
+    Ok(parameters)
 }
 
-/// The members of a JSON object in order, including duplicates, so that these are refused as in a
-/// query.
-struct Pairs<'a>(Vec<(String, &'a RawValue)>);
-
-impl<'de> Deserialize<'de> for Pairs<'de> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Members;
-        impl<'de> Visitor<'de> for Members {
-            type Value = Pairs<'de>;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Pairs<'de>, A::Error> {
-                let mut members = Vec::new();
-                while let Some(member) = map.next_entry()? {
-                    members.push(member);
-                }
-                Ok(Pairs(members))
-            }
-        }
-        deserializer.deserialize_map(Members)
+/// Converts the JSON value of the parameter `name` to text. Only strings and numbers are allowed.
+fn json_value_to_string(name: &str, value: &RawValue) -> Result<String, BodyError> {
+    let json = value.get();
+    match json.as_bytes() {
+        // The syntax has already been checked, so only an unpaired surrogate can fail here.
+        [b'"', ..] => serde_json::from_str(json).map_err(|_| BodyError::UnpairedSurrogate),
+        // Keep numbers as they were typed, because `1.10` and `1.1` could be different versions.
+        [b'-' | b'0'..=b'9', ..] => Ok(json.to_string()),
+        b"null" if name == "expected" => Err(BodyError::ExpectedIsNull),
+        _ => Err(BodyError::WrongType { parameter: name.to_string() }),
     }
 }
 
-/// Parses a multipart form, as `curl -F` sends it.
-async fn of_parts(request: Request) -> Result<Parameters, CurlAnswer> {
-    let mut parts = Multipart::from_request(request, &()).await.map_err(|_| BadBody::NoParts)?;
+/// Whether this is a control character that doesn't normally appear in text.
+fn is_binary_control(character: char) -> bool {
+    character.is_control() && !character.is_ascii_whitespace()
+}
+
+/// The members of a JSON object, in order. Unlike a map, this keeps duplicate names, so they can be
+/// rejected just as they are in a query string.
+struct JsonMembers<'a>(Vec<(String, &'a RawValue)>);
+
+impl<'de> Deserialize<'de> for JsonMembers<'de> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(JsonMembersVisitor)
+    }
+}
+
+struct JsonMembersVisitor;
+
+impl<'de> Visitor<'de> for JsonMembersVisitor {
+    type Value = JsonMembers<'de>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut members = Vec::new();
+        while let Some(member) = map.next_entry()? {
+            members.push(member);
+        }
+        Ok(JsonMembers(members))
+    }
+}
+
+/// Parses a multipart form, such as one sent by `curl -F`.
+async fn parse_multipart(request: Request) -> Result<Parameters, CurlAnswer> {
+    let mut form =
+        Multipart::from_request(request, &()).await.map_err(|_| BodyError::InvalidMultipart)?;
+
     let mut parameters = Vec::new();
-    while let Some(part) = parts.next_field().await.map_err(|_| BadBody::NoParts)? {
-        let name = part.name().ok_or(BadBody::NoParts)?.to_string();
-        let kind = part.content_type().map(str::to_string);
-        let bytes = part.bytes().await.map_err(|_| BadBody::NoParts)?;
+    while let Some(field) = form.next_field().await.map_err(|_| BodyError::InvalidMultipart)? {
+        let name = field.name().ok_or(BodyError::InvalidMultipart)?.to_string();
+        let content_type = field.content_type().map(str::to_string);
+        let bytes = field.bytes().await.map_err(|_| BodyError::InvalidMultipart)?;
+
+        // If the value isn't text, the error message quotes the start of the field's name.
         let value = parameter_text(&format!("`{name:.40}`"), &bytes)?;
-        check_charset(kind.as_deref(), &value)?;
+        check_charset(content_type.as_deref(), &value)?;
         parameters.push((name, value));
     }
     Ok(parameters)
@@ -201,7 +266,7 @@ mod tests {
     use super::*;
 
     fn pairs(body: &str) -> Result<Parameters, CurlAnswer> {
-        of_body(body.as_bytes())
+        parse_body(body.as_bytes())
     }
 
     #[test]
@@ -230,7 +295,7 @@ mod tests {
         let request = |body: &str| {
             let request =
                 Request::post("/set").header("content-type", "multipart/form-data; boundary=x");
-            read(request.body(Body::from(body.to_string())).unwrap())
+            parse_request(request.body(Body::from(body.to_string())).unwrap())
         };
         let pair = |a: &str, b: &str| (a.to_string(), b.to_string());
         let whole = request(body).await.unwrap();
@@ -240,23 +305,29 @@ mod tests {
 
     #[test]
     fn bad_json_is_named() {
-        assert_eq!(pairs(r#"{"key": }"#), Err(BadBody::Json { line: 1, column: 9 }.into()));
-        assert_eq!(pairs("[1]"), Err(BadBody::NoObject.into()));
+        assert_eq!(
+            pairs(r#"{"key": }"#),
+            Err(BodyError::InvalidJson { line: 1, column: 9 }.into())
+        );
+        assert_eq!(pairs("[1]"), Err(BodyError::NotAnObject.into()));
         assert_eq!(
             pairs(r#"{"key": ["a"]}"#),
-            Err(BadBody::WrongType { parameter: "key".into() }.into())
+            Err(BodyError::WrongType { parameter: "key".into() }.into())
         );
     }
 
     #[test]
     fn half_a_character_is_never_replaced() {
-        assert_eq!(pairs(r#"{"key": "\ud83d"}"#), Err(BadBody::Surrogate.into()));
+        assert_eq!(pairs(r#"{"key": "\ud83d"}"#), Err(BodyError::UnpairedSurrogate.into()));
         for order in [u16::to_le_bytes, u16::to_be_bytes] {
             for form in ["key=😀", "\u{feff}key=😀"] {
                 let body: Vec<u8> = form.encode_utf16().flat_map(order).collect();
-                assert_eq!(of_body(&body), pairs("key=😀"));
+                assert_eq!(parse_body(&body), pairs("key=😀"));
                 for lost in 1..4 {
-                    assert_eq!(of_body(&body[..body.len() - lost]), Err(BadBody::Charset.into()));
+                    assert_eq!(
+                        parse_body(&body[..body.len() - lost]),
+                        Err(BodyError::UnsupportedEncoding.into())
+                    );
                 }
             }
         }
@@ -273,7 +344,11 @@ mod tests {
         ] {
             let kind = format!("application/x-www-form-urlencoded; charset={charset}");
             let request = Request::post("/get").header(CONTENT_TYPE, kind).body(Body::from(form));
-            assert_eq!(read(request.unwrap()).await.is_ok(), is_accepted, "{charset} {form}");
+            assert_eq!(
+                parse_request(request.unwrap()).await.is_ok(),
+                is_accepted,
+                "{charset} {form}"
+            );
         }
     }
 }

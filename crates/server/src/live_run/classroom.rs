@@ -1,4 +1,5 @@
-//! The class of a live run, and the picture that it follows: a page's, or else the hub's own.
+//! Keeps a class up to date. Participants see what the host's tab is showing or, if the host isn't
+//! connected, the server's own cluster.
 
 use std::time::{Duration, Instant};
 
@@ -12,108 +13,135 @@ use crate::class::Class;
 use crate::data::DataFolder;
 use crate::token::Token;
 
-/// How often the class gets an update.
+/// How often the server broadcasts changes to the class and to its own cluster.
 const BROADCAST_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) struct Classroom {
     class: Class,
+    /// The secret that identifies the host's tab.
     token: Token,
-    /// Whether the class has changed since the host was last updated.
+    /// Whether the class may have changed since the host was last updated.
     has_changed: bool,
     broadcast: watch::Sender<Broadcast>,
-    /// Produces the class's updates while no page leads it.
+    /// Finds the changes in the server's own cluster while no tab is presenting.
     tracker: UpdateTracker,
-    broadcast_at: Instant,
+    last_broadcast_at: Instant,
 }
 
+/// Whose cluster the class is following. This has nothing to do with Raft's leader.
 #[derive(Clone, Copy)]
 pub(super) enum Leader<'a> {
     Hub(&'a Playground),
     Page(&'a ToPage),
-    /// The hub's cluster has writes that aren't on disk, so the class must not see it for now.
+    /// The server's cluster has writes that aren't on disk, so the class must not see it yet.
     Nobody,
 }
 
 impl Classroom {
     pub(super) fn new(class: Class, token: Token, broadcast: watch::Sender<Broadcast>) -> Self {
-        let tracker = UpdateTracker::new(Extent::Branch);
-        Self { class, token, has_changed: true, broadcast, tracker, broadcast_at: Instant::now() }
+        Self {
+            class,
+            token,
+            has_changed: true,
+            broadcast,
+            tracker: UpdateTracker::new(Extent::Branch),
+            last_broadcast_at: Instant::now(),
+        }
     }
 
     pub(super) fn class(&self) -> &Class {
         &self.class
     }
 
+    /// Returns the class for modification. The next update saves and broadcasts the changes.
     pub(super) fn change(&mut self) -> &mut Class {
         self.has_changed = true;
         &mut self.class
     }
 
-    pub(super) fn of_terminal(&mut self, request: LiveRequest) -> LiveRequest {
-        self.class.of_terminal(request)
+    /// Labels an HTTP request with a client number that no participant has. Nobody needs to hear
+    /// about this, so it doesn't mark the class as changed.
+    pub(super) fn assign_spare_client(&mut self, request: LiveRequest) -> LiveRequest {
+        self.class.assign_spare_client(request)
     }
 
+    /// Whether this is the host's token.
     pub(super) fn is_token(&self, token: &str) -> bool {
-        self.token.is(token)
+        self.token.matches(token)
     }
 
+    /// Lets participants who reconnect after a server restart see the run without waiting for the
+    /// host.
     pub(super) fn confirm_run(&self) {
         self.broadcast.send_modify(Broadcast::confirm_run);
     }
 
-    /// Shows the class the run of its leading page.
-    pub(super) fn present(&self, news: RunUpdate) {
-        self.broadcast.send_modify(|now| {
-            now.confirm_run();
-            now.show(news);
+    /// Broadcasts an update to the run that the host's tab is showing.
+    pub(super) fn present(&self, update: RunUpdate) {
+        self.broadcast.send_modify(|broadcast| {
+            broadcast.confirm_run();
+            broadcast.update_run(update);
         });
     }
 
-    /// Shows the class the view of its leading page.
+    /// Broadcasts the host's encoded view settings, unless they exceed the size limit.
     pub(super) fn present_look(&self, look: Vec<u8>) {
         if look.len() <= LIMITS.look_bytes {
-            self.broadcast.send_modify(|now| now.look(look));
+            self.broadcast.send_modify(|broadcast| broadcast.set_look(look));
         }
     }
 
-    /// The hub plays another playground, whose run may have the same id as the last one.
+    /// Makes the next update send the whole run. Call this after replacing the server's cluster,
+    /// because the new run can have the same ID as the old one.
     pub(super) fn forget_cluster(&mut self) {
         self.tracker.begin_anew();
     }
 
-    /// From now on, the class follows the hub's own cluster.
+    /// Switches the class to the server's own cluster after the host's tab has left.
     pub(super) fn lose_page(&mut self) {
         self.tracker.begin_anew();
         self.change().set_host(false);
+        // Clear the host's view settings.
         self.present_look(Vec::new());
     }
 
-    /// Broadcasts the progress of the hub's run, and any change of the class, which is saved first.
-    pub(super) fn update(&mut self, leader: Leader<'_>, data: Option<&mut DataFolder>) {
-        if self.broadcast_at.elapsed() < BROADCAST_INTERVAL {
+    /// Sends out whatever has changed, at most once per `BROADCAST_INTERVAL`.
+    pub(super) fn update(&mut self, presenter: Leader<'_>, data: Option<&mut DataFolder>) {
+        if self.last_broadcast_at.elapsed() < BROADCAST_INTERVAL {
             return;
         }
-        self.broadcast_at = Instant::now();
-        if let Leader::Hub(playground) = leader
-            && let Some(news) = self.tracker.news(playground)
+        self.last_broadcast_at = Instant::now();
+
+        // A tab reports its own progress, but we have to check the server's cluster ourselves.
+        if let Leader::Hub(playground) = presenter
+            && let Some(update) = self.tracker.news(playground)
         {
-            self.broadcast.send_modify(|now| now.show(news));
+            self.broadcast.send_modify(|broadcast| broadcast.update_run(update));
         }
-        if !self.has_changed {
-            return;
+
+        if self.has_changed {
+            self.publish_class(presenter, data);
         }
+    }
+
+    /// Saves the state of the class, and then sends it to the participants and the host.
+    fn publish_class(&mut self, presenter: Leader<'_>, data: Option<&mut DataFolder>) {
         if let Some(data) = data {
             data.save_class(&self.class, &self.token);
         }
+
         let view = self.class.view();
-        self.broadcast.send_if_modified(|now| now.class(view));
+        self.broadcast.send_if_modified(|broadcast| broadcast.set_class(view));
         if self.class.is_over() {
-            self.broadcast.send_modify(Broadcast::end);
+            self.broadcast.send_modify(Broadcast::end_class);
         }
-        // If the host's queue is full, try again next time.
-        self.has_changed = match leader {
-            Leader::Page(to) => to.try_send(FromHub::Class(self.class.host_view()).into()).is_err(),
-            Leader::Hub(_) | Leader::Nobody => false,
-        };
+
+        if let Leader::Page(to_host) = presenter
+            && to_host.try_send(FromHub::Class(self.class.host_view()).into()).is_err()
+        {
+            // The host's queue is full, so leave `has_changed` set to try again next time.
+            return;
+        }
+        self.has_changed = false;
     }
 }

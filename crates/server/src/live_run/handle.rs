@@ -17,17 +17,18 @@ use crate::class::Class;
 use crate::dump::Dump;
 use crate::store_api::Store;
 
-/// A connection of a page.
+/// Identifies a tab's connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct PageId(pub(super) u64);
 
-/// A page's queue.
+/// Queues messages to be sent to a tab.
 pub(crate) type ToPage = mpsc::Sender<Outgoing>;
 
-/// A message in a page's queue.
+/// A message that's waiting to be sent to a tab.
 pub(crate) enum Outgoing {
     Run(FromHub),
     Follower(ToFollower),
+    /// An entire run. It's encoded later, so that a large one doesn't hold up the cluster's thread.
     WholeRun(Box<WholeRun>),
 }
 
@@ -43,80 +44,96 @@ impl From<ToFollower> for Outgoing {
     }
 }
 
-/// Sends a message to a page, unless it has disconnected or stopped reading.
-pub(super) fn tell(to: &ToPage, message: impl Into<Outgoing>) {
-    let _ = to.try_send(message.into());
+/// Queues a message for a tab. The message is dropped if the tab has disconnected or its queue is
+/// full.
+pub(super) fn tell(to_page: &ToPage, message: impl Into<Outgoing>) {
+    let _ = to_page.try_send(message.into());
 }
 
-/// The random id that a participant's page chose.
+/// The random ID that a participant's tab chose.
 pub(crate) type ParticipantId = String;
 
 /// A message to the live run's thread.
 pub(super) enum Message {
-    /// A request from a terminal or a participant.
-    Ask {
+    /// A request to the cluster.
+    Request {
         request: LiveRequest,
-        by: Option<ParticipantId>,
-        answer: oneshot::Sender<CurlAnswer>,
+        /// `None` if the request came from an HTTP client.
+        participant: Option<ParticipantId>,
+        requester: oneshot::Sender<CurlAnswer>,
     },
+    /// A request for a streaming dump of the store.
     Dump(oneshot::Sender<Option<Dump>>),
     FromPage {
         page: PageId,
         message: PageMessage,
-        to: ToPage,
+        to_page: ToPage,
     },
-    Left {
-        page: PageId,
-    },
-    /// Runs a closure on the class, if there is one.
-    Class(Box<dyn FnOnce(&mut Class) + Send>),
+    Disconnected(PageId),
+    /// A closure to run on the class, if there is one.
+    WithClass(Box<dyn FnOnce(&mut Class) + Send>),
 }
 
-/// A handle to the thread of the live run; clones share it, and the thread ends with the last one.
+/// A handle to the live run's thread. The thread exits when the last clone is dropped.
 #[derive(Clone)]
 pub(crate) struct Handle {
-    pub(super) messages: Sender<Message>,
-    /// Lets a store finish writing before the process exits. The thread ends only when `messages`
-    /// is dropped, so this field must come after it.
+    pub(super) sender: Sender<Message>,
+    /// Lets a store finish writing before the process exits. This field must come after `sender`,
+    /// because the thread doesn't exit until `sender` is dropped.
     pub(super) _thread: Option<Arc<JoinOnDrop>>,
-    /// Clone it to follow the class.
+    /// Clone this receiver to get the updates for the class.
     pub(crate) broadcast: watch::Receiver<Broadcast>,
-    /// `None` if the live run isn't a store.
+    /// Where the store keeps its data, or `None` in demo mode.
     pub(crate) location: Option<StoreLocation>,
-    pub(super) last_page: Arc<AtomicU64>,
+    pub(super) page_counter: Arc<AtomicU64>,
 }
 
+/// Waits for a thread to exit when dropped.
 pub(super) struct JoinOnDrop(pub(super) Option<JoinHandle<()>>);
 
 impl Drop for JoinOnDrop {
     fn drop(&mut self) {
-        // A panic has already been printed.
-        let _ = self.0.take().map(JoinHandle::join);
+        if let Some(thread) = self.0.take() {
+            // If the thread panicked, the message has already been printed.
+            let _ = thread.join();
+        }
     }
 }
 
 impl Store for Handle {
-    async fn answer(&self, request: StoreRequest) -> CurlAnswer {
-        self.ask(request.into(), None).await
+    async fn respond(&self, request: StoreRequest) -> CurlAnswer {
+        self.submit(request.into(), None).await
     }
 
+    /// Asks the live run for a streaming dump. Returns `None` if it can't provide one in time.
     async fn dump(&self) -> Option<Dump> {
-        let (answer, answered) = oneshot::channel();
-        self.send(Message::Dump(answer));
-        timeout(LIMITS.patience, answered).await.ok()?.ok()?
+        let (sender, receiver) = oneshot::channel();
+        self.send(Message::Dump(sender));
+
+        match timeout(LIMITS.patience, receiver).await {
+            Ok(Ok(dump)) => dump,
+            Ok(Err(_)) | Err(_) => None,
+        }
     }
 }
 
 impl Handle {
-    /// Sends a terminal's or participant's request to the player of the live run. Always answers,
-    /// if need be with a timeout.
-    pub(crate) async fn ask(&self, request: LiveRequest, by: Option<ParticipantId>) -> CurlAnswer {
-        let (answer, answered) = oneshot::channel();
-        self.send(Message::Ask { request, by, answer });
-        let gone = |_| CurlAnswer::unavailable("the cluster is no longer running".to_string());
-        match timeout(LIMITS.patience, answered).await {
-            Ok(answer) => answer.unwrap_or_else(gone),
-            Err(_) => {
+    /// Sends a request to the cluster and waits for the response. If none arrives in time, returns
+    /// an error response. `participant` is `None` for a request from an HTTP client.
+    pub(crate) async fn submit(
+        &self,
+        request: LiveRequest,
+        participant: Option<ParticipantId>,
+    ) -> CurlAnswer {
+        let (requester, response) = oneshot::channel();
+        self.send(Message::Request { request, participant, requester });
+
+        match timeout(LIMITS.patience, response).await {
+            Ok(Ok(response)) => response,
+            Ok(Err(_closed)) => {
+                CurlAnswer::unavailable("the cluster is no longer running".to_string())
+            }
+            Err(_timed_out) => {
                 let seconds = LIMITS.patience.as_secs();
                 CurlAnswer::unavailable(format!(
                     "no response within {seconds} seconds, so a write may or may not have \
@@ -126,33 +143,35 @@ impl Handle {
         }
     }
 
-    pub(crate) fn new_page(&self) -> PageId {
-        PageId(self.last_page.fetch_add(1, Ordering::Relaxed))
+    pub(crate) fn next_page_id(&self) -> PageId {
+        PageId(self.page_counter.fetch_add(1, Ordering::Relaxed))
     }
 
-    pub(crate) fn pass_on(&self, page: PageId, message: PageMessage, to: ToPage) {
-        self.send(Message::FromPage { page, message, to });
+    /// Forwards a tab's message to the live run, which can reply through `to_page`.
+    pub(crate) fn forward(&self, page: PageId, message: PageMessage, to_page: ToPage) {
+        self.send(Message::FromPage { page, message, to_page });
     }
 
-    pub(crate) fn left(&self, page: PageId) {
-        self.send(Message::Left { page });
+    pub(crate) fn report_disconnect(&self, page: PageId) {
+        self.send(Message::Disconnected(page));
     }
 
-    /// Runs `act` on the class and returns its result; `None` if there is no class.
+    /// Runs `action` on the thread that owns the class, and returns its result. Returns `None` if
+    /// the server isn't hosting a class.
     pub(crate) async fn with_class<T: Send + 'static>(
         &self,
-        act: impl FnOnce(&mut Class) -> T + Send + 'static,
+        action: impl FnOnce(&mut Class) -> T + Send + 'static,
     ) -> Option<T> {
-        let (done, result) = oneshot::channel();
-        // The caller may have stopped waiting.
-        self.send(Message::Class(Box::new(move |class| {
-            let _ = done.send(act(class));
+        let (sender, receiver) = oneshot::channel();
+        self.send(Message::WithClass(Box::new(move |class| {
+            // The caller may have stopped waiting.
+            let _ = sender.send(action(class));
         })));
-        result.await.ok()
+        receiver.await.ok()
     }
 
     fn send(&self, message: Message) {
-        // If the thread has ended, the message's reply channel is dropped, which wakes the caller.
-        let _ = self.messages.send(message);
+        // If the thread has exited, the message's reply channel is dropped, which wakes the caller.
+        let _ = self.sender.send(message);
     }
 }

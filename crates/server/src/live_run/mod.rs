@@ -44,135 +44,169 @@ pub use store::{ReplayError, replay};
 
 pub(crate) use handle::{Handle, Outgoing, PageId, ParticipantId, ToPage};
 
-/// How often the hub advances its cluster.
-const TICK: Duration = Duration::from_millis(20);
+/// How often the server advances its cluster.
+const TICK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The most messages that are handled between two syncs of the data folder.
-const MAX_BATCH: usize = 256;
+/// The maximum number of messages to handle between two syncs of the data folder.
+const MAX_BATCH_SIZE: usize = 256;
 
-/// The cluster that the hub begins with.
+/// The size and seed of a new cluster.
 const NODES: u32 = 5;
 const SEED: u64 = 1;
 
+/// The channel on which a client is waiting for its response.
 type Requester = oneshot::Sender<CurlAnswer>;
 
-/// A mode of the live run, as its thread sees it.
+/// The interface that the live run's thread uses to drive either demo mode or store mode.
 trait LiveRun {
     fn classroom(&mut self) -> Option<&mut Classroom>;
 
+    /// Starts a client's request. The response is sent to `requester` when it's ready.
     fn ask(&mut self, request: LiveRequest, requester: Requester);
 
+    /// Starts a request from a participant in the class. By default, it's treated like any other.
     fn ask_for_participant(&mut self, request: LiveRequest, requester: Requester) {
         self.ask(request, requester);
     }
 
-    /// `None` if a dump has to be asked for like anything else.
+    /// Starts a streaming dump of the store. If this returns `None`, the dump has to be requested
+    /// through [`Self::ask`] instead.
     fn dump(&mut self) -> Option<Dump> {
         None
     }
 
-    fn hear(&mut self, page: PageId, message: PageMessage, to: ToPage);
+    /// Handles a message from a tab.
+    fn hear(&mut self, page: PageId, message: PageMessage, to_page: ToPage);
 
-    /// A page has disconnected.
+    /// Cleans up after a tab has disconnected.
     fn forget_page(&mut self, page: PageId);
 
-    /// Follows the messages that have arrived together.
+    /// Called after each batch of messages that arrived together, and before each tick.
     fn finish_batch(&mut self);
 
-    fn tick(&mut self, real: Duration);
+    /// Called periodically with the real time that has passed since the previous tick.
+    fn tick(&mut self, elapsed: Duration);
 
+    /// Called just before the thread exits.
     fn shut_down(&mut self) {}
 }
 
 impl Handle {
-    /// With a class, only a page that has the token may play the run.
-    pub(crate) fn of_demo(class: Option<(Class, Token)>, lab: Option<ServedLab>) -> Result<Self> {
-        Self::start(class, None, |classroom| DemoRun::new(classroom, lab.map(FollowedLab::new)))
+    /// Starts the live run in demo mode. In a class, only a tab with the token can run the cluster.
+    pub(crate) fn spawn_demo(
+        class: Option<(Class, Token)>,
+        lab: Option<ServedLab>,
+    ) -> Result<Self> {
+        Self::spawn(class, None, |classroom| DemoRun::new(classroom, lab.map(FollowedLab::new)))
     }
 
-    /// Continues the run in the data folder, or begins a new cluster.
-    pub(crate) fn of_store(
+    /// Starts the live run in store mode, resuming the cluster in the data folder if there is one.
+    pub(crate) fn spawn_store(
         class: Option<(Class, Token)>,
         data: Option<DataFolder>,
     ) -> Result<Self> {
-        let location =
-            data.as_ref().map_or(StoreLocation::Memory, |data| StoreLocation::Folder(data.name()));
-        Self::start(class, Some(location), |classroom| StoreRun::new(classroom, data))
+        let location = match &data {
+            Some(data) => StoreLocation::Folder(data.name()),
+            None => StoreLocation::Memory,
+        };
+        Self::spawn(class, Some(location), |classroom| StoreRun::new(classroom, data))
     }
 
-    fn start<R: LiveRun>(
+    /// Spawns the thread that owns the cluster. `create_run` is called on that thread.
+    fn spawn<R: LiveRun>(
         class: Option<(Class, Token)>,
         location: Option<StoreLocation>,
-        begin: impl FnOnce(Option<Classroom>) -> R + Send + 'static,
+        create_run: impl FnOnce(Option<Classroom>) -> R + Send + 'static,
     ) -> Result<Self> {
-        let (messages, receiver) = channel();
-        let (sender, broadcast) = watch::channel(Broadcast::default());
-        let classroom = class.map(|(class, token)| Classroom::new(class, token, sender));
+        let (broadcast_sender, broadcast) = watch::channel(Broadcast::default());
+        let classroom = class.map(|(class, token)| Classroom::new(class, token, broadcast_sender));
+
+        let (sender, receiver) = channel();
         let thread = thread::Builder::new()
             .stack_size(STACK_BYTES)
             .name("live run".to_string())
-            .spawn(move || play(&mut begin(classroom), &receiver))
+            .spawn(move || run_event_loop(&mut create_run(classroom), &receiver))
             .context("Couldn't start the thread that runs the cluster.")?;
-        let has_folder = matches!(location, Some(StoreLocation::Folder(_)));
-        let _thread = has_folder.then(|| Arc::new(JoinOnDrop(Some(thread))));
-        Ok(Self { messages, _thread, broadcast, location, last_page: Arc::default() })
+
+        // We only need to wait for the thread on exit if it may still have data to write.
+        let writes_to_disk = matches!(location, Some(StoreLocation::Folder(_)));
+        let _thread = writes_to_disk.then(|| Arc::new(JoinOnDrop(Some(thread))));
+        Ok(Self { sender, _thread, broadcast, location, page_counter: Arc::default() })
     }
 }
 
-/// Plays until all handles are dropped.
-fn play(run: &mut impl LiveRun, messages: &Receiver<Message>) {
-    let mut last = Instant::now();
+/// Handles messages in batches and ticks at regular intervals, until every [`Handle`] is dropped.
+fn run_event_loop(run: &mut impl LiveRun, messages: &Receiver<Message>) {
+    let mut last_tick = Instant::now();
     loop {
-        match messages.recv_timeout(TICK.saturating_sub(last.elapsed())) {
+        let until_next_tick = TICK_INTERVAL.saturating_sub(last_tick.elapsed());
+        match messages.recv_timeout(until_next_tick) {
             Ok(first) => {
-                for message in iter::once(first).chain(messages.try_iter()).take(MAX_BATCH) {
-                    handle(run, message);
+                // Include the messages that are already waiting, so that they share one disk sync.
+                let batch = iter::once(first).chain(messages.try_iter()).take(MAX_BATCH_SIZE);
+                for message in batch {
+                    handle_message(run, message);
                 }
             }
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return run.shut_down(),
         }
         run.finish_batch();
-        let elapsed = last.elapsed();
-        if elapsed >= TICK {
-            last += elapsed;
+
+        let elapsed = last_tick.elapsed();
+        if elapsed >= TICK_INTERVAL {
+            last_tick += elapsed;
             run.tick(elapsed);
         }
     }
 }
 
-fn handle(run: &mut impl LiveRun, message: Message) {
-    match (message, run.classroom()) {
-        (Message::Ask { request, by: None, answer }, None) => run.ask(request, answer),
-        (Message::Ask { request, by: None, answer }, Some(classroom)) => {
-            let request = classroom.of_terminal(request);
-            run.ask(request, answer);
+/// Dispatches a message from one of the server's connection tasks.
+fn handle_message(run: &mut impl LiveRun, message: Message) {
+    match message {
+        Message::Request { request, participant: None, requester } => {
+            // During a class, an HTTP request must not appear to come from a participant.
+            let request = match run.classroom() {
+                Some(classroom) => classroom.assign_spare_client(request),
+                None => request,
+            };
+            run.ask(request, requester);
         }
-        (Message::Ask { request, by: Some(participant), answer }, Some(classroom)) => {
-            match classroom.change().permit(&participant, request) {
-                Ok(request) => run.ask_for_participant(request, answer),
-                Err(refusal) => reply(answer, refusal),
+        Message::Request { request, participant: Some(participant), requester } => {
+            let Some(classroom) = run.classroom() else { return };
+            match classroom.change().authorize(&participant, request) {
+                Ok(request) => run.ask_for_participant(request, requester),
+                Err(rejection) => reply(requester, rejection),
             }
         }
-        (Message::Class(act), Some(classroom)) => act(classroom.change()),
-        (Message::Ask { .. } | Message::Class(_), None) => {}
-        // The requester may have stopped waiting.
-        (Message::Dump(answer), _) => drop(answer.send(run.dump())),
-        (Message::FromPage { page, message, to }, _) => run.hear(page, message, to),
-        (Message::Left { page }, _) => run.forget_page(page),
+        Message::WithClass(action) => {
+            if let Some(classroom) = run.classroom() {
+                action(classroom.change());
+            }
+        }
+        Message::Dump(requester) => {
+            // The requester may have stopped waiting.
+            let _ = requester.send(run.dump());
+        }
+        Message::FromPage { page, message, to_page } => run.hear(page, message, to_page),
+        Message::Disconnected(page) => run.forget_page(page),
     }
 }
 
-fn reply(requester: Requester, answer: CurlAnswer) {
+fn reply(requester: Requester, response: CurlAnswer) {
     // The requester may have stopped waiting.
-    let _ = requester.send(answer);
+    let _ = requester.send(response);
 }
 
-fn refuse(requester: Requester, why: impl Into<String>) {
-    reply(requester, CurlAnswer::unavailable(why.into()));
+/// Rejects a request with status 503.
+fn refuse(requester: Requester, reason: impl Into<String>) {
+    reply(requester, CurlAnswer::unavailable(reason.into()));
 }
 
-/// Whether the answer depends on the keys.
+/// Whether the response can depend on the stored keys, which is true of everything but `/cluster`.
 fn needs_store(request: &LiveRequest) -> bool {
-    !matches!(request, LiveRequest::Store(request) if request.path == "cluster")
+    match request {
+        LiveRequest::Store(request) => request.path != "cluster",
+        LiveRequest::Client(_) => true,
+    }
 }

@@ -1,5 +1,8 @@
-//! The live run with a program: the hub's cluster runs the served lab, and a run whose module or
-//! engine only a page has is parked.
+//! Support for clusters whose nodes run the user's code instead of the built-in Raft.
+//!
+//! If the server is serving a Go lab, its own cluster runs the lab's latest build. A tab can also
+//! leave behind a run that needs a Go module or an engine that the server doesn't have. That run is
+//! *parked* until a tab picks it up or the server becomes able to run it.
 
 use kvorum_playground::{Archive, Input, Playground, Program};
 use kvorum_sim::program::Source;
@@ -8,56 +11,64 @@ use kvorum_sim::program::module::ModuleRef;
 use super::{NODES, SEED};
 use crate::lab::ServedLab;
 
-/// A served lab, and its last build that the hub has taken.
+/// Keeps the server's own cluster on the latest build of a Go lab.
 pub(super) struct FollowedLab {
-    served: ServedLab,
-    taken: ModuleRef,
+    lab: ServedLab,
+    /// The last build that the server switched to.
+    current_build: ModuleRef,
 }
 
 impl FollowedLab {
-    pub(super) fn new(served: ServedLab) -> Self {
-        Self { taken: served.status().program, served }
+    pub(super) fn new(lab: ServedLab) -> Self {
+        Self { current_build: lab.status().program, lab }
     }
 
-    /// A new cluster that runs the lab.
+    /// Creates a cluster that runs the lab's latest build, or the current one if the latest isn't
+    /// loaded yet.
     pub(super) fn new_cluster(&self) -> Playground {
-        let status = self.served.status();
-        let source = Some(status.program.source()).filter(is_loaded);
-        let source = source.unwrap_or_else(|| self.taken.source());
+        let status = self.lab.status();
+        let latest = status.program.source();
+        let source = if is_module_loaded(&latest) { latest } else { self.current_build.source() };
+
         let mut playground = Playground::new(status.nodes.unwrap_or(NODES), SEED);
-        // If the module is refused, the nodes run Kvorum's Raft.
+        // If the module is rejected, the nodes keep running the built-in Raft.
         let _ = playground.apply_and_finish(Input::Program(Program { nodes: Vec::new(), source }));
         playground
     }
 
-    /// Plays a run of a module again if there is a newer build. A page does that for itself, so the
-    /// hub does it only for a terminal.
-    pub(super) fn update(&mut self, playground: &mut Playground) {
-        let status = self.served.status();
-        if status.program == self.taken || !is_loaded(&status.program.source()) {
+    /// If a newer build is loaded and the cluster is running a Go module, replays the run with that
+    /// build. Tabs do this themselves, so the server needs to only when it handles a request.
+    pub(super) fn switch_to_latest_build(&mut self, playground: &mut Playground) {
+        let status = self.lab.status();
+        if status.program == self.current_build || !is_module_loaded(&status.program.source()) {
             return;
         }
-        let previous = std::mem::replace(&mut self.taken, status.program);
-        let Some(own) = playground.program() else { return };
-        if let Some(module) = own.source.module() {
-            let source = status.program_for(module, Some(previous)).source();
-            // If the new build is refused, the run stays as it is.
-            let _ = playground.apply_and_finish(Input::Program(Program { source, ..own }));
-        }
+        let previous_build = std::mem::replace(&mut self.current_build, status.program);
+
+        let Some(program) = playground.program() else { return };
+        let Some(running_module) = program.source.module() else { return };
+        let source = status.program_for(running_module, Some(previous_build)).source();
+        // If the new build is rejected, the run stays as it is.
+        let _ = playground.apply_and_finish(Input::Program(Program { source, ..program }));
     }
 }
 
-/// Whether this process has the engines of a run, and the modules of its shown branch.
+/// Whether this process can replay a run. It needs an engine for the programs in every branch, but
+/// only the Go modules of the branch that's shown.
 pub(super) fn can_play(run: &Archive) -> bool {
-    let is_at_hand = |source: &Source| source.module().is_none() || is_loaded(source);
-    run.programs().iter().all(|source| source.engine().is_some())
-        && run.shown_alone().programs().iter().all(is_at_hand)
+    let has_engines = run.programs().iter().all(|source| source.engine().is_some());
+    if !has_engines {
+        return false;
+    }
+
+    let lacks_module = |source: &Source| source.module().is_some() && !is_module_loaded(source);
+    !run.shown_alone().programs().iter().any(lacks_module)
 }
 
-/// The answer to a request while this run is parked.
+/// Explains to a client why the server can't replay this run.
 pub(super) fn why_parked(run: &Archive) -> &'static str {
-    let lacks_engine = |source: &Source| source.module().is_none() && source.engine().is_none();
-    if run.programs().iter().any(lacks_engine) {
+    let lacks_js_engine = |source: &Source| source.module().is_none() && source.engine().is_none();
+    if run.programs().iter().any(lacks_js_engine) {
         "the server can't run the cluster's program because its JavaScript engine is still \
          being built; switch to the app's tab, or try again later"
     } else {
@@ -66,6 +77,8 @@ pub(super) fn why_parked(run: &Archive) -> &'static str {
     }
 }
 
-fn is_loaded(source: &Source) -> bool {
+/// Whether this process has loaded the program's Go module. Only a loaded module has a file
+/// listing.
+fn is_module_loaded(source: &Source) -> bool {
     source.listing().is_some()
 }

@@ -1,4 +1,4 @@
-//! The hub's own cluster, in either mode.
+//! Helpers for running the server's own cluster, shared by demo mode and store mode.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::director::seed_with_one_candidate;
@@ -7,36 +7,39 @@ use kvorum_playground::{Chain, Input, Playground, Problem, SavedRun, Speed};
 use super::modules::FollowedLab;
 use super::{NODES, SEED};
 
-/// How long the hub plays in real time after a request, so that the followers learn of its commit,
-/// and an election can end.
+/// How long the cluster keeps running in real time after a request. This gives the followers time
+/// to learn about the commit, and lets an election finish.
 pub(super) const AWAKE_AFTER_REQUEST: RealTime = RealTime::from_secs(1);
 
-const REAL_SPEED: Speed = Speed::new(1_000);
+/// The speed at which simulated time keeps pace with real time.
+const REAL_TIME_SPEED: Speed = Speed::new(1_000);
 
+/// Creates a cluster that runs in real time, using the Go lab if there is one.
 pub(super) fn new_cluster(lab: Option<&FollowedLab>) -> Playground {
-    let mut playground = lab.map_or_else(
-        || Playground::new(NODES, seed_with_one_candidate(NODES, SEED)),
-        FollowedLab::new_cluster,
-    );
+    let mut playground = match lab {
+        Some(lab) => lab.new_cluster(),
+        None => Playground::new(NODES, seed_with_one_candidate(NODES, SEED)),
+    };
     // Setting the speed can't fail.
-    let _ = playground.apply(Input::Speed(REAL_SPEED));
+    let _ = playground.apply(Input::Speed(REAL_TIME_SPEED));
     playground
 }
 
-/// A broken property pauses the run, so that a viewer can look at it. The hub just plays on.
+/// Resumes the cluster if it's paused. A playground pauses itself when a property is violated so
+/// that the user can take a look, but the server has to keep serving requests.
 pub(super) fn play_on(playground: &mut Playground) {
     if !playground.is_playing() {
-        // Playing is never refused.
+        // Resuming can't fail.
         let _ = playground.apply(Input::Play);
     }
 }
 
-/// Opens a run at its end, to be played in real time. After an error, the playground doesn't
-/// contain the run's data and must not serve it.
+/// Loads a saved run, skips to its end, and sets it to continue in real time. If this fails, the
+/// playground doesn't contain the run's data, so it must not be used to serve requests.
 pub(super) fn open(playground: &mut Playground, run: SavedRun) -> Result<(), Problem> {
     playground.open_at_once(run)?;
     if playground.is_past() {
         playground.apply_and_finish(Input::SeekEnd)?;
     }
-    playground.apply(Input::Speed(REAL_SPEED))
+    playground.apply(Input::Speed(REAL_TIME_SPEED))
 }

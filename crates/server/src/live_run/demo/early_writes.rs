@@ -1,27 +1,29 @@
-//! The writes that the hub acknowledges before its first page comes.
+//! Remembers the writes that the server acknowledges before the first tab connects.
 //!
-//! After a restart, that page may bring the run with all earlier writes. The hub can't know that at
-//! its start, so it answers at once, and repeats its own writes there.
+//! After a server restart, that tab may bring a run that contains all the earlier data. The server
+//! can't know this in advance, so it responds to requests right away, and later replays its writes
+//! in the tab's run.
 
 use std::collections::BTreeMap;
 
 use kvorum_raft::store::{Command, Key};
 
-/// The most keys that are repeated. Each needs a client, and the page shows each on its way.
+/// The maximum number of keys to replay. Each write needs its own client, and the tab animates it.
 const MAX_KEYS: usize = 100;
 
-/// The last write of each key.
+/// The latest write to each key.
 #[derive(Clone, Debug, Default)]
 pub(super) struct EarlyWrites(BTreeMap<Key, Command>);
 
 impl EarlyWrites {
-    /// Adds an acknowledged write. Returns `None` if there are too many to repeat.
+    /// Adds an acknowledged write. Returns `None` if there are now too many to replay.
     pub(super) fn with(mut self, write: Command) -> Option<Self> {
         let write = match write {
-            // The comparison has succeeded already.
+            // The comparison has already succeeded, and it might fail if we repeated it.
             Command::Cas { key, new, .. } => Command::Set { key, value: new },
             other => other,
         };
+
         self.0.insert(write.key().clone(), write);
         (self.0.len() <= MAX_KEYS).then_some(self)
     }

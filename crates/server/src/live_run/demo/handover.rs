@@ -1,17 +1,17 @@
-//! Moves the live run between the hub and its pages.
+//! Hands the live run back and forth between the server and browser tabs.
 //!
-//! A page that takes the run over, its *host*, gets it at the current instant and from then on
-//! reports what it shows. When the host disconnects, the hub continues from there.
+//! The tab that's running the cluster is the *host*. It receives the run as text, along with the
+//! current position, and from then on reports what it's showing. When the host disconnects, the
+//! server continues from the last report. There are a few special cases:
 //!
-//! A run is handed over as its text, with its position. A cluster that nobody has used yet is
-//! handed over at its beginning instead, so that the first page shows the election. A run that its
-//! host left paused, or at an earlier instant, stays so until somebody sends a request.
-//!
-//! When another page asks for a takeover, the host is told so, sends its last changes, and leaves.
-//!
-//! A page may bring a run of its own while the hub's has acknowledged writes. If these are [early
-//! writes](super::early_writes), the hub repeats them in the page's run. Otherwise the page gets
-//! the hub's run, and keeps both.
+//! - A cluster that nobody has used yet is handed over at its beginning, so that the first tab
+//!   shows the election.
+//! - If the host leaves the run paused or rewound, it stays that way until someone sends a request.
+//! - If another tab asks to take over, the server notifies the host, which sends its last changes
+//!   and leaves.
+//! - A tab may bring its own run when the server's run already has acknowledged writes. If those
+//!   are [early writes](super::early_writes), the server replays them in the tab's run. Otherwise,
+//!   the tab receives the server's run and keeps both.
 
 use std::time::{Duration, Instant};
 
@@ -19,9 +19,10 @@ use kvorum_hub_protocol::{
     FromHub, OfferedRun, RunChange, RunUpdate, contains_actions, is_successor, is_untouched,
 };
 use kvorum_playground::{Chain, MAX_SAVED_RUN_BYTES, Playground, SavedRun};
+use kvorum_script::recording::RecordingError;
 
 use super::time::AWAKE_WITHOUT_HOST;
-use super::{DemoRun, Player};
+use super::{DemoRun, Host, Runner};
 use crate::live_run::handle::tell;
 use crate::live_run::modules::can_play;
 use crate::live_run::playing::{new_cluster, open};
@@ -29,147 +30,199 @@ use crate::live_run::{NODES, PageId, SEED, ToPage};
 use crate::logging::log;
 use crate::pages::TOO_LARGE;
 
-/// How long a host may take to leave the run to the page that takes it over.
+/// How long the host has to leave after another tab asks to take over.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A page that waits for the host to leave.
+/// A tab that has asked to take over and is waiting for the host to leave.
 pub(super) struct Successor {
     pub(super) page: PageId,
-    to: ToPage,
-    since: Instant,
+    to_page: ToPage,
+    waiting_since: Instant,
 }
 
-/// Tells a page that it is not the host, or no longer.
-pub(super) fn turn_away(to: &ToPage) {
-    tell(to, FromHub::Hosted);
+/// Tells a tab that it isn't the host. If it has been until now, it responds by leaving.
+pub(super) fn notify_not_host(to_page: &ToPage) {
+    tell(to_page, FromHub::Hosted);
 }
 
 impl DemoRun {
-    /// Asks the host to leave the run to `page`. If no other page is the host, this is an ordinary
-    /// offer.
-    pub(super) fn handle_takeover(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
-        match &self.player {
-            Player::Page { page: host, to: to_host, .. } if *host != page => turn_away(to_host),
-            _ => return self.handle_offer(page, brings, to),
+    /// Asks the current host to leave so that `page` can take over. If no other tab is the host,
+    /// the request is treated as an ordinary offer.
+    pub(super) fn handle_takeover(&mut self, page: PageId, offered: OfferedRun, to_page: ToPage) {
+        match &self.runner {
+            Runner::Host(host) if host.page != page => notify_not_host(&host.to_page),
+            _ => return self.handle_offer(page, offered, to_page),
         }
-        let successor = Successor { page, to, since: Instant::now() };
-        if let Some(earlier) = self.successor.replace(successor) {
-            turn_away(&earlier.to);
+
+        // Only one tab can wait to take over, and the latest one wins.
+        let successor = Successor { page, to_page, waiting_since: Instant::now() };
+        if let Some(previous) = self.successor.replace(successor) {
+            notify_not_host(&previous.to_page);
         }
     }
 
-    /// Handles a page's offer to play the run. The first page to offer becomes the host.
-    pub(super) fn handle_offer(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
-        if matches!(self.player, Player::Page { .. }) {
-            return turn_away(&to);
-        }
-        // Finish open requests, so that the handover loses none.
+    /// Handles a tab's offer to run the cluster. The tab becomes the host unless there already is
+    /// one. It then either keeps the run that it offered or receives the server's.
+    pub(super) fn handle_offer(&mut self, page: PageId, offered: OfferedRun, to_page: ToPage) {
+        // If the server is running the cluster, finish its requests so that the handover loses
+        // none.
         self.finish_requests();
-        let Player::Hub(playground) = &self.player else { return };
-        // An unused cluster has only played so that a terminal would find a leader: starting again
-        // loses nothing.
-        let mut run = match (&self.parked, self.is_used) {
-            (Some(parked), _) => parked.clone(),
-            (None, true) => playground.saved_run(),
-            (None, false) => new_cluster(self.lab.as_ref()).saved_run(),
+        let Runner::Server(playground) = &self.runner else {
+            return notify_not_host(&to_page);
         };
-        run.archive.speed = self.speed;
+
+        let run = self.run_to_hand_over(playground);
+        let keeps_own_run = self.accepts_offered_run(offered, &run);
+        let run_to_send = if keeps_own_run {
+            None
+        } else {
+            let text = run.to_string();
+            if text.len() > MAX_SAVED_RUN_BYTES {
+                log!("{TOO_LARGE}");
+                return notify_not_host(&to_page);
+            }
+            Some(kvorum_hub_protocol::LiveRun { text, kept_as: self.storage_entry.clone() })
+        };
+        if to_page.try_send(FromHub::Host(run_to_send).into()).is_err() {
+            return;
+        }
+
+        // The tab's own run lacks the writes that the server has acknowledged so far.
+        if keeps_own_run && let Some(early_writes) = self.early_writes.clone() {
+            self.requests.missing_writes = early_writes;
+        }
+        self.parked_run = None;
+        self.paused_run = None;
+        if let Some(classroom) = &mut self.classroom {
+            classroom.change().set_host(true);
+        }
+        self.runner = Runner::Host(Host { page, to_page, run });
+    }
+
+    /// Returns the run that a new host should continue, given the server's own cluster.
+    fn run_to_hand_over(&self, playground: &Playground) -> SavedRun {
+        // A paused run goes back exactly as the last host left it.
+        if let Some(paused_run) = &self.paused_run {
+            return paused_run.clone();
+        }
+
+        let mut run = if let Some(parked_run) = &self.parked_run {
+            // The server couldn't replay this run, so its own cluster is only a placeholder.
+            parked_run.clone()
+        } else if self.is_used {
+            playground.saved_run()
+        } else {
+            // Nothing has happened except an election, so start over and let the user watch it.
+            new_cluster(self.lab.as_ref()).saved_run()
+        };
+        run.archive.speed = self.host_speed;
         run.archive.playing = true;
-        let run = self.paused.clone().unwrap_or(run);
-        let is_accepted = self.accepts(brings, &run);
-        let live_run = (!is_accepted).then(|| kvorum_hub_protocol::LiveRun {
-            text: run.to_string(),
-            kept_as: self.kept_as.clone(),
-        });
-        if live_run.as_ref().is_some_and(|run| run.text.len() > MAX_SAVED_RUN_BYTES) {
-            log!("{TOO_LARGE}");
-            return turn_away(&to);
-        }
-        if to.try_send(FromHub::Host(live_run).into()).is_ok() {
-            self.parked = None;
-            self.paused = None;
-            if is_accepted && let Some(early) = self.early_writes.clone() {
-                self.requests.missing = early;
-            }
-            if let Some(classroom) = &mut self.classroom {
-                classroom.change().set_host(true);
-            }
-            self.player = Player::Page { page, to, run };
-        }
+        run
     }
 
-    /// Whether the run that a page brings becomes the live run, without a look at the hub's.
-    fn accepts(&self, brings: OfferedRun, own: &SavedRun) -> bool {
-        let is_new = !self.is_used || self.early_writes.is_some();
-        match brings {
+    /// Whether the run that a tab offers can replace the server's run.
+    fn accepts_offered_run(&self, offered: OfferedRun, server_run: &SavedRun) -> bool {
+        // Nothing is lost if the server's run is unused, or if we can replay all of its writes.
+        let is_replaceable = !self.is_used || self.early_writes.is_some();
+
+        match offered {
             OfferedRun::Nothing => false,
-            OfferedRun::Kept => is_new,
-            OfferedRun::Run => is_new || is_untouched(own) || !self.has_writes,
-            OfferedRun::Left(position) => is_new || self.left_at == Some(position),
+            // The browser happened to have this run saved, so the server's run takes priority.
+            OfferedRun::Kept => is_replaceable,
+            // The tab opened this run on purpose, so only acknowledged writes take priority.
+            OfferedRun::Run => is_replaceable || is_untouched(server_run) || !self.has_acked_writes,
+            // A returning host can resume where it left off if nothing has changed since.
+            OfferedRun::Left(position) => is_replaceable || self.host_position == Some(position),
         }
     }
 
-    /// Applies the host's update of the run.
-    pub(super) fn handle_update(&mut self, news: &RunUpdate) {
-        let Player::Page { run, .. } = &mut self.player else { return };
-        let previous = (self.has_writes && news.run.is_some()).then(|| run.clone());
-        let change =
-            match RunChange::parse(news).and_then(|change| change.apply_to(run).map(|()| change)) {
-                Ok(change) => change,
-                Err(why) => {
-                    // The page must not acknowledge writes to a run that the hub lacks.
-                    log!("Couldn't read the run that a browser tab sent: {why}");
-                    return self.take_run_back();
-                }
-            };
-        if previous.is_some_and(|it| !is_successor(run, &it) && !contains_actions(run, &it)) {
-            self.has_writes = false;
+    /// Applies an update from the host to the server's copy of the run, and passes it on to the
+    /// class.
+    pub(super) fn handle_update(&mut self, update: &RunUpdate) {
+        let Runner::Host(Host { run, .. }) = &mut self.runner else { return };
+        let may_lose_writes = self.has_acked_writes && update.run.is_some();
+        let old_run = may_lose_writes.then(|| run.clone());
+
+        let change = match apply_update(run, update) {
+            Ok(change) => change,
+            Err(error) => {
+                // The tab must not go on acknowledging writes in a run that the server doesn't
+                // have.
+                log!("Couldn't read the run that a browser tab sent: {error}");
+                return self.take_run_back();
+            }
+        };
+
+        // If the host switched to an unrelated run, there are no longer any writes to protect.
+        if let Some(old_run) = old_run
+            && !is_successor(run, &old_run)
+            && !contains_actions(run, &old_run)
+        {
+            self.has_acked_writes = false;
         }
         self.is_used = true;
-        self.left_at = Some(news.position);
+        self.host_position = Some(update.position);
+
+        // Participants get only the branch that the host is showing.
         if let Some(classroom) = &self.classroom {
-            let alone = change.run.as_ref().map(SavedRun::shown_alone);
-            classroom.present(RunChange { run: alone, ..change }.to_update());
+            let shown_branch = change.run.as_ref().map(SavedRun::shown_alone);
+            classroom.present(RunChange { run: shown_branch, ..change }.to_update());
         }
+
+        // The first update shows that the tab is up and running, so it can take the early writes.
         if self.early_writes.take().is_some() {
-            self.repeat_missing_writes();
+            self.replay_missing_writes();
         }
     }
 
-    /// Gives the run to the page that takes it over, once the host has left or has had its time.
-    pub(super) fn admit_successor(&mut self) {
-        let host = match self.player {
-            Player::Page { page, .. } => Some(page),
-            Player::Hub(_) => None,
+    /// Hands the run to the tab that's waiting to take over, once the host has left or timed out.
+    pub(super) fn maybe_finish_takeover(&mut self) {
+        let host = self.host_page();
+        let is_ready = |successor: &mut Successor| {
+            host.is_none() || successor.waiting_since.elapsed() > LEAVE_TIMEOUT
         };
-        let is_due =
-            |successor: &mut Successor| host.is_none() || successor.since.elapsed() > LEAVE_TIMEOUT;
-        let Some(Successor { page, to, .. }) = self.successor.take_if(is_due) else { return };
+        let Some(successor) = self.successor.take_if(is_ready) else { return };
+
+        // The host didn't leave in time, so remove it by force.
         if let Some(host) = host {
             self.take_run_back();
-            self.end_requests_to(host);
+            self.fail_requests_sent_to(host);
         }
-        self.handle_offer(page, OfferedRun::Nothing, to);
+        self.handle_offer(successor.page, OfferedRun::Nothing, successor.to_page);
     }
 
-    /// Takes the run back from the host, and continues at the host's last position.
+    /// Takes the run back from the host's tab, and continues it on the server.
     pub(super) fn take_run_back(&mut self) {
-        let Player::Page { run, .. } = &mut self.player else { return };
-        let run = std::mem::take(run);
+        let Runner::Host(host) = &mut self.runner else { return };
+        let run = std::mem::take(&mut host.run);
+        self.host_speed = run.archive.speed;
+        self.paused_run = is_paused_or_rewound(&run).then(|| run.clone());
+
         let mut playground = Playground::new(NODES, SEED);
-        let archive = &run.archive;
-        self.speed = archive.speed;
-        let current = archive.branches.get(archive.current);
-        let is_past = current.is_some_and(|branch| branch.shown < branch.played);
-        self.paused = (!archive.playing || is_past).then(|| run.clone());
-        // The next request tries again, and reports the error.
-        if !can_play(archive) || open(&mut playground, run.clone()).is_err() {
-            self.parked = Some(run);
+        let is_restored = can_play(&run.archive) && open(&mut playground, run.clone()).is_ok();
+        if !is_restored {
+            // Keep the run for later. The next request tries again and reports any error.
+            self.parked_run = Some(run);
         }
-        self.player = Player::Hub(Box::new(playground));
+
+        self.runner = Runner::Server(Box::new(playground));
+        self.awake_for = AWAKE_WITHOUT_HOST;
         if let Some(classroom) = &mut self.classroom {
             classroom.lose_page();
         }
-        self.awake_for = AWAKE_WITHOUT_HOST;
     }
+}
+
+/// Parses an update and applies it to a run. Returns the parsed update.
+fn apply_update(run: &mut SavedRun, update: &RunUpdate) -> Result<RunChange, RecordingError> {
+    let change = RunChange::parse(update)?;
+    change.apply_to(run)?;
+    Ok(change)
+}
+
+fn is_paused_or_rewound(run: &SavedRun) -> bool {
+    let archive = &run.archive;
+    let current_branch = archive.branches.get(archive.current);
+    let is_rewound = current_branch.is_some_and(|branch| branch.shown < branch.played);
+    !archive.playing || is_rewound
 }

@@ -1,7 +1,9 @@
-//! The live run of a demonstration. Either the hub plays it ([`time`]), or a page does.
+//! Demo mode, in which a browser tab runs the cluster whenever one is open. That tab is called the
+//! *host*. Without a host, the server runs the cluster itself, as described in [`time`].
 //!
-//! The current player answers terminals and participants ([`requests`]), and a class sees what it
-//! shows. [`handover`] moves the run between the hub and its pages.
+//! Whichever side is running the cluster responds to [`requests`] from HTTP clients and
+//! participants, and a class sees what that side is showing. [`handover`] moves the run from one
+//! side to the other.
 
 mod early_writes;
 mod handover;
@@ -9,10 +11,11 @@ mod requests;
 mod time;
 
 use early_writes::EarlyWrites;
-use handover::{Successor, turn_away};
+use handover::{Successor, notify_not_host};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{FromPage, LiveRequest, PageMessage, Position, StorageEntry};
 use kvorum_playground::{Playground, SavedRun, Speed};
+use kvorum_script::CurlAnswer;
 use requests::Requests;
 use time::AWAKE_WITHOUT_HOST;
 
@@ -22,41 +25,44 @@ use super::playing::new_cluster;
 use super::{LiveRun, PageId, Requester, ToPage};
 use crate::class::Class;
 
-/// The player of the run: the hub or a page.
-enum Player {
-    Hub(Box<Playground>),
-    /// `run` is the run that the page last reported.
-    Page {
-        page: PageId,
-        to: ToPage,
-        run: SavedRun,
-    },
+/// The side that's currently running the cluster.
+enum Runner {
+    Server(Box<Playground>),
+    Host(Host),
+}
+
+/// The tab that's running the cluster.
+struct Host {
+    page: PageId,
+    to_page: ToPage,
+    /// The run as the tab last reported it.
+    run: SavedRun,
 }
 
 pub(super) struct DemoRun {
-    player: Player,
+    runner: Runner,
     successor: Option<Successor>,
-    /// The run as the last host left it, if it stood still there. The hub's own copy does not play
-    /// meanwhile.
-    paused: Option<SavedRun>,
+    /// The run as the last host left it, if it was paused or rewound. While this is set, time
+    /// stands still in the server's own cluster.
+    paused_run: Option<SavedRun>,
     lab: Option<FollowedLab>,
-    /// The run that the last host left, if the hub can't play it. It waits for the next page.
-    parked: Option<SavedRun>,
+    /// The run that the last host left, if the server can't replay it. It's kept for the next host.
+    parked_run: Option<SavedRun>,
     classroom: Option<Classroom>,
-    /// For how long the hub's own cluster still plays in real time.
+    /// How much longer the server's own cluster keeps running in real time if nobody is watching.
     awake_for: RealTime,
     /// Where a browser has saved the run, if one has.
-    kept_as: Option<StorageEntry>,
-    /// The speed that the last host had chosen.
-    speed: Speed,
-    /// Whether a terminal has sent a request, or a page has played the run.
+    storage_entry: Option<StorageEntry>,
+    /// The playback speed that the last host chose.
+    host_speed: Speed,
+    /// Whether a request has changed the run, or a tab has run it.
     is_used: bool,
-    /// Whether the run contains a write that was acknowledged to a terminal or a participant.
-    has_writes: bool,
-    /// `None` once a page has played.
+    /// Whether the run contains a write that was acknowledged to an HTTP client or a participant.
+    has_acked_writes: bool,
+    /// `None` once a tab has run the cluster, or there are too many writes to replay.
     early_writes: Option<EarlyWrites>,
-    /// The position at which the last host left the run, until a terminal changes it.
-    left_at: Option<Position>,
+    /// The last position that a host reported. It's cleared when the server changes the run.
+    host_position: Option<Position>,
     requests: Requests,
 }
 
@@ -66,42 +72,51 @@ impl LiveRun for DemoRun {
     }
 
     fn ask(&mut self, request: LiveRequest, requester: Requester) {
-        self.admit(request, requester);
+        self.handle_request(request, requester);
     }
 
-    fn hear(&mut self, page: PageId, message: PageMessage, to: ToPage) {
+    /// Handles a message from a tab.
+    fn hear(&mut self, page: PageId, message: PageMessage, to_page: ToPage) {
         match message {
-            PageMessage::Run(message) => self.handle_page_message(page, message, to),
-            PageMessage::TakeOver { brings, token } if self.may_lead(&token) => {
-                self.handle_takeover(page, brings, to);
+            PageMessage::Run(message) => self.handle_run_message(page, message, to_page),
+            PageMessage::TakeOver { brings: offered, token } if self.may_host(&token) => {
+                self.handle_takeover(page, offered, to_page);
             }
-            PageMessage::TakeOver { .. } => turn_away(&to),
-            PageMessage::StepAside => self.handle_page_message(page, FromPage::Leave, to),
+            PageMessage::TakeOver { .. } => notify_not_host(&to_page),
+            // The tab has switched to another run, so it can't host this one anymore.
+            PageMessage::StepAside => self.handle_run_message(page, FromPage::Leave, to_page),
+            // The connection's task replies to `Hello`, and only store mode has followers.
             PageMessage::Hello | PageMessage::Follower(_) => {}
         }
     }
 
+    /// Cleans up after a tab has disconnected.
     fn forget_page(&mut self, page: PageId) {
         if self.is_host(page) {
             self.take_run_back();
         }
-        self.end_requests_to(page);
-        self.successor.take_if(|successor| successor.page == page);
+        self.fail_requests_sent_to(page);
+
+        if self.successor.as_ref().is_some_and(|successor| successor.page == page) {
+            self.successor = None;
+        }
     }
 
     fn finish_batch(&mut self) {
-        self.admit_successor();
-        self.hurry();
+        self.maybe_finish_takeover();
+        self.finish_requests_if_unwatched();
     }
 
-    fn tick(&mut self, real: RealTime) {
-        self.advance(real);
-        let leader = match &self.player {
-            Player::Hub(playground) => Leader::Hub(playground),
-            Player::Page { to, .. } => Leader::Page(to),
-        };
+    /// Advances the server's own cluster, and sends any changes to the class.
+    fn tick(&mut self, elapsed: RealTime) {
+        self.advance(elapsed);
+
         if let Some(classroom) = &mut self.classroom {
-            classroom.update(leader, None);
+            let presenter = match &self.runner {
+                Runner::Server(playground) => Leader::Hub(playground),
+                Runner::Host(host) => Leader::Page(&host.to_page),
+            };
+            classroom.update(presenter, None);
         }
     }
 }
@@ -109,38 +124,41 @@ impl LiveRun for DemoRun {
 impl DemoRun {
     pub(super) fn new(classroom: Option<Classroom>, lab: Option<FollowedLab>) -> Self {
         Self {
-            player: Player::Hub(Box::new(new_cluster(lab.as_ref()))),
+            runner: Runner::Server(Box::new(new_cluster(lab.as_ref()))),
             successor: None,
-            paused: None,
+            paused_run: None,
             lab,
-            parked: None,
+            parked_run: None,
             classroom,
             awake_for: AWAKE_WITHOUT_HOST,
-            kept_as: None,
-            speed: Speed::Automatic,
+            storage_entry: None,
+            host_speed: Speed::Automatic,
             is_used: false,
-            has_writes: false,
+            has_acked_writes: false,
             early_writes: Some(EarlyWrites::default()),
-            left_at: None,
+            host_position: None,
             requests: Requests::default(),
         }
     }
 
-    /// Handles a page's message. Only the host may change the run or the class.
-    fn handle_page_message(&mut self, page: PageId, message: FromPage, to: ToPage) {
+    /// Handles a tab's message about the live run. Any tab can offer to host or respond to a
+    /// request that it was sent, but only the host can change the run or the class.
+    fn handle_run_message(&mut self, page: PageId, message: FromPage, to_page: ToPage) {
         match message {
-            FromPage::Offer { brings, token } if self.may_lead(&token) => {
-                self.handle_offer(page, brings, to);
+            FromPage::Offer { brings: offered, token } if self.may_host(&token) => {
+                self.handle_offer(page, offered, to_page);
             }
-            // A page without the token becomes a participant.
-            FromPage::Offer { .. } => turn_away(&to),
+            // A tab without the token joins the class as a participant instead.
+            FromPage::Offer { .. } => notify_not_host(&to_page),
             FromPage::Answer { ticket, status, body } => {
-                self.handle_answer(page, ticket, status, body);
+                self.handle_response(page, ticket, CurlAnswer { status, body });
             }
             FromPage::Declined { ticket } => self.handle_declined(page, ticket),
+
+            // The remaining messages are ignored unless they come from the host.
             _ if !self.is_host(page) => {}
-            FromPage::Shows(news) => self.handle_update(&news),
-            FromPage::KeptAs(kept_as) => self.kept_as = kept_as,
+            FromPage::Shows(update) => self.handle_update(&update),
+            FromPage::KeptAs(storage_entry) => self.storage_entry = storage_entry,
             FromPage::Look(look) => {
                 if let Some(classroom) = &self.classroom {
                     classroom.present_look(look);
@@ -155,13 +173,21 @@ impl DemoRun {
         }
     }
 
-    /// Without a class, every page may.
-    fn may_lead(&self, token: &str) -> bool {
+    /// Whether a tab with this token may become the host. Outside of a class, any tab may.
+    fn may_host(&self, token: &str) -> bool {
         self.classroom.as_ref().is_none_or(|classroom| classroom.is_token(token))
     }
 
+    /// Returns the tab that's running the cluster, or `None` if the server is running it.
+    fn host_page(&self) -> Option<PageId> {
+        match &self.runner {
+            Runner::Host(host) => Some(host.page),
+            Runner::Server(_) => None,
+        }
+    }
+
     fn is_host(&self, page: PageId) -> bool {
-        matches!(self.player, Player::Page { page: host, .. } if host == page)
+        self.host_page() == Some(page)
     }
 
     fn class(&self) -> Option<&Class> {

@@ -1,4 +1,5 @@
-//! The requests of terminals and participants, from their arrival to their answer.
+//! Routes requests from HTTP clients and participants to whichever side is running the cluster, and
+//! returns the responses. Each request is identified by a number, its *ticket*.
 
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -9,48 +10,67 @@ use kvorum_sim::cluster::Operation;
 use tokio::sync::mpsc::error::TrySendError;
 
 use super::early_writes::EarlyWrites;
-use super::{DemoRun, Player};
+use super::{DemoRun, Runner};
 use crate::live_run::modules::{can_play, why_parked};
 use crate::live_run::playing::{AWAKE_AFTER_REQUEST, open};
 use crate::live_run::{PageId, ReplayError, Requester, needs_store, refuse, reply};
 
 const HOST_LEFT: &str = "the tab that was running the cluster was closed before it \
     responded, so a write may or may not have happened";
+const HOST_OVERLOADED: &str = "the tab that's running the cluster can't keep up with the requests";
+const QUESTION_IS_OPEN: &str =
+    "the lesson is showing a question, so the cluster is waiting for the host";
 
 #[derive(Default)]
 pub(super) struct Requests {
-    /// The requests that the player has, by ticket.
+    /// The requests that the cluster is working on, keyed by ticket.
     pending: BTreeMap<u64, PendingRequest>,
     last_ticket: u64,
+    /// Submits requests to the server's own cluster.
     gateway: Gateway,
-    /// The acknowledged writes that the run still lacks, since a page has brought it.
-    pub(super) missing: EarlyWrites,
-    /// The requests that wait until no write is missing.
+    /// Acknowledged writes that have to be replayed because a tab replaced the run with its own.
+    pub(super) missing_writes: EarlyWrites,
+    /// The requests that are waiting for the missing writes to be replayed.
     queued: Vec<(LiveRequest, Requester)>,
 }
 
 struct PendingRequest {
     request: LiveRequest,
-    /// `None` for a missing write, which the hub repeats.
+    /// `None` if the server is replaying a missing write, in which case no client is waiting.
     requester: Option<Requester>,
-    /// The page that the request was forwarded to. `None` if the hub's own cluster handles it.
-    page: Option<PageId>,
+    /// The tab that has the request, or `None` if the server's own cluster has it.
+    forwarded_to: Option<PageId>,
+}
+
+impl PendingRequest {
+    /// Whether this is the server's replay of a missing write, as opposed to a client's request.
+    fn is_replay(&self) -> bool {
+        self.requester.is_none()
+    }
+
+    /// Whether the client has stopped waiting for the response.
+    fn is_abandoned(&self) -> bool {
+        self.requester.as_ref().is_some_and(Requester::is_closed)
+    }
 }
 
 impl Requests {
-    /// Whether another request may wait.
-    fn has_room(&mut self) -> bool {
-        if self.pending.len() + self.queued.len() >= LIMITS.waiting {
-            self.pending
-                .retain(|_, pending| !pending.requester.as_ref().is_some_and(Requester::is_closed));
+    fn is_full(&self) -> bool {
+        self.pending.len() + self.queued.len() >= LIMITS.waiting
+    }
+
+    /// Drops requests whose clients have stopped waiting. Those that the cluster is already working
+    /// on are dropped only if we need the room, since their writes may still take effect.
+    fn drop_abandoned(&mut self) {
+        if self.is_full() {
+            self.pending.retain(|_, pending| !pending.is_abandoned());
         }
         self.queued.retain(|(_, requester)| !requester.is_closed());
-        self.pending.len() + self.queued.len() < LIMITS.waiting
     }
 
     /// Removes and returns the request with this ticket, if it was forwarded to `page`.
     fn take_forwarded(&mut self, page: PageId, ticket: u64) -> Option<PendingRequest> {
-        if self.pending.get(&ticket)?.page != Some(page) {
+        if self.pending.get(&ticket)?.forwarded_to != Some(page) {
             return None;
         }
         self.pending.remove(&ticket)
@@ -58,162 +78,201 @@ impl Requests {
 }
 
 impl DemoRun {
-    pub(super) fn admit(&mut self, request: LiveRequest, requester: Requester) {
-        if !self.requests.has_room() {
-            let why = format!(
+    /// Starts or queues a client's request, unless too many are already waiting.
+    pub(super) fn handle_request(&mut self, request: LiveRequest, requester: Requester) {
+        self.requests.drop_abandoned();
+        if self.requests.is_full() {
+            let reason = format!(
                 "the server is busy with {} other requests; try again later",
                 LIMITS.waiting
             );
-            return refuse(requester, why);
+            return refuse(requester, reason);
         }
-        if needs_store(&request) && !self.requests.missing.is_empty() {
+
+        // Until the missing writes have been replayed, the request could see stale data.
+        if needs_store(&request) && !self.requests.missing_writes.is_empty() {
             self.requests.queued.push((request, requester));
-            return self.repeat_missing_writes();
+            return self.replay_missing_writes();
         }
+
         self.dispatch(request, Some(requester));
     }
 
-    /// Sends the missing writes to the player, unless they are on their way.
-    pub(super) fn repeat_missing_writes(&mut self) {
-        if self.requests.pending.values().any(|pending| pending.requester.is_none()) {
+    /// Resubmits the acknowledged writes that are missing from the current run, unless a replay is
+    /// already in progress.
+    pub(super) fn replay_missing_writes(&mut self) {
+        if self.requests.pending.values().any(PendingRequest::is_replay) {
             return;
         }
-        for write in self.requests.missing.to_vec() {
+
+        for write in self.requests.missing_writes.to_vec() {
             if let Some(request) = ClientRequest::new(&Operation::Write(write), None) {
                 self.dispatch(request.into(), None);
             }
         }
     }
 
-    /// Passes a request to the player.
+    /// Sends a request to the host's tab or, if there's no host, to the server's own cluster.
     fn dispatch(&mut self, request: LiveRequest, requester: Option<Requester>) {
         self.requests.last_ticket += 1;
         let ticket = self.requests.last_ticket;
-        let mut pending = PendingRequest { request, requester, page: None };
-        if let Player::Page { page, to, .. } = &self.player {
-            match to.try_send(pending.request.to_host(ticket).into()) {
-                Ok(()) => pending.page = Some(*page),
-                Err(TrySendError::Full(_)) => {
-                    let why = "the tab that's running the cluster can't keep up with the requests";
-                    return self.finish(pending, CurlAnswer::unavailable(why.to_string()));
+        let mut pending = PendingRequest { request, requester, forwarded_to: None };
+
+        if let Runner::Host(host) = &self.runner {
+            match host.to_page.try_send(pending.request.to_host(ticket).into()) {
+                Ok(()) => {
+                    pending.forwarded_to = Some(host.page);
+                    self.requests.pending.insert(ticket, pending);
+                    return;
                 }
+                Err(TrySendError::Full(_)) => return self.fail(pending, HOST_OVERLOADED),
+                // The tab has disconnected, so the server handles the request below.
                 Err(TrySendError::Closed(_)) => self.take_run_back(),
             }
         }
-        if pending.page.is_none()
-            && let Some(answer) = self.ask_own_cluster(ticket, &pending.request)
-        {
-            return self.finish(pending, answer);
+
+        if let Err(reason) = self.prepare_own_cluster(&pending.request) {
+            return self.fail(pending, &reason);
+        }
+        if let Some(response) = self.submit_to_own_cluster(ticket, &pending.request) {
+            return self.finish(pending, response);
         }
         self.requests.pending.insert(ticket, pending);
     }
 
-    /// Returns the answer if there is one at once.
-    fn ask_own_cluster(&mut self, ticket: u64, request: &LiveRequest) -> Option<CurlAnswer> {
+    /// Gets the server's own cluster ready for a request, or explains why it can't take one now.
+    fn prepare_own_cluster(&mut self, request: &LiveRequest) -> Result<(), String> {
         if self.has_open_question() {
-            let why = "the lesson is showing a question, so the cluster is waiting for the host";
-            return Some(CurlAnswer::unavailable(why.to_string()));
+            return Err(QUESTION_IS_OPEN.to_string());
         }
-        let Player::Hub(playground) = &mut self.player else { return None };
-        // A page may have a lab's new build, or the JavaScript engine, before this process does.
-        if let Some(run) = &self.parked {
+        let Runner::Server(playground) = &mut self.runner else { return Ok(()) };
+
+        // The last host may have had a Go module or the JavaScript engine before this process did,
+        // so a run that we couldn't replay earlier may work now.
+        if let Some(run) = &self.parked_run {
             if !can_play(&run.archive) {
-                return Some(CurlAnswer::unavailable(why_parked(&run.archive).to_string()));
+                return Err(why_parked(&run.archive).to_string());
             }
-            if let Err(problem) = open(playground, run.clone()) {
-                return Some(CurlAnswer::unavailable(ReplayError::Rejected(problem).to_string()));
-            }
-            self.parked = None;
+            open(playground, run.clone())
+                .map_err(|problem| ReplayError::Rejected(problem).to_string())?;
+            self.parked_run = None;
         }
         if let Some(lab) = &mut self.lab {
-            lab.update(playground);
+            lab.switch_to_latest_build(playground);
         }
+
         self.awake_for = self.awake_for.max(AWAKE_AFTER_REQUEST);
         if needs_store(request) {
-            self.make_room();
+            self.trim_history();
         }
-        let Player::Hub(playground) = &mut self.player else { return None };
-        let actions = playground.recording().actions.len();
-        let at_once = self.requests.gateway.ask(ticket, request, playground);
-        if playground.recording().actions.len() > actions {
-            self.is_used = true;
-            self.left_at = None;
-            self.paused = None;
-        }
-        at_once
+        Ok(())
     }
 
-    /// Takes the answers that the hub's own cluster has given.
-    pub(super) fn collect_answers(&mut self) {
-        let Player::Hub(playground) = &mut self.player else { return };
-        for (ticket, answer) in self.requests.gateway.take_answers(playground) {
+    /// Submits a request to the server's own cluster. Returns the response if it's available right
+    /// away. Otherwise, `collect_responses` picks it up later.
+    fn submit_to_own_cluster(&mut self, ticket: u64, request: &LiveRequest) -> Option<CurlAnswer> {
+        let Runner::Server(playground) = &mut self.runner else { return None };
+        let actions_before = playground.recording().actions.len();
+        let response = self.requests.gateway.ask(ticket, request, playground);
+
+        // If the request changed the run, we can no longer go back to where the last host left it.
+        if playground.recording().actions.len() > actions_before {
+            self.is_used = true;
+            self.host_position = None;
+            self.paused_run = None;
+        }
+        response
+    }
+
+    /// Delivers the responses that the server's own cluster has produced.
+    pub(super) fn collect_responses(&mut self) {
+        let Runner::Server(playground) = &mut self.runner else { return };
+        for (ticket, response) in self.requests.gateway.take_answers(playground) {
             if let Some(pending) = self.requests.pending.remove(&ticket) {
-                self.finish(pending, answer);
+                self.finish(pending, response);
             }
         }
     }
 
-    /// Handles a page's answer. That of a former host could acknowledge a write that the run does
-    /// not contain.
-    pub(super) fn handle_answer(&mut self, page: PageId, ticket: u64, status: u16, body: String) {
+    /// Handles a tab's response to a request that we forwarded to it.
+    pub(super) fn handle_response(&mut self, page: PageId, ticket: u64, response: CurlAnswer) {
         let Some(pending) = self.requests.take_forwarded(page, ticket) else { return };
-        let answer = if self.is_host(page) {
-            CurlAnswer { status, body }
+
+        if self.is_host(page) {
+            self.finish(pending, response);
         } else {
-            CurlAnswer::unavailable(HOST_LEFT.to_string())
-        };
-        self.finish(pending, answer);
+            // A former host could be acknowledging a write that isn't in the current run.
+            self.fail(pending, HOST_LEFT);
+        }
     }
 
-    /// Passes a request on that came after the page had left the run.
+    /// Retries a request that a tab didn't execute because it had already stopped being the host.
     pub(super) fn handle_declined(&mut self, page: PageId, ticket: u64) {
         if let Some(pending) = self.requests.take_forwarded(page, ticket) {
             self.dispatch(pending.request, pending.requester);
         }
     }
 
-    /// Fails the open requests of a page that has disconnected or lost the run.
-    pub(super) fn end_requests_to(&mut self, page: PageId) {
-        let lost = self.requests.pending.extract_if(.., |_, pending| pending.page == Some(page));
-        for (_, pending) in lost.collect::<Vec<_>>() {
-            self.finish(pending, CurlAnswer::unavailable(HOST_LEFT.to_string()));
+    /// Fails the pending requests that were forwarded to a tab that has disconnected or lost the
+    /// run.
+    pub(super) fn fail_requests_sent_to(&mut self, page: PageId) {
+        let lost_requests: Vec<_> = self
+            .requests
+            .pending
+            .extract_if(.., |_, pending| pending.forwarded_to == Some(page))
+            .collect();
+        for (_ticket, pending) in lost_requests {
+            self.fail(pending, HOST_LEFT);
         }
     }
 
-    fn finish(&mut self, pending: PendingRequest, answer: CurlAnswer) {
-        let write = pending.request.write();
+    /// Finishes a request with status 503.
+    fn fail(&mut self, pending: PendingRequest, reason: &str) {
+        self.finish(pending, CurlAnswer::unavailable(reason.to_string()));
+    }
+
+    /// Sends a response to the client that's waiting for it, if there is one.
+    fn finish(&mut self, pending: PendingRequest, response: CurlAnswer) {
         let Some(requester) = pending.requester else {
-            return match write {
-                // Deleting a key that is not there gives 404.
-                Some(write) if matches!(answer.status, 200 | 404) => {
-                    self.has_writes = true;
-                    self.requests.missing.remove(write.key());
-                    self.release_queue();
-                }
-                _ => self.refuse_queue(&answer.body),
-            };
+            return self.finish_replay(&pending.request, &response);
         };
-        if let Some(write) = write
-            && answer.status == 200
+
+        // Keep track of acknowledged writes so that they aren't lost if a tab brings its own run.
+        if let Some(write) = pending.request.write()
+            && response.status == 200
         {
-            self.has_writes = true;
-            self.early_writes = self.early_writes.take().and_then(|early| early.with(write));
+            self.has_acked_writes = true;
+            self.early_writes = self.early_writes.take().and_then(|writes| writes.with(write));
         }
-        reply(requester, answer);
+        reply(requester, response);
     }
 
-    fn release_queue(&mut self) {
-        if self.requests.missing.is_empty() {
-            for (request, requester) in take(&mut self.requests.queued) {
-                self.dispatch(request, Some(requester));
+    /// Handles the result of replaying a missing write.
+    fn finish_replay(&mut self, request: &LiveRequest, response: &CurlAnswer) {
+        // Deleting a key that doesn't exist returns 404, but the key is gone either way.
+        let succeeded = matches!(response.status, 200 | 404);
+
+        if succeeded && let Some(write) = request.write() {
+            self.has_acked_writes = true;
+            self.requests.missing_writes.remove(write.key());
+            if self.requests.missing_writes.is_empty() {
+                self.dispatch_queued_requests();
             }
+        } else {
+            // The write is still missing, so the next request will trigger another replay.
+            self.reject_queued_requests(&response.body);
         }
     }
 
-    /// The cluster can't take a missing write now. The next request tries again.
-    fn refuse_queue(&mut self, why: &str) {
+    fn dispatch_queued_requests(&mut self) {
+        for (request, requester) in take(&mut self.requests.queued) {
+            self.dispatch(request, Some(requester));
+        }
+    }
+
+    fn reject_queued_requests(&mut self, reason: &str) {
         for (_, requester) in take(&mut self.requests.queued) {
-            refuse(requester, why);
+            refuse(requester, reason);
         }
     }
 }

@@ -1,65 +1,80 @@
-//! The time of the hub's own cluster. A class watches it in real time. If nobody watches, the hub
-//! plays until the answers are there, as fast as it can.
+//! Advances time in the server's own cluster.
+//!
+//! While a class is watching, the cluster runs in real time. Otherwise, the server fast-forwards
+//! through each request so that the client gets its response as soon as possible.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Chain, Input};
 
-use super::{DemoRun, Player};
+use super::{DemoRun, Runner};
 use crate::class::Class;
 use crate::live_run::playing::play_on;
 
-/// How long the hub plays in real time after its start, or after the host left. Then it pauses: a
-/// run that nobody watches would only take longer to open.
+/// How long the cluster keeps running in real time after the server starts or the host leaves.
+/// After that it pauses, because extending a run that nobody is watching only makes it slower to
+/// open.
 pub(super) const AWAKE_WITHOUT_HOST: RealTime = RealTime::from_secs(10);
 
 impl DemoRun {
+    /// Whether any participants are connected to the class.
     fn is_watched(&self) -> bool {
         self.class().is_some_and(Class::has_people)
     }
 
-    /// Answers the open requests at once, unless somebody watches them travel.
-    pub(super) fn hurry(&mut self) {
+    /// Fast-forwards through the pending requests, unless a class is watching them or the cluster
+    /// is paused for a question.
+    pub(super) fn finish_requests_if_unwatched(&mut self) {
         if !self.is_watched() && !self.has_open_question() {
             self.finish_requests();
         }
     }
 
-    /// Plays the hub's own cluster until all its requests have ended.
+    /// Runs the server's own cluster until all of its requests have finished. Does nothing while a
+    /// tab is running the cluster.
     pub(super) fn finish_requests(&mut self) {
-        // The last missing write releases the requests behind it, which need a second round.
+        // The first round may finish replaying missing writes, which releases the requests that
+        // were queued behind them. Those need a second round.
         for _ in 0..2 {
-            let Player::Hub(playground) = &mut self.player else { return };
-            // Only a script can fail, and the hub runs none.
+            let Runner::Server(playground) = &mut self.runner else { return };
+            // This can only fail while a script is running, and the server never runs one.
             let _ = playground.finish_outside_requests();
-            self.collect_answers();
+            self.collect_responses();
         }
     }
 
-    /// Lets real time pass in the hub's own cluster.
-    pub(super) fn advance(&mut self, real: RealTime) {
-        let is_awake = !self.awake_for.is_zero() || self.is_watched();
-        if !is_awake || self.has_open_question() || self.paused.is_some() {
+    /// Advances the server's own cluster by `elapsed`, unless it's idle or paused.
+    pub(super) fn advance(&mut self, elapsed: RealTime) {
+        let is_idle = self.awake_for.is_zero() && !self.is_watched();
+        let is_paused = self.has_open_question() || self.paused_run.is_some();
+        if is_idle || is_paused {
             return;
         }
-        self.awake_for = self.awake_for.saturating_sub(real);
-        // A hidden page gets its history back, unless a request has changed the run.
-        if self.left_at.is_none() || self.is_watched() {
-            self.make_room();
+        self.awake_for = self.awake_for.saturating_sub(elapsed);
+
+        // The last host's tab may only be hidden, and it expects to get its history back. Keep that
+        // history unless the run has changed since then, or a class is keeping it running.
+        if self.host_position.is_none() || self.is_watched() {
+            self.trim_history();
         }
-        let Player::Hub(playground) = &mut self.player else { return };
+
+        let Runner::Server(playground) = &mut self.runner else { return };
         play_on(playground);
-        // At the limits of a program's run time stops, and requests are answered with that reason.
-        let _ = playground.apply(Input::Advance(real));
-        self.collect_answers();
+        // This fails if a run of the user's program has hit its limits. Time then stops, and
+        // clients get the reason in their responses.
+        let _ = playground.apply(Input::Advance(elapsed));
+        self.collect_responses();
     }
 
-    /// Drops the history of the hub's own cluster if its run has grown.
-    pub(super) fn make_room(&mut self) {
-        let Player::Hub(playground) = &mut self.player else { return };
+    /// Drops the history of the server's own cluster if its run has grown too long.
+    pub(super) fn trim_history(&mut self) {
+        let Runner::Server(playground) = &mut self.runner else { return };
+        // A run doesn't count as outgrown while it's paused, so resume it first.
         play_on(playground);
+
         if playground.is_outgrown() && playground.drop_history() {
-            self.left_at = None;
-            self.paused = None;
+            // The point where the last host left off is no longer part of the run.
+            self.host_position = None;
+            self.paused_run = None;
         }
     }
 }
