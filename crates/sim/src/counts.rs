@@ -1,25 +1,26 @@
-//! Formats counts with singular or plural nouns, and limits the length of texts. Every sentence
-//! with a count uses these functions.
+//! Formats counts with singular or plural nouns, and shortens long text. Use these functions for
+//! any sentence that contains a count.
 
 pub use kvorum_program::shortened;
 
-/// `1 run`, `2 runs`, `12,345 runs`.
-pub fn counted(number: u64, one: &str, many: &str) -> String {
-    format!("{} {}", grouped(number), noun(number, one, many))
+/// Formats a number followed by its noun, such as `1 run` or `12,345 runs`.
+pub fn counted(number: u64, singular: &str, plural: &str) -> String {
+    format!("{} {}", grouped(number), noun(number, singular, plural))
 }
 
-/// The noun that fits the number: for sentences that say the number elsewhere, such as
-/// `on 1 of 3 disks`.
-pub const fn noun<'a>(number: u64, one: &'a str, many: &'a str) -> &'a str {
-    if number == 1 { one } else { many }
+/// Picks the singular or plural noun for `number`. Use this when the number isn't right before the
+/// noun, as in `on 1 of 3 disks`.
+pub const fn noun<'a>(number: u64, singular: &'a str, plural: &'a str) -> &'a str {
+    if number == 1 { singular } else { plural }
 }
 
-/// `12,345`.
+/// Formats a number with thousands separators, such as `12,345`.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+    for (i, digit) in digits.chars().enumerate() {
+        let digits_left = digits.len() - i;
+        if i > 0 && digits_left.is_multiple_of(3) {
             text.push(',');
         }
         text.push(digit);

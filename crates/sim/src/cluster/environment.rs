@@ -1,13 +1,13 @@
-//! The environment that machines and clients share: the clock, the scheduled events, the network
-//! and the reported facts.
+//! The environment that nodes and clients share: the clock, the event queue, the network, and the
+//! facts reported so far.
 
 use kvorum_determinism::time::Time;
 
 use super::event::{Event, Queue};
 use super::facts::fact::{Fact, FactKind};
-use super::network::{Body, Departure, Endpoint, Flight, Loss, Network};
+use super::network::{Arrival, Body, Endpoint, Flight, Loss, Network};
 
-/// The means by which a part of the cluster sends messages, sets timers and reports facts.
+/// Lets the parts of a cluster send messages, set timers, and report what happened.
 #[derive(Clone, Debug)]
 pub(super) struct Environment {
     pub(super) now: Time,
@@ -29,27 +29,32 @@ impl Environment {
         }
     }
 
+    /// Sends a message and schedules its arrival, as well as that of any duplicate the network
+    /// makes.
     pub(super) fn send(&mut self, from: Endpoint, to: Endpoint, body: Body) {
-        let (first, second) = self.network.send(self.now, from, to, body);
-        self.schedule(first);
-        if let Some(second) = second {
-            self.schedule(second);
+        let (original, duplicate) = self.network.send(self.now, from, to, body);
+        self.schedule(original);
+        if let Some(duplicate) = duplicate {
+            self.schedule(duplicate);
         }
     }
 
-    pub(super) fn schedule(&mut self, departure: Departure) {
-        // A held message is never due.
-        if departure.at != Time::END {
-            self.queue.push(departure.at, Event::Mail(departure.slot, departure.id));
+    /// Queues the event at which a message arrives or is lost.
+    pub(super) fn schedule(&mut self, arrival: Arrival) {
+        // A held message isn't queued until it's released or delivered manually.
+        if arrival.at != Time::END {
+            self.queue.push(arrival.at, Event::Message(arrival.slot, arrival.id));
         }
     }
 
-    pub(super) fn report(&mut self, what: FactKind) {
+    /// Records a fact at the current time, unless the cluster is in quiet mode.
+    pub(super) fn report(&mut self, kind: FactKind) {
         if !self.is_quiet {
-            self.facts.push(Fact { at: self.now, what });
+            self.facts.push(Fact { at: self.now, what: kind });
         }
     }
 
+    /// Records that a message was lost, and why.
     pub(super) fn report_lost(&mut self, flight: &Flight) {
         let loss = flight.lost.unwrap_or(Loss::Chance);
         let kind = flight.body.kind();

@@ -19,58 +19,69 @@ use kvorum_raft::store::ClientId;
 use super::clients::client::RequestId;
 use super::network::{Flight, MessageId, Slot};
 
-/// A scheduled event. Each carries an id or a generation number, by which stale events are skipped.
+/// Something that's scheduled to happen. Each queued event carries an ID or a generation number
+/// that's used to detect whether it has become stale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
-    /// A server's own timer. Never in the queue: the servers know their deadlines.
+    /// A node's timer expires. This is never queued, because nodes track their own deadlines.
     Timer(NodeId),
     /// A message arrives or is lost.
-    Mail(Slot, MessageId),
-    /// An fsync ends; the number is the node's incarnation.
+    Message(Slot, MessageId),
+    /// An fsync finishes. The number is the node's incarnation.
     Fsync(NodeId, u32),
-    /// A resumed or slow process handles the next item in its inbox.
+    /// A resumed or slow process handles its next queued input. The number is the node's
+    /// incarnation.
     Inbox(NodeId, u32),
-    /// The n-th timer of a request ends: an attempt, or a pause between two.
+    /// A request's attempt times out, or its backoff ends. The number is the timer's generation.
     ClientTimer(RequestId, u32),
-    /// A client of the n-th workload takes its turn.
+    /// A workload client's next request is due. The number is the workload's generation.
     Turn(ClientId, u64),
-    /// The chaos dial, at its n-th setting, injects a fault.
+    /// A random fault or repair is due. The number is the chaos setting's generation.
     Chaos(u64),
 }
 
 /// A preview of the next event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NextEvent<'a> {
-    /// A server's election timeout, or a leader's heartbeat.
+    /// A node's election timer or heartbeat timer expires.
     Timer(NodeId),
     /// A message arrives or is lost.
     Mail(&'a Flight),
-    /// The disk of a server is done with a write.
+    /// A node's disk finishes a write.
     Fsync(NodeId),
     /// A resumed or slow process handles a queued message or disk completion.
     Inbox { node: NodeId, mail: Option<&'a Flight> },
     /// A client's attempt times out, or its backoff ends.
     ClientTimer(RequestId),
-    /// A client of the workload sends its next request.
+    /// A workload client sends its next request.
     Turn(ClientId),
     /// A random fault begins or ends.
     Chaos,
 }
 
-/// Events by time and, at one time, in the order of their scheduling.
+/// A priority queue of events, ordered by time and then by the order in which they were pushed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
-    /// Events that were scheduled in time order, mostly the long timers of clients. This keeps the
-    /// heap small.
+    /// Events that were pushed in time order, which are mostly long client timeouts. Storing them
+    /// here keeps the heap small.
     in_order: VecDeque<ScheduledEvent>,
-    /// The others.
+    /// Events that were pushed out of time order.
     heap: BinaryHeap<Reverse<ScheduledEvent>>,
-    scheduled: u64,
-    /// Since when timers are held, and those timers.
-    held: Option<(Time, Vec<ScheduledEvent>)>,
+    /// The sequence number of the most recently pushed event.
+    last_sequence: u64,
+    /// The timers that are set aside while everything is on hold.
+    held: Option<HeldTimers>,
+}
+
+#[derive(Clone, Debug)]
+struct HeldTimers {
+    /// When the hold began.
+    since: Time,
+    timers: Vec<ScheduledEvent>,
 }
 
 impl Event {
+    /// Returns whether this is one of the timers that the queue sets aside during a hold.
     fn is_client_or_chaos_timer(self) -> bool {
         matches!(self, Self::ClientTimer(..) | Self::Turn(..) | Self::Chaos(_))
     }
@@ -80,21 +91,22 @@ impl Event {
 #[derive(Clone, Copy, Debug)]
 struct ScheduledEvent {
     at: Time,
-    /// The sequence number, which breaks ties.
-    number: u64,
+    /// Breaks ties between events that are due at the same time.
+    sequence: u64,
     event: Event,
 }
 
 impl ScheduledEvent {
-    /// The sort key: time and sequence number, packed for a single comparison.
-    fn place(&self) -> u128 {
-        u128::from(self.at.as_micros()) << 64 | u128::from(self.number)
+    /// Packs the time and sequence number into one integer, so that ordering takes a single
+    /// comparison.
+    fn sort_key(&self) -> u128 {
+        u128::from(self.at.as_micros()) << 64 | u128::from(self.sequence)
     }
 }
 
 impl Ord for ScheduledEvent {
     fn cmp(&self, other: &Self) -> Ordering {
-        self.place().cmp(&other.place())
+        self.sort_key().cmp(&other.sort_key())
     }
 }
 
@@ -106,51 +118,63 @@ impl PartialOrd for ScheduledEvent {
 
 impl PartialEq for ScheduledEvent {
     fn eq(&self, other: &Self) -> bool {
-        self.place() == other.place()
+        self.sort_key() == other.sort_key()
     }
 }
 
 impl Eq for ScheduledEvent {}
 
 impl Queue {
+    /// Schedules an event. During a hold, client and chaos timers are set aside instead.
     pub(super) fn push(&mut self, at: Time, event: Event) {
-        self.scheduled += 1;
-        let scheduled = ScheduledEvent { at, number: self.scheduled, event };
-        if let Some((_, held)) = self.held.as_mut().filter(|_| event.is_client_or_chaos_timer()) {
-            held.push(scheduled);
-        } else if self.in_order.back().is_none_or(|last| last.at <= at) {
+        self.last_sequence += 1;
+        let scheduled = ScheduledEvent { at, sequence: self.last_sequence, event };
+
+        if let Some(held) = &mut self.held
+            && event.is_client_or_chaos_timer()
+        {
+            held.timers.push(scheduled);
+            return;
+        }
+
+        // Appending to the sorted deque is cheaper than pushing onto the heap.
+        if self.in_order.back().is_none_or(|last| last.at <= at) {
             self.in_order.push_back(scheduled);
         } else {
             self.heap.push(Reverse(scheduled));
         }
     }
 
-    /// Sets the timers of clients and of random faults aside, also those that are pushed from now
-    /// on.
+    /// Suspends all client and chaos timers, including any that are pushed later, until
+    /// [`Self::release_timers`] is called.
     pub(super) fn hold_timers(&mut self, now: Time) {
-        let (_, held) = self.held.get_or_insert((now, Vec::new()));
-        let all = self.in_order.iter().chain(self.heap.iter().map(|Reverse(scheduled)| scheduled));
-        held.extend(all.filter(|scheduled| scheduled.event.is_client_or_chaos_timer()));
+        let held = self.held.get_or_insert(HeldTimers { since: now, timers: Vec::new() });
+
+        let in_heap = self.heap.iter().map(|Reverse(scheduled)| scheduled);
+        let queued = self.in_order.iter().chain(in_heap);
+        held.timers.extend(queued.filter(|scheduled| scheduled.event.is_client_or_chaos_timer()));
+
         self.in_order.retain(|scheduled| !scheduled.event.is_client_or_chaos_timer());
         self.heap.retain(|Reverse(scheduled)| !scheduled.event.is_client_or_chaos_timer());
     }
 
+    /// Returns how long the timers have been on hold, or zero if they aren't.
     pub(super) fn held_for(&self, now: Time) -> Duration {
-        self.held.as_ref().map_or(Duration::ZERO, |(since, _)| now.since(*since))
+        self.held.as_ref().map_or(Duration::ZERO, |held| now.since(held.since))
     }
 
-    /// Schedules the held timers again, as much later as they were held.
+    /// Puts the held timers back in the queue, each postponed by the length of the hold.
     pub(super) fn release_timers(&mut self, now: Time) {
         let delay = self.held_for(now);
-        let Some((_, held)) = self.held.take() else { return };
-        self.heap
-            .extend(held.into_iter().map(|scheduled| {
-                Reverse(ScheduledEvent { at: scheduled.at + delay, ..scheduled })
-            }));
+        let Some(held) = self.held.take() else { return };
+
+        let postpone = |timer: ScheduledEvent| ScheduledEvent { at: timer.at + delay, ..timer };
+        self.heap.extend(held.timers.into_iter().map(postpone).map(Reverse));
     }
 
+    /// Returns the earliest event and its time without removing it.
     pub(super) fn peek(&self) -> Option<(Time, Event)> {
-        let next = if self.is_in_order() {
+        let next = if self.is_next_in_deque() {
             self.in_order.front()
         } else {
             self.heap.peek().map(|Reverse(scheduled)| scheduled)
@@ -158,19 +182,21 @@ impl Queue {
         next.map(|next| (next.at, next.event))
     }
 
+    /// Removes the earliest event.
     pub(super) fn pop(&mut self) {
-        if self.is_in_order() {
+        if self.is_next_in_deque() {
             self.in_order.pop_front();
         } else {
             self.heap.pop();
         }
     }
 
-    /// Whether the next event is in `in_order` rather than in the heap.
-    fn is_in_order(&self) -> bool {
+    /// Returns whether the earliest event is in the `in_order` deque rather than in the heap.
+    fn is_next_in_deque(&self) -> bool {
         match (self.in_order.front(), self.heap.peek()) {
-            (Some(one), Some(Reverse(other))) => one < other,
-            (one, _) => one.is_some(),
+            (Some(deque_front), Some(Reverse(heap_top))) => deque_front < heap_top,
+            (Some(_), None) => true,
+            (None, _) => false,
         }
     }
 }

@@ -1,8 +1,8 @@
-//! Holds timers and messages, so that the user decides what happens next.
+//! Puts timers and messages on hold so that the user can decide what happens next.
 //!
-//! Time still passes: disks finish their writes, and requests and answers travel between clients
-//! and nodes. A held timer runs out only by `timeout`, and a held message arrives only by
-//! `deliver`.
+//! Time still passes during a hold, so disks finish their writes, and requests and responses travel
+//! between clients and nodes. However, a held timer fires only on a `timeout` command, and a held
+//! message arrives only on a `deliver` command.
 
 use std::fmt;
 
@@ -11,24 +11,24 @@ use kvorum_raft::Rule;
 
 use super::{Action, Cluster, MessageAction, MessageId, MessageRef, Server};
 
-/// The events that wait for the user.
+/// Which events are suspended until the user triggers them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Hold {
     #[default]
     Off,
     /// Election timers.
     Elections,
-    /// All timers, also those of clients and of random faults, and all messages between nodes.
+    /// All timers, including those for clients and random faults, and all messages between nodes.
     All,
 }
 
-/// The most events that a look into the future handles.
+/// The maximum number of events to simulate when looking ahead.
 const MAX_LOOKAHEAD: u64 = 10_000;
 
 impl Hold {
     pub const ALL: [Self; 3] = [Self::Off, Self::Elections, Self::All];
 
-    /// Its word in the script language.
+    /// Returns the keyword for this hold in the script language.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Off => "off",
@@ -37,14 +37,15 @@ impl Hold {
         }
     }
 
-    /// The released type [`Action`] can't grow, so a hold is an action on a message number that no
-    /// run reaches.
+    /// Encodes this hold as an action. [`Action`] is part of the stable API and can't gain a
+    /// variant, so a hold is represented as a zero delay on a reserved message ID that no run ever
+    /// reaches.
     pub const fn action(self) -> Action {
         let which = MessageRef::Numbered(MessageId(u64::MAX - self as u64));
         Action::Mail { which, handling: MessageAction::Delay(Duration::ZERO) }
     }
 
-    /// The inverse of [`Self::action`].
+    /// Decodes an action created by [`Self::action`]. Returns `None` for any other action.
     pub fn of(action: &Action) -> Option<Self> {
         let Action::Mail {
             which: MessageRef::Numbered(MessageId(number)),
@@ -56,7 +57,7 @@ impl Hold {
         Self::of_number(*number)
     }
 
-    /// The hold for which this message number is reserved.
+    /// Returns the hold that this message number is reserved for, if any.
     pub fn of_number(number: u64) -> Option<Self> {
         Self::ALL.into_iter().find(|hold| number == u64::MAX - *hold as u64)
     }
@@ -69,10 +70,12 @@ impl fmt::Display for Hold {
 }
 
 impl Cluster {
+    /// Returns which events are currently on hold.
     pub fn hold(&self) -> Hold {
         self.hold
     }
 
+    /// Changes which events are on hold, and resumes any that no longer are.
     #[inline(never)]
     pub(super) fn set_hold(&mut self, hold: Hold) {
         let now = self.env.now;
@@ -80,23 +83,29 @@ impl Cluster {
         for server in self.servers.values_mut() {
             server.set_hold(hold, now);
         }
+
         if hold == Hold::All {
             self.env.queue.hold_timers(now);
             self.env.network.hold();
             return;
         }
+
+        // Time spent on hold doesn't count toward a request's timeout.
         for pending in self.clients.pending.values_mut() {
             pending.give_up_at += self.env.queue.held_for(now);
         }
+
         self.env.queue.release_timers(now);
-        for released in self.env.network.release(now) {
-            self.env.schedule(released);
+        for arrival in self.env.network.release(now) {
+            self.env.schedule(arrival);
         }
     }
 
-    /// The time that passes before a held election timer runs out. Without it, the others would
-    /// still refuse to vote, because they have just heard from their leader.
-    pub(super) fn held_timeout(&self) -> Duration {
+    /// Returns how long a held election timer takes to fire after the user triggers it.
+    ///
+    /// With PreVote or leader stickiness, nodes deny votes if they've heard from the leader
+    /// recently. Without this delay, the election that the user asked for would fail.
+    pub(super) fn manual_timeout_delay(&self) -> Duration {
         let rules = self.settings.rules;
         if rules.on(Rule::PreVote) || rules.on(Rule::LeaderStickiness) {
             self.settings.election_timeout_min
@@ -105,27 +114,34 @@ impl Cluster {
         }
     }
 
-    /// The number of events until this message is sent, if its sender is already at work on it;
-    /// else 0.
+    /// Looks ahead to count the events until `message` is in flight. Returns 0 if it already is, or
+    /// if its sender isn't about to send it.
     #[inline(never)]
-    pub fn events_until_sent(&self, which: MessageRef) -> u64 {
-        let MessageRef::Oldest { from, .. } = which else { return 0 };
-        let is_at_work = |cluster: &mut Self| {
+    pub fn events_until_sent(&self, message: MessageRef) -> u64 {
+        let MessageRef::Oldest { from: sender, .. } = message else { return 0 };
+
+        let is_in_flight = |cluster: &Self| cluster.env.network.find(message).is_some();
+        // Keep looking only while the events are consequences of what has already happened. That's
+        // true of every event during a full hold.
+        let may_send_soon = |cluster: &mut Self| {
             cluster.hold == Hold::All
                 || cluster.next_time() == Some(cluster.now())
-                || cluster.server(from).is_some_and(Server::is_at_work)
+                || cluster.server(sender).is_some_and(Server::is_at_work)
         };
-        self.events_until(|cluster| cluster.env.network.find(which).is_some(), is_at_work)
+        self.events_until(is_in_flight, may_send_soon)
     }
 
-    /// The number of events until the effects of the user's `deliver`, or of any action while
-    /// everything is held, have happened.
+    /// Looks ahead to count the events until the user's last manual step has taken effect.
+    ///
+    /// When everything is on hold, that's when the cluster runs out of events. Otherwise, it's when
+    /// the last manually delivered message has arrived.
     #[inline(never)]
     pub fn events_until_settled(&self) -> u64 {
         if self.hold != Hold::All {
-            return self
-                .events_until(|cluster| !cluster.env.network.has_hurried_flight(), |_| true);
+            let has_arrived = |cluster: &Self| !cluster.env.network.has_pending_manual_delivery();
+            return self.events_until(has_arrived, |_| true);
         }
+
         let mut copy = self.clone();
         let mut count = 0;
         while count < MAX_LOOKAHEAD && copy.step().is_some() {
@@ -134,22 +150,24 @@ impl Cluster {
         count
     }
 
-    /// Plays a copy while `goes_on` holds. Returns the number of events until `is_reached` does, or
-    /// 0 if it never does.
+    /// Steps a copy of the cluster and counts the events until `is_done` is true. Returns 0 if
+    /// `should_continue` becomes false first, if there are no more events, or if the search reaches
+    /// [`MAX_LOOKAHEAD`].
     fn events_until(
         &self,
-        is_reached: impl Fn(&Self) -> bool,
-        goes_on: impl Fn(&mut Self) -> bool,
+        is_done: impl Fn(&Self) -> bool,
+        should_continue: impl Fn(&mut Self) -> bool,
     ) -> u64 {
-        if is_reached(self) {
+        if is_done(self) {
             return 0;
         }
+
         let mut copy = self.clone();
         for count in 1..=MAX_LOOKAHEAD {
-            if !goes_on(&mut copy) || copy.step().is_none() {
+            if !should_continue(&mut copy) || copy.step().is_none() {
                 break;
             }
-            if is_reached(&copy) {
+            if is_done(&copy) {
                 return count;
             }
         }

@@ -1,37 +1,37 @@
-//! The membership as the simulation knows it: which machines may be added, and which are to be
-//! switched off.
+//! The simulator's view of cluster membership, which determines which machines can be added and
+//! which should be shut down.
 //!
-//! A machine that is no longer a member is switched off only when a node that knows of the removal
-//! can reach it. If the simulation did this at once, it would hide the problem that Ongaro's
-//! correction of 2015 solves.
+//! A removed node keeps running until it's reachable from a node that knows about the removal.
+//! Shutting it down immediately would hide the bug that Ongaro's 2015 correction to single-server
+//! membership changes fixes.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_raft::{ByNode, Config, Index, Node, NodeId};
 
 use super::{ActionError, MAX_NODES, Network, Server};
 
-/// The highest number that a node may have in its name.
+/// The highest ID that a node can have.
 const MAX_NODE_ID: NodeId = NodeId(9_999);
 
 #[derive(Clone, Debug)]
 pub(super) struct Membership {
     /// The latest configuration that any node has applied.
     pub(super) config: Config,
-    /// The index of its entry; `None` for the founding configuration.
+    /// The log index of `config`, or `None` for the initial configuration.
     pub(super) index: Option<Index>,
-    /// The highest node id so far. Ids are never reused: a vote or an acknowledgment of an earlier
-    /// node may still be in the network.
+    /// The highest node ID so far. IDs are never reused, because a vote or an acknowledgment from
+    /// the earlier node could still be in flight.
     pub(super) last_name: NodeId,
-    /// Removed nodes that still run, because no node that knows of the removal can reach them.
+    /// Nodes that have been removed but not shut down yet.
     pub(super) retired: SortedSet<NodeId>,
 }
 
 impl Membership {
-    pub(super) fn new(config: Config, last_name: NodeId) -> Self {
-        Self { config, index: None, last_name, retired: SortedSet::new() }
+    pub(super) fn new(config: Config, highest_id: NodeId) -> Self {
+        Self { config, index: None, last_name: highest_id, retired: SortedSet::new() }
     }
 
-    /// Checks that nodes with these ids can be added.
+    /// Checks that these node IDs are available and that the cluster has room for the nodes.
     pub(super) fn check_new(
         &self,
         nodes: &[NodeId],
@@ -48,56 +48,71 @@ impl Membership {
                 return Err(ActionError::UsedName(*node));
             }
         }
-        if servers.len() + nodes.len() > MAX_NODES { Err(ActionError::Full) } else { Ok(()) }
-    }
 
-    /// Records a configuration that a node has applied, and retires the machines that are no longer
-    /// members.
-    pub(super) fn commit(&mut self, index: Index, config: Config) {
-        if Some(index) > self.index {
-            self.retired.extend(self.config.members().filter(|gone| !config.contains(*gone)));
-            // A machine that became a member again before it learned of its removal keeps running.
-            self.retired.retain(|gone| !config.contains(*gone));
-            (self.index, self.config) = (Some(index), config);
+        if servers.len() + nodes.len() > MAX_NODES {
+            return Err(ActionError::Full);
         }
+        Ok(())
     }
 
-    /// Retires a node whose removal was acknowledged to a client. This covers nodes that never
-    /// appeared in a configuration. The node may have become a member while the answer was in
-    /// flight.
+    /// Records a configuration that a node has applied, and marks the nodes that it removes for
+    /// shutdown. Does nothing if this configuration or a later one has already been recorded.
+    pub(super) fn commit(&mut self, index: Index, config: Config) {
+        if Some(index) <= self.index {
+            return;
+        }
+
+        let removed = self.config.members().filter(|node| !config.contains(*node));
+        self.retired.extend(removed);
+        // A node that rejoins before it has been shut down keeps running.
+        self.retired.retain(|node| !config.contains(*node));
+
+        self.index = Some(index);
+        self.config = config;
+    }
+
+    /// Marks a node for shutdown after its removal was acknowledged to a client. Unlike
+    /// [`Self::commit`], this also covers nodes that never appeared in a configuration.
     pub(super) fn retire(&mut self, node: NodeId) {
+        // The node may have joined while the response was in flight.
         if !self.config.contains(node) {
             self.retired.insert(node);
         }
     }
 
-    /// Takes each retired node that can be reached by a running node that knows of the removal. A
-    /// blank node, which has no configuration, doesn't count as knowing. A node in the leader's
-    /// configuration keeps running, because it is about to rejoin.
-    pub(super) fn take_reachable(
+    /// Removes and returns the retired nodes that can be shut down now, because another node is
+    /// able to tell them that they're no longer members.
+    pub(super) fn take_ready_for_shutdown(
         &mut self,
         leader: Option<&Server>,
         servers: &ByNode<Server>,
         network: &Network,
     ) -> Vec<NodeId> {
-        let reached = |gone: &NodeId| {
-            let comes_back = leader.is_some_and(|leader| leader.counts_on(*gone));
-            !comes_back
-                && servers.values().any(|server| {
-                    let config = server.node().map(Node::config);
-                    let knows = config.is_some_and(|config| {
-                        config.members().next().is_some() && !config.contains(*gone)
-                    });
-                    server.id != *gone
-                        && !server.paused
-                        && knows
-                        && !network.is_cut(server.id, *gone)
-                })
+        let can_shut_down = |node: &NodeId| {
+            // A retired node that's in the leader's configuration is about to rejoin.
+            if leader.is_some_and(|leader| leader.counts_on(*node)) {
+                return false;
+            }
+            servers.values().any(|server| can_report_removal(server, *node, network))
         };
-        let reached: Vec<NodeId> = self.retired.iter().copied().filter(reached).collect();
-        for gone in &reached {
-            self.retired.remove(gone);
+
+        let ready: Vec<NodeId> = self.retired.iter().copied().filter(can_shut_down).collect();
+        for node in &ready {
+            self.retired.remove(node);
         }
-        reached
+        ready
     }
+}
+
+/// Returns whether `server` is running, knows that `removed` has left the cluster, and can reach
+/// it.
+fn can_report_removal(server: &Server, removed: NodeId, network: &Network) -> bool {
+    if server.id == removed || server.paused {
+        return false;
+    }
+    let Some(config) = server.node().map(Node::config) else { return false };
+
+    // A new or wiped node has an empty configuration, which says nothing about who was removed.
+    let has_config = config.members().next().is_some();
+    has_config && !config.contains(removed) && !network.is_cut(server.id, removed)
 }

@@ -71,7 +71,7 @@ pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, Mes
 use timers::TimerCache;
 pub use timers::TouchedNodes;
 
-/// The most servers of a cluster.
+/// The maximum number of nodes in a cluster.
 pub const MAX_NODES: usize = 51;
 
 /// The user's own client.
@@ -80,35 +80,36 @@ pub const YOU: ClientId = ClientId::YOU;
 /// The initial size and the seed of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterConfig {
-    /// How many servers, from n1 on; 1 to [`MAX_NODES`].
+    /// The number of nodes, from 1 to [`MAX_NODES`]. They're named n1, n2, and so on.
     pub nodes: u32,
-    /// The seed of everything that happens by chance.
+    /// The seed for all of the run's random choices.
     pub seed: u64,
 }
 
-/// An action of a node that the judges can't read from its state.
+/// Something a node did that the checkers can't infer from its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ServerEvent {
-    /// The server gave its vote; to itself when it asked others for theirs.
+    /// The node cast its vote. A candidate votes for itself when it requests votes from the others.
     Voted { by: NodeId, term: Term, candidate: NodeId },
-    /// The server's state machine has come to an entry. `request` is the request in the entry, if
-    /// there is one, and whether it was executed now; a duplicate is not.
+    /// The node's state machine applied an entry. If the entry contains a client request, `request`
+    /// holds its session, its sequence number, and whether it was executed. Duplicates aren't.
     Applied { by: NodeId, index: Index, request: Option<(SessionId, Seq, bool)> },
     /// The leader accepted a client's membership change, or a write if `change` is `None`.
     Accepted { by: NodeId, term: Term, id: RequestId, change: Option<Change> },
-    /// The leader refused a client's write or membership change.
+    /// The leader rejected a client's write or membership change.
     Refused { by: NodeId, term: Term, id: RequestId },
 }
 
-/// A cluster and the world around it.
+/// A simulated cluster, including its network and clients.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     cluster_config: ClusterConfig,
     env: Environment,
+    /// The number of events handled so far.
     events: u64,
-    /// Whether the run began at a [`Checkpoint`].
+    /// Whether the run started from a [`Checkpoint`].
     is_continued: bool,
-    /// Caches the next event until the next step or action.
+    /// The next event, cached until the next step or action.
     next: Option<(Time, Event)>,
     timers: TimerCache,
     servers: ByNode<Server>,
@@ -119,42 +120,52 @@ pub struct Cluster {
     hold: Hold,
     settings: Settings,
     snapshots: SnapshotPolicy,
-    /// How long a client session lasts that is not used.
+    /// How long a client session can be idle before it expires.
     session_lasts: Duration,
     disk_rng: Rng,
-    /// The most advanced store of any dead process, and its last applied index.
+    /// The most up-to-date store of any process that has exited, with its last applied index.
     ended_store: Option<(Index, Arc<Store>)>,
+    /// Completed requests that haven't been collected yet.
     finished: Vec<RequestTrace>,
+    /// The starts and ends of client operations, for the checkers.
     calls: Vec<CallEvent>,
     server_events: Vec<ServerEvent>,
     program_steps: Vec<ProgramStep>,
     decoded: RequestCache,
     committed_log: machine::compacted::CommittedLog,
-    /// Kept between steps for its allocations.
+    /// A buffer that's reused between steps to avoid allocating.
     effects: Option<Box<Effects>>,
 }
 
-/// The streams of the run's randomness.
+// Each part of the simulation has its own random stream, so that its draws don't affect the others.
 const NETWORK_STREAM: u64 = 1;
 const WORKLOAD_STREAM: u64 = 2;
 const DISK_STREAM: u64 = 4;
-const SERVER_STREAMS: u64 = 16;
+const FIRST_SERVER_STREAM: u64 = 16;
 
+const DEFAULT_SESSION_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Creates the random number generator for a node's process. Each node gets its own stream, and a
+/// different one every time it restarts.
 fn server_rng(seed: u64, server: &Server) -> Rng {
-    Rng::new(seed, SERVER_STREAMS + u64::from(server.id.0) + (u64::from(server.incarnation) << 32))
+    let node_offset = u64::from(server.id.0);
+    let incarnation_offset = u64::from(server.incarnation) << 32;
+    Rng::new(seed, FIRST_SERVER_STREAM + node_offset + incarnation_offset)
 }
 
 impl Cluster {
-    /// A cluster in which nothing has happened yet; its servers run and know each other.
+    /// Creates a cluster at time zero, with every node running and configured as a voter.
     pub fn new(cluster_config: ClusterConfig) -> Self {
         Self::with_behavior(cluster_config, Behavior::NEWEST)
     }
 
-    /// Like [`Self::new`], with the behavior of a recorded run.
+    /// Like [`Self::new`], but uses the given simulation version so that a recorded run replays
+    /// exactly.
     pub fn with_behavior(cluster_config: ClusterConfig, behavior: Behavior) -> Self {
         let size = cluster_config.nodes.clamp(1, u32::try_from(MAX_NODES).unwrap_or(u32::MAX));
         let cluster_config = ClusterConfig { nodes: size, ..cluster_config };
         let config = Config::new((1..=size).map(NodeId));
+
         let mut cluster = Self {
             cluster_config,
             env: Environment::new(Network::new(Rng::new(cluster_config.seed, NETWORK_STREAM))),
@@ -170,7 +181,7 @@ impl Cluster {
             hold: Hold::Off,
             settings: Settings::of(behavior),
             snapshots: SnapshotPolicy::default(),
-            session_lasts: Duration::from_secs(60),
+            session_lasts: DEFAULT_SESSION_TIMEOUT,
             disk_rng: Rng::new(cluster_config.seed, DISK_STREAM),
             ended_store: None,
             finished: Vec::new(),
@@ -181,6 +192,7 @@ impl Cluster {
             committed_log: Default::default(),
             effects: None,
         };
+
         for id in config.voters() {
             cluster.servers.insert(*id, Server::new(*id, config.clone(), Time::ZERO));
             cluster.boot(*id);
@@ -188,44 +200,42 @@ impl Cluster {
         cluster
     }
 
-    /// Handles the next event, and returns the nodes that it touched. `None` if no event is
-    /// pending.
+    /// Advances the clock to the next event and handles it. Returns the nodes whose state may have
+    /// changed, or `None` if there are no more events.
     pub fn step(&mut self) -> Option<TouchedNodes> {
         let (at, event) = self.next_event()?;
         self.next = None;
         self.env.now = at;
         self.events += 1;
-        // The servers' own timers are not in the queue.
+
+        // Node timers aren't in the queue.
         if !matches!(event, Event::Timer(_)) {
             self.env.queue.pop();
         }
+
+        // Tell the timer cache whose deadlines this event can change.
         self.timers.touched = match event {
             Event::Timer(node) | Event::Fsync(node, _) | Event::Inbox(node, _) => {
                 TouchedNodes::Server(node)
             }
-            // `deliver` marks a message's receiver as touched.
-            Event::Mail(..) | Event::ClientTimer(..) | Event::Turn(..) => TouchedNodes::Nobody,
+            // For a message, `deliver` marks the recipient later.
+            Event::Message(..) | Event::ClientTimer(..) | Event::Turn(..) => TouchedNodes::Nobody,
             Event::Chaos(_) => TouchedNodes::Anybody,
         };
-        let node = match event {
-            Event::Timer(node) => self.tick(node),
-            Event::Mail(slot, id) => {
+
+        let stepped_node = match event {
+            Event::Timer(node) => self.on_node_timer(node),
+            Event::Message(slot, id) => {
                 self.env.network.take(slot, id).and_then(|flight| self.deliver(flight))
             }
             Event::Fsync(node, _) => self.finish_fsync(node),
-            Event::Inbox(node, _) => self.open_inbox(node),
+            Event::Inbox(node, _) => self.handle_queued_input(node),
             Event::ClientTimer(request, _) => {
-                if let Some(answer) = self.clients.on_timer(request, &self.servers, &mut self.env) {
-                    self.finish_request(request, answer);
-                }
+                self.on_client_timer(request);
                 None
             }
             Event::Turn(client, _) => {
-                let is_busy = self.clients.is_busy(client);
-                let operation = self.load.take_turn(client, is_busy, self.events, &mut self.env);
-                if let Some(operation) = operation {
-                    self.begin_request(client, operation, None);
-                }
+                self.on_workload_turn(client);
                 None
             }
             Event::Chaos(_) => {
@@ -233,26 +243,27 @@ impl Cluster {
                 return Some(TouchedNodes::Anybody);
             }
         };
+
         let is_down =
             |id| self.servers.get(&id).is_some_and(|server| server.status() == Status::Down);
-        Some(match node {
+        Some(match stepped_node {
             None => TouchedNodes::Nobody,
-            // A process that has ended holds no lease any more.
+            // A process that exits also loses its lease, so every node needs to be rechecked.
             Some(id) if is_down(id) => TouchedNodes::Anybody,
             Some(id) => TouchedNodes::Server(id),
         })
     }
 
-    /// The next event and its time. An action before then may change it.
+    /// Previews the next event and its time. Applying an action in the meantime may change it.
     pub fn upcoming(&mut self) -> Option<(Time, NextEvent<'_>)> {
         let (at, event) = self.next_event()?;
         let upcoming = match event {
             Event::Timer(node) => NextEvent::Timer(node),
-            Event::Mail(slot, id) => NextEvent::Mail(self.env.network.flight(slot, id)?),
+            Event::Message(slot, id) => NextEvent::Mail(self.env.network.flight(slot, id)?),
             Event::Fsync(node, _) => NextEvent::Fsync(node),
             Event::Inbox(node, _) => {
-                let mail = self.servers.get(&node).and_then(Server::waiting_mail);
-                NextEvent::Inbox { node, mail }
+                let message = self.servers.get(&node).and_then(Server::waiting_mail);
+                NextEvent::Inbox { node, mail: message }
             }
             Event::ClientTimer(request, _) => NextEvent::ClientTimer(request),
             Event::Turn(client, _) => NextEvent::Turn(client),
@@ -261,12 +272,12 @@ impl Cluster {
         Some((at, upcoming))
     }
 
-    /// When the next event happens.
+    /// Returns the time of the next event, if there is one.
     pub fn next_time(&mut self) -> Option<Time> {
         self.next_event().map(|(at, _)| at)
     }
 
-    /// Lets time pass up to `until`, with no event in between.
+    /// Advances the clock to `until`. Panics if that would skip an event.
     pub fn rest_until(&mut self, until: Time) {
         assert!(
             self.next_time().is_none_or(|next| next >= until),
@@ -275,95 +286,137 @@ impl Cluster {
         self.env.now = self.env.now.max(until);
     }
 
+    /// Returns the next event and its time without removing it.
     fn next_event(&mut self) -> Option<(Time, Event)> {
         if self.next.is_none() {
-            self.next = self.look_for_next();
+            self.next = self.find_next_event();
         }
         self.next
     }
 
-    fn look_for_next(&mut self) -> Option<(Time, Event)> {
+    /// Finds the earliest queued event or node timer, discarding stale events along the way. If the
+    /// two are due at the same time, the queued event goes first.
+    fn find_next_event(&mut self) -> Option<(Time, Event)> {
         let mut queued = self.env.queue.peek();
         while queued.is_some_and(|(at, event)| self.is_stale(at, event)) {
             self.env.queue.pop();
             queued = self.env.queue.peek();
         }
-        let timer = self.timers.earliest(&self.servers);
-        let timer = timer.map(|(at, id)| (at.max(self.env.now), Event::Timer(id)));
-        match (queued, timer) {
-            (Some(queued), Some(timer)) if timer.0 < queued.0 => Some(timer),
-            (None, timer) => timer,
-            (queued, _) => queued,
+
+        let Some((deadline, node)) = self.timers.earliest(&self.servers) else { return queued };
+        // An overdue timer fires now, because the clock can't go backward.
+        let timer_at = deadline.max(self.env.now);
+        match queued {
+            Some((queued_at, _)) if queued_at <= timer_at => queued,
+            _ => Some((timer_at, Event::Timer(node))),
         }
     }
 
-    /// Whether a scheduled event is stale and must be skipped.
+    /// Returns whether a queued event no longer applies and should be skipped. For example, its
+    /// message may have been delayed, or its process may have crashed.
     fn is_stale(&self, at: Time, event: Event) -> bool {
         match event {
             Event::Timer(_) => false,
-            Event::Mail(slot, id) => !self.env.network.is_due(at, slot, id),
+            Event::Message(slot, id) => !self.env.network.is_due(at, slot, id),
             Event::Fsync(node, incarnation) => {
                 self.servers.get(&node).is_none_or(|server| server.incarnation != incarnation)
             }
             Event::Inbox(node, incarnation) => self.servers.get(&node).is_none_or(|server| {
                 server.incarnation != incarnation || server.paused || server.inbox.is_empty()
             }),
-            Event::ClientTimer(request, timer) => {
-                self.clients.pending.get(&request).is_none_or(|pending| pending.timer != timer)
+            Event::ClientTimer(request, generation) => {
+                let pending = self.clients.pending.get(&request);
+                pending.is_none_or(|pending| pending.timer_generation != generation)
             }
             Event::Turn(client, generation) => self.load.is_stale(client, generation),
-            Event::Chaos(setting) => self.chaos.level.is_none() || setting != self.chaos.setting,
+            Event::Chaos(generation) => {
+                self.chaos.level.is_none() || generation != self.chaos.generation
+            }
         }
     }
 
-    fn tick(&mut self, id: NodeId) -> Option<NodeId> {
+    /// Fires a node's timer, and returns the node's ID if it handled the timeout.
+    fn on_node_timer(&mut self, id: NodeId) -> Option<NodeId> {
         let server = self.servers.get_mut(&id)?;
+        // Handling a timeout takes CPU time, like any other input.
         server.busy_until = server.busy_until.max(self.env.now) + server.cpu;
-        if server.hosted.is_some() {
+
+        let runs_program = server.hosted.is_some();
+        if runs_program {
             return self.fire_timer(id);
         }
+
         server.expire_released_timer(self.env.now);
-        // If a candidate's timer expires, its election has failed: report why.
-        let may_wait = server.node().is_some_and(Node::may_wait_for_others);
-        let stepped = self.step_node(id, Input::Tick);
-        if may_wait {
+        let may_be_blocked = server.node().is_some_and(Node::may_wait_for_others);
+        let stepped_node = self.step_node(id, Input::Tick);
+
+        // Explain what's holding the node up, such as why a candidate's election just timed out.
+        if may_be_blocked {
             self.report_blocked(id);
         }
-        stepped
+        stepped_node
     }
 
-    /// Delivers a message that is due, or reports its loss.
+    /// Lets a client retry a request, and finishes the request if the client gives up instead.
+    fn on_client_timer(&mut self, request: RequestId) {
+        if let Some(answer) = self.clients.on_timer(request, &self.servers, &mut self.env) {
+            self.finish_request(request, answer);
+        }
+    }
+
+    /// Sends a workload client's next request, unless it's still waiting for the previous one.
+    fn on_workload_turn(&mut self, client: ClientId) {
+        let is_busy = self.clients.is_busy(client);
+        if let Some(operation) = self.load.take_turn(client, is_busy, self.events, &mut self.env) {
+            self.begin_request(client, operation, None);
+        }
+    }
+
+    /// Delivers a message that's due, or reports it as lost. Returns the node that handled the
+    /// message or its loss, if any.
     fn deliver(&mut self, flight: Flight) -> Option<NodeId> {
         if flight.lost.is_some() {
             return self.lose(flight);
         }
+
         match flight.to {
+            Endpoint::Node(to) => self.deliver_to_node(to, flight),
             Endpoint::Client(_) => {
-                let Body::Answer(reply) = flight.body else { return None };
-                let id = reply.id;
-                let answer = self.clients.on_answer(reply, &self.servers, &mut self.env)?;
-                self.finish_request(id, answer);
-                None
-            }
-            Endpoint::Node(to) => {
-                self.timers.touched = TouchedNodes::Server(to);
-                let Some(server) =
-                    self.servers.get_mut(&to).filter(|server| server.status() != Status::Down)
-                else {
-                    return self.lose(Flight { lost: Some(Loss::Unreachable), ..flight });
-                };
-                server.open_call(&flight);
-                if server.queues_inputs() {
-                    server.enqueue(InboxItem::Mail(flight), &mut self.env);
-                    return None;
+                let Body::Answer(response) = flight.body else { return None };
+                let id = response.id;
+                if let Some(answer) = self.clients.on_answer(response, &self.servers, &mut self.env)
+                {
+                    self.finish_request(id, answer);
                 }
-                self.receive(to, flight.from, flight.body)
+                None
             }
         }
     }
 
+    /// Delivers a message to a node. The message is lost if the node is down, and waits in its
+    /// inbox if it's paused or slow. Returns the node that handled the message or its loss, if any.
+    fn deliver_to_node(&mut self, to: NodeId, flight: Flight) -> Option<NodeId> {
+        self.timers.touched = TouchedNodes::Server(to);
+        let server = match self.servers.get_mut(&to) {
+            Some(server) if server.status() != Status::Down => server,
+            _ => return self.lose(Flight { lost: Some(Loss::Unreachable), ..flight }),
+        };
+
+        // Track RPCs from other programs, so that a crash can fail the ones that have no reply yet.
+        server.open_call(&flight);
+
+        if server.queues_inputs() {
+            server.enqueue(InboxItem::Mail(flight), &mut self.env);
+            return None;
+        }
+        self.receive(to, flight.from, flight.body)
+    }
+
+    /// Passes a message to the node's program if it runs one, or else to the built-in Raft. Returns
+    /// the node's ID if it handled the message.
     fn receive(&mut self, to: NodeId, from: Endpoint, body: Body) -> Option<NodeId> {
         match body {
+            // In a mixed cluster, programs also get messages from the built-in Raft.
             Body::Raft(_) if self.is_mixed() && self.runs_program(to) => {
                 self.receive_by_program(to, from, body)
             }
@@ -376,17 +429,20 @@ impl Cluster {
         }
     }
 
+    /// Completes a node's fsync and passes the result to its process. Returns the node's ID if it
+    /// handled the result right away.
     fn finish_fsync(&mut self, id: NodeId) -> Option<NodeId> {
         let server = self.servers.get_mut(&id)?;
         let item = match server.disk.complete(self.env.now) {
-            FsyncResult::Done { last, next } => {
-                if next {
+            FsyncResult::Done { last: last_durable_write, next: has_more_writes } => {
+                if has_more_writes {
                     server.schedule_fsync(&mut self.env);
                 }
-                InboxItem::Durable(last?)
+                InboxItem::Durable(last_durable_write?)
             }
             FsyncResult::Refused => InboxItem::Refused,
         };
+
         if server.queues_inputs() {
             server.enqueue(item, &mut self.env);
             return None;
@@ -394,33 +450,38 @@ impl Cluster {
         self.handle_input(id, item)
     }
 
-    /// Hands one input to a process.
+    /// Passes a message or the result of a disk write to a node's process. Returns the node's ID if
+    /// it handled the input.
     fn handle_input(&mut self, id: NodeId, item: InboxItem) -> Option<NodeId> {
         match item {
             InboxItem::Mail(flight) => self.receive(id, flight.from, flight.body),
             InboxItem::Durable(ticket) if self.runs_program(id) => self.on_saved(id, ticket),
             InboxItem::Durable(ticket) => self.step_node(id, Input::Durable(ticket)),
-            InboxItem::Refused => Some(self.stop_for_disk(id)),
+            InboxItem::Refused => Some(self.stop_after_disk_error(id)),
         }
     }
 
-    /// Stops a node whose write failed, as etcd and databases do: it can't keep its promises, and
-    /// doesn't know how much of the write is on disk.
-    fn stop_for_disk(&mut self, id: NodeId) -> NodeId {
+    /// Stops a node after a failed write, as etcd and most databases do. It isn't safe to continue,
+    /// because the node can't persist its state and doesn't know how much of the write reached the
+    /// disk.
+    fn stop_after_disk_error(&mut self, id: NodeId) -> NodeId {
         let state = self.servers.get(&id).map_or(DiskState::Good, |server| server.disk.state());
         self.env.report(FactKind::Fault(Fault::Stopped { node: id, state }));
         self.end_process(id, false);
         id
     }
 
-    fn open_inbox(&mut self, id: NodeId) -> Option<NodeId> {
+    /// Handles the oldest input in a paused or slow node's inbox.
+    fn handle_queued_input(&mut self, id: NodeId) -> Option<NodeId> {
         let item = self.servers.get_mut(&id)?.inbox.pop_front()?;
         self.handle_input(id, item)
     }
 
-    /// Starts the process of a machine with the contents of its disk.
+    /// Starts a node's process from the data on its disk. Returns what disk recovery found.
     fn boot(&mut self, id: NodeId) -> DiskRecovery {
         let Some(server) = self.servers.get_mut(&id) else { return DiskRecovery::default() };
+
+        // Nothing that belonged to the previous process may carry over to the new one.
         server.incarnation += 1;
         server.paused = false;
         server.hold = self.hold;
@@ -428,41 +489,53 @@ impl Cluster {
         server.reported_blockages.clear();
         server.busy_until = self.env.now;
         server.failure = None;
-        let recovered = server.disk.recover();
+
+        let recovery = server.disk.recover();
         let rng = server_rng(self.cluster_config.seed, server);
         match server.program.clone() {
             Some(program) => self.start_program(id, program, rng),
             None => self.start_node(id, rng),
         }
-        recovered
+        recovery
     }
 
+    /// Kills a node's process, losing its memory and any unsynced writes. If `torn` is set, a
+    /// random prefix of the unsynced data survives.
     fn end_process(&mut self, node: NodeId, torn: bool) {
         let Some(server) = self.servers.get_mut(&node) else { return };
-        let committed = server.known_committed();
-        let ended = server.process.take();
+        let commit_index = server.known_committed();
+        let process = server.process.take();
         server.hosted = None;
         server.paused = false;
         server.inbox.clear();
-        let lost = server.disk.crash(Some(&mut self.disk_rng).filter(|_| torn));
+
+        let tear_rng = if torn { Some(&mut self.disk_rng) } else { None };
+        let lost_synced_writes = server.disk.crash(tear_rng);
+
+        // Remember the commit index so that it can be displayed while the node is down.
         server.known_committed = match server.program {
-            Some(_) => committed,
-            None => committed.min(server.disk.durable().log.last_index()),
+            Some(_) => commit_index,
+            None => commit_index.min(server.disk.durable().log.last_index()),
         };
+
         // Invalidate the events scheduled for the old process.
         server.incarnation += 1;
-        if let Some((applied, store)) =
-            ended.and_then(|process| Some((process.node.last_applied()?, process.store)))
-            && self.ended_store.as_ref().is_none_or(|(highest, _)| applied > *highest)
+
+        // Keep the most up-to-date store, so that `latest_store` works even if every node is down.
+        if let Some(process) = process
+            && let Some(last_applied) = process.node.last_applied()
+            && self.ended_store.as_ref().is_none_or(|(highest, _)| last_applied > *highest)
         {
-            self.ended_store = Some((applied, Arc::new(store)));
+            self.ended_store = Some((last_applied, Arc::new(process.store)));
         }
-        if lost > 0 {
-            self.env.report(FactKind::Fault(Fault::Lied { node, lost }));
+
+        if lost_synced_writes > 0 {
+            self.env.report(FactKind::Fault(Fault::Lied { node, lost: lost_synced_writes }));
         }
     }
 
-    /// Lets a client send a new request.
+    /// Records the start of a client's operation and sends the request to `via`, or to a node of
+    /// the client's choice if that's `None`.
     #[inline(never)]
     fn begin_request(
         &mut self,
@@ -473,33 +546,45 @@ impl Cluster {
         let (id, call) =
             self.clients.new_call(client, &operation, self.env.now, self.session_lasts);
         self.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
+
         let trace = RequestTrace { id, client, operation, hops: Vec::new(), answer: None };
         self.clients.begin(trace, call, via, &self.servers, &mut self.env);
         id
     }
 
+    /// Completes a pending request and records its result for the event log and the checkers.
     fn finish_request(&mut self, id: RequestId, answer: Answer) {
-        let Some((request_trace, wrote)) = self.clients.finish(self.env.now, id, answer.clone())
-        else {
+        let Some((trace, write_id)) = self.clients.finish(self.env.now, id, answer.clone()) else {
             return;
         };
-        let operation = &request_trace.operation;
-        if let (Operation::Change(Change::Remove(node)), Answer::Changed) = (operation, &answer) {
-            self.membership.retire(*node);
+
+        // Once a node's removal is acknowledged, its machine can be shut down.
+        if let Operation::Change(Change::Remove(node)) = trace.operation
+            && matches!(answer, Answer::Changed)
+        {
+            self.membership.retire(node);
             self.switch_off_retired();
         }
+
         if !self.env.is_quiet {
-            let (client, operation) = (request_trace.client, operation.clone());
-            self.env.report(FactKind::Answered { id, client, operation, answer: answer.clone() });
-            self.finished.push(request_trace);
+            self.env.report(FactKind::Answered {
+                id,
+                client: trace.client,
+                operation: trace.operation.clone(),
+                answer: answer.clone(),
+            });
+            self.finished.push(trace);
         }
-        self.calls.push(CallEvent::Ended { id, answer, wrote });
+        self.calls.push(CallEvent::Ended { id, answer, wrote: write_id });
     }
 
-    /// Takes the retired machines that can learn of their removal out of the world.
+    /// Shuts down the machines of nodes that have been removed from the cluster. A node that can't
+    /// learn of its removal yet, because of a partition for example, keeps running.
     fn switch_off_retired(&mut self) {
         let leader = self.leader().and_then(|leader| self.servers.get(&leader));
-        for node in self.membership.take_reachable(leader, &self.servers, &self.env.network) {
+        for node in
+            self.membership.take_ready_for_shutdown(leader, &self.servers, &self.env.network)
+        {
             if self.servers.remove(&node).is_some() {
                 self.timers.touched = TouchedNodes::Anybody;
                 self.env.report(FactKind::SwitchedOff(node));

@@ -25,6 +25,7 @@ pub enum Endpoint {
 }
 
 impl Endpoint {
+    /// Returns the node's ID, or `None` if this is a client.
     pub fn node(self) -> Option<NodeId> {
         match self {
             Self::Node(node) => Some(node),
@@ -36,17 +37,17 @@ impl Endpoint {
 /// The payload of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
-    /// Between servers.
+    /// A message between nodes that run the built-in Raft.
     Raft(Envelope),
-    /// Between servers that run a program.
+    /// A message sent by a node that runs a program.
     Program(ProgramValue),
-    /// From a client to a server.
+    /// A request from a client to a node.
     Request(ClientRequest),
-    /// From a server to a client.
+    /// A response from a node to a client.
     Answer(ClientAnswer),
 }
 
-/// The number of a message; no two messages of a run have the same.
+/// Uniquely identifies a message within a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MessageId(pub u64);
 
@@ -58,23 +59,26 @@ pub struct Flight {
     pub to: Endpoint,
     pub body: Body,
     pub sent_at: Time,
-    /// When it arrives, or would arrive if it weren't lost.
+    /// When the message arrives, or would arrive if it weren't lost.
     pub arrives_at: Time,
-    /// Why it will vanish half way, if it will.
+    /// If set, the message will be lost halfway to its destination for this reason.
     pub lost: Option<Loss>,
-    /// When the message vanishes or arrives.
+    /// When the message arrives or is lost. This is [`Time::END`] while it's on hold.
     pub due: Time,
 }
 
 impl Flight {
-    /// Whether it waits until the user delivers or drops it.
+    /// Returns whether the message is waiting for the user to deliver or drop it.
     pub fn is_held(&self) -> bool {
         self.due == Time::END
     }
 
-    /// A message that is lost anyway needs no decision.
+    /// Suspends this message until the user decides what to do with it. Client traffic is never
+    /// held, and neither is a message that's going to be lost anyway.
     fn hold(&mut self) {
-        if self.lost.is_none() && self.from.node().and(self.to.node()).is_some() {
+        let is_between_nodes =
+            matches!((self.from, self.to), (Endpoint::Node(_), Endpoint::Node(_)));
+        if is_between_nodes && self.lost.is_none() {
             self.due = Time::END;
         }
     }
@@ -83,17 +87,17 @@ impl Flight {
 /// Why a message is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// The network lost it.
+    /// The network dropped it at random.
     Chance,
     /// The link is cut.
     Cut,
-    /// It was dropped by hand.
+    /// The user dropped it.
     Dropped,
-    /// The receiver was down or switched off.
+    /// The recipient was down or had been removed.
     Unreachable,
 }
 
-/// The properties of a link, one way.
+/// The properties of a link in one direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Link {
     pub latency_min: Duration,
@@ -113,7 +117,7 @@ impl Default for Link {
     }
 }
 
-/// A change of a link's properties; fields that are `None` stay unchanged.
+/// A change to a link's properties. Fields that are `None` are left unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkChange {
     pub latency: Option<(Duration, Duration)>,
@@ -121,7 +125,7 @@ pub struct LinkChange {
     pub duplicate: Option<Chance>,
 }
 
-/// All the properties of a link.
+/// Creates a change that sets every property.
 impl From<Link> for LinkChange {
     fn from(link: Link) -> Self {
         Self {
@@ -133,16 +137,18 @@ impl From<Link> for LinkChange {
 }
 
 impl LinkChange {
+    /// Overwrites the properties of `link` that this change specifies.
     fn apply_to(self, link: &mut Link) {
         if let Some((min, max)) = self.latency {
-            (link.latency_min, link.latency_max) = (min, max);
+            link.latency_min = min;
+            link.latency_max = max;
         }
         link.loss = self.loss.unwrap_or(link.loss);
         link.duplicate = self.duplicate.unwrap_or(link.duplicate);
     }
 }
 
-/// As the script language writes it, with a space before each part.
+/// Formats the change in script syntax, with a space before each property.
 impl fmt::Display for LinkChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.latency {
@@ -150,8 +156,13 @@ impl fmt::Display for LinkChange {
             Some((min, max)) => write!(f, " latency {min}..{max}")?,
             None => {}
         }
-        self.loss.iter().try_for_each(|loss| write!(f, " loss {loss}"))?;
-        self.duplicate.iter().try_for_each(|duplicate| write!(f, " duplicate {duplicate}"))
+        if let Some(loss) = self.loss {
+            write!(f, " loss {loss}")?;
+        }
+        if let Some(duplicate) = self.duplicate {
+            write!(f, " duplicate {duplicate}")?;
+        }
+        Ok(())
     }
 }
 
@@ -176,8 +187,8 @@ impl fmt::Display for Endpoint {
 }
 
 impl Body {
-    /// The kind of a message between nodes. A program's message has one if its `type` is a name
-    /// from the paper.
+    /// Returns the kind of Raft message that this is, if any. A program's message counts if its
+    /// `type` field is one of the names from the paper.
     pub fn raft_kind(&self) -> Option<MessageKind> {
         match self {
             Self::Raft(envelope) => Some(envelope.message.kind()),
@@ -187,41 +198,51 @@ impl Body {
     }
 }
 
-/// An index into the slab of messages. Slots are reused, so only slot and id together identify a
-/// message. 32 bits keep the queue's events small.
+/// An index into the slab of messages in flight. Slots are reused, so it takes both a slot and an
+/// ID to identify a message. The index has 32 bits to keep queued events small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Slot(u32);
 
 impl Slot {
-    fn new(place: usize) -> Self {
-        Self(u32::try_from(place).expect("there are too many messages in flight"))
+    fn new(index: usize) -> Self {
+        Self(u32::try_from(index).expect("there are too many messages in flight"))
     }
 
-    fn place(self) -> usize {
+    fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// A message, and the time at which it arrives or is lost.
-pub(super) struct Departure {
+/// Identifies a message and the time at which it will arrive or be lost.
+pub(super) struct Arrival {
     pub(super) at: Time,
     pub(super) slot: Slot,
     pub(super) id: MessageId,
 }
 
-/// The network of a cluster.
+/// The current conditions between a sender and a recipient.
+#[derive(Clone, Copy)]
+struct Route {
+    from: Endpoint,
+    to: Endpoint,
+    link: Link,
+    is_cut: bool,
+}
+
+/// The links between a cluster's nodes and clients, and the messages in flight on them.
 #[derive(Clone, Debug)]
 pub struct Network {
     default: Link,
+    /// Overrides for individual links, keyed by `(from, to)`.
     links: SortedMap<(NodeId, NodeId), Link>,
     cuts: SortedSet<(NodeId, NodeId)>,
-    /// The groups of the current partition.
+    /// The groups in the current partition.
     sides: Vec<Vec<NodeId>>,
     flights: Slab<Flight>,
-    /// Whether messages between nodes wait for the user.
-    holds: bool,
-    /// The message that the user has delivered last.
-    hurried: Option<(Slot, MessageId)>,
+    /// Whether messages between nodes wait for the user to deliver them.
+    is_on_hold: bool,
+    /// The message that the user delivered most recently.
+    last_manual_delivery: Option<(Slot, MessageId)>,
     sent: u64,
     rng: Rng,
 }
@@ -234,54 +255,56 @@ impl Network {
             cuts: SortedSet::new(),
             sides: Vec::new(),
             flights: Slab::new(),
-            holds: false,
-            hurried: None,
+            is_on_hold: false,
+            last_manual_delivery: None,
             sent: 0,
             rng,
         }
     }
 
-    /// The properties of links that have none of their own.
+    /// Returns the properties of any link that hasn't been configured individually.
     pub fn default_link(&self) -> &Link {
         &self.default
     }
 
-    /// The properties of the link from one node to another.
+    /// Returns the properties of the link from one node to another.
     pub fn link(&self, from: NodeId, to: NodeId) -> &Link {
         self.links.get(&(from, to)).unwrap_or(&self.default)
     }
 
+    /// Returns whether the link from `from` to `to` is cut. The opposite direction may still work.
     pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
         !self.cuts.is_empty() && self.cuts.contains(&(from, to))
     }
 
-    /// All cut links, as `(from, to)`.
+    /// Returns all cut links as `(from, to)` pairs.
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
         self.cuts.iter().copied()
     }
 
-    /// The links whose properties differ from the default.
+    /// Returns the links whose properties differ from the default.
     pub fn own_links(&self) -> impl Iterator<Item = ((NodeId, NodeId), &Link)> {
-        let own = self.links.iter().filter(|(_, link)| **link != self.default);
-        own.map(|(ends, link)| (*ends, link))
+        let customized = self.links.iter().filter(|(_, link)| **link != self.default);
+        customized.map(|(ends, link)| (*ends, link))
     }
 
-    /// All messages in flight, in no particular order.
+    /// Returns all messages in flight, in no particular order.
     pub fn flights(&self) -> impl Iterator<Item = &Flight> {
         self.flights.iter().map(|(_, flight)| flight)
     }
 
-    /// How many messages were sent so far; the last one has this number.
+    /// Returns the number of messages sent so far, which is also the latest message's ID.
     pub fn sent(&self) -> u64 {
         self.sent
     }
 
-    /// The message in this slot, unless the slot was freed or reused.
+    /// Looks up a message in flight. Returns `None` if its slot has been freed or reused.
     pub(super) fn flight(&self, slot: Slot, id: MessageId) -> Option<&Flight> {
-        self.flights.get(slot.place()).filter(|flight| flight.id == id)
+        self.flights.get(slot.index()).filter(|flight| flight.id == id)
     }
 
-    /// The groups of the last partition; single links may have been cut or mended since.
+    /// Returns the groups in the current partition. Individual links may have been cut or restored
+    /// since it began.
     pub(super) fn sides(&self) -> &[Vec<NodeId>] {
         &self.sides
     }
@@ -290,6 +313,7 @@ impl Network {
         &self.rng
     }
 
+    /// Applies a change to every link, including those that were configured individually.
     pub(super) fn change_all(&mut self, change: LinkChange) {
         change.apply_to(&mut self.default);
         for link in self.links.values_mut() {
@@ -297,24 +321,28 @@ impl Network {
         }
     }
 
+    /// Applies a change to one link, in one direction.
     pub(super) fn change_link(&mut self, from: NodeId, to: NodeId, change: LinkChange) {
         change.apply_to(self.links.or_insert_with((from, to), || self.default));
     }
 
+    /// Cuts a link in one direction.
     pub(super) fn cut(&mut self, from: NodeId, to: NodeId) {
         self.cuts.insert((from, to));
     }
 
-    pub(super) fn mend(&mut self, from: NodeId, to: NodeId) {
+    /// Restores a cut link in one direction.
+    pub(super) fn restore(&mut self, from: NodeId, to: NodeId) {
         self.cuts.remove(&(from, to));
     }
 
+    /// Restores all cut links and ends any partition.
     pub(super) fn heal(&mut self) {
         self.cuts.clear();
         self.sides.clear();
     }
 
-    /// Cuts all links between different groups, and mends the others.
+    /// Cuts every link between nodes in different groups, and restores all other links.
     pub(super) fn partition(&mut self, sides: &[Vec<NodeId>]) {
         self.heal();
         for side in sides {
@@ -325,80 +353,90 @@ impl Network {
         }
     }
 
-    /// Connects a new node. During a partition, the node joins the last group.
+    /// Adds a node to the network. During a partition, the node joins the last group and is cut off
+    /// from all the others.
     pub(super) fn connect(&mut self, node: NodeId) {
-        let Some((own, others)) = self.sides.split_last_mut() else { return };
-        for other in others.iter().flatten() {
+        let Some((last_side, other_sides)) = self.sides.split_last_mut() else { return };
+        for other in other_sides.iter().flatten() {
             self.cuts.insert((*other, node));
             self.cuts.insert((node, *other));
         }
-        own.push(node);
+        last_side.push(node);
     }
 
-    /// Sends a message. Returns when it is due, and when its duplicate is, if the network makes
-    /// one.
+    /// Sends a message, which the network may duplicate. Returns the arrivals of the original and
+    /// the duplicate for the caller to schedule.
     pub(super) fn send(
         &mut self,
         now: Time,
         from: Endpoint,
         to: Endpoint,
         body: Body,
-    ) -> (Departure, Option<Departure>) {
-        let (link, cut) = self.route(from, to);
-        let twice = self.rng.happens(link.duplicate).then(|| body.clone());
-        let mut launch = |body| self.launch(now, (from, to), body, (link, cut));
-        let first = launch(body);
-        (first, twice.map(launch))
+    ) -> (Arrival, Option<Arrival>) {
+        let route = self.route(from, to);
+        let duplicate_body = self.rng.happens(route.link.duplicate).then(|| body.clone());
+
+        let original = self.transmit(now, route, body);
+        let duplicate = duplicate_body.map(|body| self.transmit(now, route, body));
+        (original, duplicate)
     }
 
-    /// The properties of the link between two endpoints, and whether it is cut.
-    fn route(&self, from: Endpoint, to: Endpoint) -> (Link, bool) {
-        match (from, to) {
-            (Endpoint::Node(from), Endpoint::Node(to)) => {
-                (*self.link(from, to), self.is_cut(from, to))
-            }
-            _ => (self.default, false),
+    /// Looks up the conditions between two endpoints. Clients always use the default link, and are
+    /// never cut off.
+    fn route(&self, from: Endpoint, to: Endpoint) -> Route {
+        let (Endpoint::Node(sender), Endpoint::Node(recipient)) = (from, to) else {
+            return Route { from, to, link: self.default, is_cut: false };
+        };
+        Route {
+            from,
+            to,
+            link: *self.link(sender, recipient),
+            is_cut: self.is_cut(sender, recipient),
         }
     }
 
-    fn launch(
-        &mut self,
-        now: Time,
-        (from, to): (Endpoint, Endpoint),
-        body: Body,
-        (link, cut): (Link, bool),
-    ) -> Departure {
-        // Draw even on a cut link: recorded runs depend on the order of the draws.
+    /// Puts one message in flight, choosing at random how long it takes and whether it's lost.
+    fn transmit(&mut self, now: Time, route: Route, body: Body) -> Arrival {
+        let Route { from, to, link, is_cut } = route;
+
+        // Draw even if the link is cut, because recorded runs depend on the sequence of random
+        // draws.
         let is_lost_by_chance = self.rng.happens(link.loss);
-        let lost = if cut {
+        let lost = if is_cut {
             Some(Loss::Cut)
         } else if is_lost_by_chance {
             Some(Loss::Chance)
         } else {
             None
         };
-        let (min, max) = (link.latency_min.as_micros(), link.latency_max.as_micros());
-        let latency = Duration::from_micros(self.rng.range(min..=max));
-        let due = now + if lost.is_some() { latency / 2 } else { latency };
+
+        let latency_range = link.latency_min.as_micros()..=link.latency_max.as_micros();
+        let latency = Duration::from_micros(self.rng.range(latency_range));
+        let arrives_at = now + latency;
+        // A lost message disappears halfway to its destination.
+        let due = if lost.is_some() { now + latency / 2 } else { arrives_at };
+
         self.sent += 1;
         let id = MessageId(self.sent);
-        let arrives_at = now + latency;
         let mut flight = Flight { id, from, to, body, sent_at: now, arrives_at, lost, due };
-        if self.holds {
+        if self.is_on_hold {
             flight.hold();
         }
-        Departure { at: flight.due, slot: Slot::new(self.flights.insert(flight)), id }
+        Arrival { at: flight.due, slot: Slot::new(self.flights.insert(flight)), id }
     }
 
-    /// Whether the message is still in flight and due at `at`.
+    /// Returns whether a message is still in flight and hasn't been rescheduled from time `at`.
     pub(super) fn is_due(&self, at: Time, slot: Slot, id: MessageId) -> bool {
         self.flight(slot, id).is_some_and(|flight| flight.due == at)
     }
 
-    /// Removes a message that is due. If its link was cut meanwhile, it is marked as lost.
+    /// Removes a message that's due. It's marked as lost if its link was cut while it was in
+    /// flight.
     pub(super) fn take(&mut self, slot: Slot, id: MessageId) -> Option<Flight> {
+        // Make sure that the slot still holds this message.
         self.flight(slot, id)?;
-        let mut flight = self.flights.remove(slot.place());
+        let mut flight = self.flights.remove(slot.index());
+
         if let (Endpoint::Node(from), Endpoint::Node(to)) = (flight.from, flight.to)
             && self.is_cut(from, to)
         {
@@ -407,8 +445,9 @@ impl Network {
         Some(flight)
     }
 
-    pub(super) fn find(&self, which: MessageRef) -> Option<Slot> {
-        let is_selected = |flight: &Flight| match which {
+    /// Finds the oldest message in flight that matches `selector`.
+    pub(super) fn find(&self, selector: MessageRef) -> Option<Slot> {
+        let is_selected = |flight: &Flight| match selector {
             MessageRef::Numbered(id) => flight.id == id,
             MessageRef::Oldest { kind, from, to } => {
                 flight.body.raft_kind() == Some(kind)
@@ -416,77 +455,92 @@ impl Network {
                     && flight.to == Endpoint::Node(to)
             }
         };
+
         let selected = self.flights.iter().filter(|(_, flight)| is_selected(flight));
-        selected.min_by_key(|(_, flight)| flight.id).map(|(place, _)| Slot::new(place))
+        let (index, _) = selected.min_by_key(|(_, flight)| flight.id)?;
+        Some(Slot::new(index))
     }
 
-    /// Takes a message out by hand.
-    pub(super) fn drop_by_hand(&mut self, slot: Slot) -> Flight {
-        Flight { lost: Some(Loss::Dropped), ..self.flights.remove(slot.place()) }
+    /// Removes a message from the network and returns it, marked as dropped by the user.
+    pub(super) fn drop_message(&mut self, slot: Slot) -> Flight {
+        Flight { lost: Some(Loss::Dropped), ..self.flights.remove(slot.index()) }
     }
 
     /// Postpones a message's arrival or loss.
-    pub(super) fn delay(&mut self, slot: Slot, by: Duration) -> Departure {
-        let flight = &mut self.flights[slot.place()];
-        (flight.due, flight.arrives_at) = (flight.due + by, flight.arrives_at + by);
-        Departure { at: flight.due, slot, id: flight.id }
+    pub(super) fn delay(&mut self, slot: Slot, by: Duration) -> Arrival {
+        let flight = &mut self.flights[slot.index()];
+        flight.due += by;
+        flight.arrives_at += by;
+        Arrival { at: flight.due, slot, id: flight.id }
     }
 
-    /// Lets a message arrive now, whatever else would have happened to it.
-    pub(super) fn hurry(&mut self, now: Time, slot: Slot) -> Departure {
-        let flight = &mut self.flights[slot.place()];
-        (flight.due, flight.arrives_at, flight.lost) = (now, now, None);
-        self.hurried = Some((slot, flight.id));
-        Departure { at: now, slot, id: flight.id }
+    /// Reschedules a message to arrive immediately, even if it was on hold or marked as lost.
+    pub(super) fn deliver_now(&mut self, now: Time, slot: Slot) -> Arrival {
+        let flight = &mut self.flights[slot.index()];
+        flight.due = now;
+        flight.arrives_at = now;
+        flight.lost = None;
+
+        self.last_manual_delivery = Some((slot, flight.id));
+        Arrival { at: now, slot, id: flight.id }
     }
 
-    /// Whether the message that the user has delivered last is still to arrive.
-    pub(super) fn has_hurried_flight(&self) -> bool {
-        self.hurried.is_some_and(|(slot, id)| self.flight(slot, id).is_some())
+    /// Returns whether the message that the user delivered most recently is still in flight.
+    pub(super) fn has_pending_manual_delivery(&self) -> bool {
+        self.last_manual_delivery.is_some_and(|(slot, id)| self.flight(slot, id).is_some())
     }
 
-    /// Stops the messages between nodes, also those that are sent from now on.
+    /// Suspends all messages between nodes, including any that are sent later, until
+    /// [`Self::release`] is called.
     pub(super) fn hold(&mut self) {
-        if !std::mem::replace(&mut self.holds, true) {
-            for (_, flight) in &mut self.flights {
-                flight.hold();
-            }
+        if self.is_on_hold {
+            return;
+        }
+
+        self.is_on_hold = true;
+        for (_, flight) in &mut self.flights {
+            flight.hold();
         }
     }
 
-    /// Lets the held messages travel the second half of their way, the oldest first.
-    pub(super) fn release(&mut self, now: Time) -> Vec<Departure> {
-        if !std::mem::take(&mut self.holds) {
+    /// Ends the hold on messages. Returns their arrivals, oldest first, for the caller to schedule.
+    pub(super) fn release(&mut self, now: Time) -> Vec<Arrival> {
+        if !self.is_on_hold {
             return Vec::new();
         }
+        self.is_on_hold = false;
+
+        // Held messages wait at the midpoint of their link, so they have half the trip left.
         let at = now + self.default.latency_min / 2;
-        let mut departures = Vec::new();
-        for (place, flight) in self.flights.iter_mut().filter(|(_, flight)| flight.is_held()) {
+        let mut arrivals = Vec::new();
+        for (index, flight) in self.flights.iter_mut().filter(|(_, flight)| flight.is_held()) {
             flight.due = at;
             flight.arrives_at = at;
-            departures.push(Departure { at, slot: Slot::new(place), id: flight.id });
+            arrivals.push(Arrival { at, slot: Slot::new(index), id: flight.id });
         }
-        tiny_sort::unstable::sort_by_key(&mut departures, |departure| departure.id);
-        departures
+
+        // Slots are reused, so the slab isn't in the order that the messages were sent.
+        tiny_sort::unstable::sort_by_key(&mut arrivals, |arrival| arrival.id);
+        arrivals
     }
 
-    /// Sends a copy of a message on its way.
-    pub(super) fn copy(&mut self, now: Time, slot: Slot) -> Departure {
-        let Flight { from, to, body, .. } = self.flights[slot.place()].clone();
-        self.launch(now, (from, to), body, self.route(from, to))
+    /// Sends a copy of a message in flight. The copy gets its own latency and chance of being lost.
+    pub(super) fn duplicate(&mut self, now: Time, slot: Slot) -> Arrival {
+        let Flight { from, to, body, .. } = self.flights[slot.index()].clone();
+        self.transmit(now, self.route(from, to), body)
     }
 }
 
 /// Selects a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageRef {
-    /// The oldest of a kind on a link.
+    /// The oldest message of this kind on this link.
     Oldest { kind: MessageKind, from: NodeId, to: NodeId },
-    /// The one with this number.
+    /// The message with this ID.
     Numbered(MessageId),
 }
 
-/// `RequestVote n1 -> n3`, `m17`.
+/// Formats the reference in script syntax, such as `RequestVote n1 -> n3` or `m17`.
 impl fmt::Display for MessageRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

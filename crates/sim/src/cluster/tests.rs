@@ -1,4 +1,4 @@
-//! The world as a whole: elections, faults, and that a run is a function of its seed and actions.
+//! Tests of the whole simulator, covering elections, determinism, and rejected actions.
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{Command, Key, Value};
@@ -13,7 +13,8 @@ fn run_until(cluster: &mut Cluster, until: Time) {
 }
 
 fn set(key: &str, value: &str) -> Operation {
-    let (key, value) = (Key::new(key).unwrap(), Value::new(value).unwrap());
+    let key = Key::new(key).unwrap();
+    let value = Value::new(value).unwrap();
     Operation::Write(Command::Set { key, value })
 }
 
@@ -22,6 +23,7 @@ fn five_servers_elect_a_leader_and_serve_a_write_and_a_read() {
     let mut cluster = Cluster::new(ClusterConfig { nodes: 5, seed: 1 });
     run_until(&mut cluster, Time::from_micros(1_000_000));
     assert!(cluster.leader().is_some());
+
     let via = Some(NodeId(3));
     cluster.apply(&Action::Request { client: YOU, operation: set("color", "blue"), via }).unwrap();
     run_until(&mut cluster, Time::from_micros(2_000_000));
@@ -31,6 +33,7 @@ fn five_servers_elect_a_leader_and_serve_a_write_and_a_read() {
         matches!(answers[..], [(_, Answer::Outcome(kvorum_raft::store::Outcome::Written))]),
         "{answers:?}"
     );
+
     let digests: std::collections::BTreeSet<_> =
         cluster.servers().map(|server| server.store().unwrap().digest()).collect();
     assert_eq!(digests.len(), 1);
@@ -56,13 +59,14 @@ fn refused_actions_change_nothing() {
     let mut cluster = Cluster::new(ClusterConfig { nodes: 1, seed: 1 });
     run_until(&mut cluster, Time::from_micros(500_000));
     let before = cluster.digest();
+
     let n1 = NodeId(1);
     let n9 = NodeId(9);
-    let same = LinkChange {
+    let reversed_latency = LinkChange {
         latency: Some((Duration::from_millis(9), Duration::from_millis(1))),
         ..LinkChange::default()
     };
-    let bad = [
+    let invalid_actions = [
         (Action::Remove(n1), ActionError::Last(n1)),
         (Action::Kill(n9), ActionError::Unknown(n9)),
         (Action::Restart(n1), ActionError::Running(n1)),
@@ -71,7 +75,7 @@ fn refused_actions_change_nothing() {
         (Action::Cut { from: n1, to: n1 }, ActionError::SameNode(n1)),
         (Action::Partition(vec![vec![n1]]), ActionError::OneGroup),
         (Action::Partition(vec![vec![n1], vec![n1]]), ActionError::TwoGroups(n1)),
-        (Action::Network(same), ActionError::BadTiming),
+        (Action::Network(reversed_latency), ActionError::BadTiming),
         (Action::Timeout(n1), ActionError::NoTimer(n1)),
         (
             Action::Request { client: YOU, operation: set("k", "v"), via: Some(n9) },
@@ -82,8 +86,9 @@ fn refused_actions_change_nothing() {
             ActionError::NoName(ClientId(1)),
         ),
     ];
-    for (action, refused) in bad {
-        assert_eq!(cluster.apply(&action), Err(refused), "{action}");
+
+    for (action, error) in invalid_actions {
+        assert_eq!(cluster.apply(&action), Err(error), "{action}");
         assert_eq!(cluster.digest(), before, "{action}");
     }
 }

@@ -1,5 +1,5 @@
-//! Finds the earliest timer of all nodes, usually by asking only the node that the last event
-//! touched.
+//! Finds the next node timer to expire. The result is cached, so after most events, only the node
+//! that handled the event needs to be checked.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::{ByNode, NodeId};
@@ -9,41 +9,45 @@ use super::machine::server::Server;
 /// The nodes whose state an event may have changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TouchedNodes {
-    /// No server.
+    /// No node's state has changed.
     Nobody,
-    /// This server's state may have changed.
+    /// This node's state may have changed.
     Server(NodeId),
-    /// The state of any server may have changed, and servers may have come or gone.
+    /// Any node's state may have changed, and nodes may have been added or removed.
     Anybody,
 }
 
-/// Caches the earliest timer of all nodes.
+/// Caches the earliest timer across all nodes.
 #[derive(Clone, Debug)]
 pub(super) struct TimerCache {
-    first: Option<(Time, NodeId)>,
-    /// The nodes touched since `first` was computed.
+    cached: Option<(Time, NodeId)>,
+    /// The nodes whose timers may have changed since `cached` was computed.
     pub(super) touched: TouchedNodes,
 }
 
 impl TimerCache {
-    pub(super) const EMPTY: Self = Self { first: None, touched: TouchedNodes::Anybody };
+    pub(super) const EMPTY: Self = Self { cached: None, touched: TouchedNodes::Anybody };
 
+    /// Returns the earliest timer deadline and the node that it belongs to. Ties go to the lowest
+    /// node ID.
     pub(super) fn earliest(&mut self, servers: &ByNode<Server>) -> Option<(Time, NodeId)> {
-        let all = || servers.values().filter_map(Server::next_timer).min();
-        self.first = match (self.touched, self.first) {
-            (TouchedNodes::Nobody, first) => first,
-            (TouchedNodes::Server(node), Some(first)) => {
-                let own = servers.get(&node).and_then(Server::next_timer);
-                match own {
-                    Some(own) if own <= first => Some(own),
-                    _ if first.1 != node => Some(first),
-                    _ => all(),
+        let scan_all_nodes = || servers.values().filter_map(Server::next_timer).min();
+
+        self.cached = match (self.touched, self.cached) {
+            (TouchedNodes::Nobody, cached) => cached,
+            (TouchedNodes::Server(touched_node), Some(cached @ (_, cached_node))) => {
+                match servers.get(&touched_node).and_then(Server::next_timer) {
+                    Some(timer) if timer <= cached => Some(timer),
+                    _ if touched_node != cached_node => Some(cached),
+                    // The earliest timer was postponed or canceled, so any node could be next.
+                    _ => scan_all_nodes(),
                 }
             }
-            _ => all(),
+            _ => scan_all_nodes(),
         };
         self.touched = TouchedNodes::Nobody;
-        debug_assert_eq!(self.first, all(), "no other node was touched");
-        self.first
+
+        debug_assert_eq!(self.cached, scan_all_nodes(), "no other node was touched");
+        self.cached
     }
 }

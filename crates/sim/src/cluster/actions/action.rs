@@ -18,33 +18,33 @@ use crate::cluster::{
     Workload,
 };
 
-/// Something done to a cluster from outside. Its `Display` is the line of the script language that
-/// does the same.
+/// Something that a user or script does to a cluster. Its `Display` output is the equivalent script
+/// command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Starts a blank node and asks the cluster to add it as a voter.
+    /// Starts a node with an empty disk and asks the cluster to add it as a voter.
     Add(NodeId),
-    /// Starts a blank node and asks the cluster to add it as a learner.
+    /// Starts a node with an empty disk and asks the cluster to add it as a learner.
     Learn(NodeId),
-    /// Asks the cluster to change to these voters, and starts blank nodes for the new ones.
+    /// Asks the cluster to make these nodes its voters, and starts any that don't exist yet.
     Members(Vec<NodeId>),
-    /// Asks the cluster to remove the node, which is switched off after the removal is committed.
+    /// Asks the cluster to remove a node, which is shut down after the removal is committed.
     Remove(NodeId),
-    /// Asks the cluster to turn the voter into a learner.
+    /// Asks the cluster to turn a voter into a learner.
     Demote(NodeId),
-    /// The process ends at once; what was not on disk is lost.
+    /// Kills a node's process. Anything that isn't on disk is lost.
     Kill(NodeId),
-    /// Kills the process, and may leave the last write to its disk torn.
+    /// Kills a node's process, possibly leaving a torn write on its disk.
     KillTorn(NodeId),
-    /// Kills the process and erases its disk, which violates Raft's assumptions.
+    /// Kills a node's process and erases its disk, which violates Raft's assumptions.
     Wipe(NodeId),
-    /// The process starts again with what is on its disk.
+    /// Restarts a node from the data on its disk.
     Restart(NodeId),
-    /// Freezes the process. It keeps its memory, and its messages queue up.
+    /// Freezes a node's process. It keeps its memory, and incoming messages queue up.
     Pause(NodeId),
-    /// The paused process goes on.
+    /// Resumes a paused process.
     Resume(NodeId),
-    /// Cuts every link between servers of different groups; those not named form a group together.
+    /// Cuts every link between nodes in different groups. Any unlisted nodes form one more group.
     Partition(Vec<Vec<NodeId>>),
     /// Restores all cut links.
     Heal,
@@ -52,148 +52,156 @@ pub enum Action {
     Cut { from: NodeId, to: NodeId },
     /// Restores a link in one direction.
     Mend { from: NodeId, to: NodeId },
-    /// Changes all links.
+    /// Changes the properties of every link.
     Network(LinkChange),
-    /// Changes one link, one way.
+    /// Changes the properties of one link, in one direction.
     Link { from: NodeId, to: NodeId, change: LinkChange },
-    /// Changes how long a server's disk takes to make writes durable.
+    /// Changes how long a node's disk takes to make writes durable.
     Disk { node: NodeId, fsync: Duration },
-    /// Changes how a server's disk treats writes.
+    /// Changes how a node's disk handles writes, for example by making it full.
     SetDisk { node: NodeId, state: DiskState },
-    /// Changes a machine's clock from now on.
+    /// Changes the rate or offset of a node's clock.
     Clock { node: NodeId, change: ClockChange },
-    /// Changes how long a node's processor takes for each input.
+    /// Changes how long a node takes to process each input.
     Cpu { node: NodeId, takes: Duration },
-    /// Hands the leadership over.
+    /// Asks the leader to transfer leadership to this node.
     Transfer(NodeId),
-    /// Lets a server take a snapshot and forget its log up to there.
+    /// Makes a node take a snapshot and discard the log entries that it covers.
     Snapshot(NodeId),
     /// Changes how often nodes take snapshots automatically, and the chunk size of InstallSnapshot.
     Snapshots { every: Option<u64>, chunk: Option<u32> },
-    /// Changes the servers' timing.
+    /// Changes the timing settings on every node.
     Timing(Timing),
-    /// Switches a rule of the protocol, for all servers.
+    /// Turns one of Raft's rules on or off on every node.
     Rule { rule: Rule, on: bool },
-    /// Lets a server's election timer run out now.
+    /// Makes a node's election timer expire now.
     Timeout(NodeId),
-    /// Does something to a message in flight.
+    /// Drops, delays, duplicates, or delivers a message in flight.
     Mail { which: MessageRef, handling: MessageAction },
-    /// Sends a client's request to `via`, or to the node that the client picks.
+    /// Sends a client's request to `via`, or to a node of the client's choice if that's `None`.
     Request { client: ClientId, operation: Operation, via: Option<NodeId> },
-    /// Starts, changes or ends the background workload.
+    /// Starts, changes, or stops the background workload.
     Clients(Option<Workload>),
-    /// Runs this program on `nodes` instead of the built-in Raft; an empty list means all nodes.
+    /// Runs a program on `nodes` instead of the built-in Raft. An empty list means all nodes.
     Program { nodes: Vec<NodeId>, source: Source },
-    /// Injects random faults, more often at a higher chance. `None` stops injecting, but repairs
-    /// nothing.
+    /// Injects random faults, more often for a higher value. `None` stops new faults but doesn't
+    /// repair the existing ones.
     Chaos(Option<Chance>),
 }
 
 /// A manual operation on a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageAction {
-    /// It is lost, here and now.
+    /// Drops the message immediately.
     Drop,
-    /// It arrives this much later.
+    /// Postpones the message by this long.
     Delay(Duration),
-    /// Sends a copy of it now.
+    /// Sends a copy of the message.
     Duplicate,
-    /// It arrives now.
+    /// Delivers the message immediately.
     Deliver,
 }
 
-/// A change of the nodes' timing; fields that are `None` stay unchanged.
+/// A change to the nodes' timing settings. Fields that are `None` are left unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Timing {
-    /// The shortest and the longest election timeout.
+    /// The minimum and maximum election timeout.
     pub election: Option<(Duration, Duration)>,
     /// The heartbeat interval.
     pub heartbeat: Option<Duration>,
-    /// The most entries in one AppendEntries.
+    /// The maximum number of entries in one AppendEntries message.
     pub batch: Option<u32>,
-    /// How long a client session lasts that is not used.
+    /// How long a client session can be idle before it expires.
     pub session: Option<Duration>,
-    /// By how many percent clocks may be fast or slow, as leases assume.
+    /// The maximum clock drift that leases allow for, in percent.
     pub drift: Option<u8>,
 }
 
-/// A change of a clock; fields that are `None` stay unchanged.
+/// A change to a node's clock. Fields that are `None` are left unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClockChange {
     pub rate: Option<Rate>,
     pub offset: Option<Offset>,
 }
 
-/// Why an action was refused. A refused action changes nothing.
+/// Why an action was rejected. A rejected action leaves the cluster unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionError {
-    /// There is no such server.
+    /// The node doesn't exist.
     Unknown(NodeId),
-    /// A node with this id exists already.
+    /// A node with this ID already exists.
     Exists(NodeId),
-    /// The id is not higher than all ids used so far.
+    /// The ID isn't higher than every ID used so far.
     UsedName(NodeId),
-    /// The id exceeds the maximum.
+    /// The ID is above the maximum.
     HighName(NodeId),
-    /// The cluster is as large as it may be.
+    /// The cluster would have more than [`MAX_NODES`] nodes.
     Full,
-    /// It is the last server.
+    /// The last node can't be removed.
     Last(NodeId),
-    /// It is down already.
+    /// The node is down.
     Down(NodeId),
     /// The node is running.
     Running(NodeId),
-    /// It is paused already.
+    /// The node is already paused.
     Paused(NodeId),
     /// Both ends of the link are the same node.
     SameNode(NodeId),
-    /// The server is in two groups.
+    /// The node appears more than once in a partition.
     TwoGroups(NodeId),
-    /// A partition needs two groups.
+    /// A partition needs at least two groups.
     OneGroup,
-    /// There is no leader that could do it.
+    /// The action needs a leader, and there isn't one.
     NoLeader,
-    /// The leader refused it.
+    /// The leader rejected the action.
     Refused(Refusal),
-    /// It has applied nothing since its last snapshot.
+    /// The node hasn't applied any entries since its last snapshot.
     NothingNew(NodeId),
-    /// It has no election timer: it leads, is paused, or is not a member.
+    /// The node's election timer isn't running because it's the leader, paused, or not a member.
     NoTimer(NodeId),
-    /// There is no such message in flight.
+    /// No matching message is in flight.
     NoMessage(MessageRef),
-    /// A range whose end lies before its beginning, or a span that is too short.
+    /// A setting is out of range, or a range ends before it starts.
     BadTiming,
-    /// A workload without clients, keys or a pace.
+    /// The workload has no clients, has no keys, or its interval is too short.
     EmptyWorkload,
-    /// More clients or keys than there may be.
+    /// The workload has too many clients or keys.
     LargeWorkload,
     /// The client belongs to the workload, so the user can't send its requests.
     NoName(ClientId),
-    /// The action needs the built-in Raft, but nodes run a program.
+    /// The action needs the built-in Raft, but some nodes are running a program.
     NeedsRaft,
     /// Programs can join the built-in Raft only before its first election.
     MixedTooLate,
-    /// There is no engine that could run a program.
+    /// No engine is available to run the program.
     NoEngine,
 }
 
 impl Action {
-    /// Whether the action needs the built-in Raft: programs support no membership changes,
-    /// transfers, snapshots or holds.
-    pub(super) fn needs_raft(&self) -> bool {
-        self.asker().is_some() && !matches!(self, Self::Request { .. })
-            || Hold::of(self).is_some()
-            || matches!(self, Self::Transfer(_) | Self::Snapshot(_))
-            || matches!(self, Self::Request { operation: Operation::Change(_), .. })
+    /// Returns whether this action works only with the built-in Raft. Programs don't support
+    /// membership changes, leadership transfers, snapshots, or holds.
+    pub(super) fn needs_builtin_raft(&self) -> bool {
+        match self {
+            Self::Add(_)
+            | Self::Learn(_)
+            | Self::Members(_)
+            | Self::Remove(_)
+            | Self::Demote(_)
+            | Self::Request { operation: Operation::Change(_), .. }
+            | Self::Transfer(_)
+            | Self::Snapshot(_) => true,
+            _ => Hold::of(self).is_some(),
+        }
     }
 
-    /// The actions that switch to Raft as in the paper, or back to the default.
+    /// Returns the actions that turn off the rules that go beyond the Raft paper if `is_paper` is
+    /// true, or turn them back on if it's false.
     pub fn choose_raft(is_paper: bool) -> Vec<Self> {
         Rules::BEYOND_PAPER.map(|rule| Self::Rule { rule, on: !is_paper }).into()
     }
 
-    /// The client whose request this action sends, if any. Membership changes come from the user's
-    /// client.
+    /// Returns the client that sends a request as part of this action, if any. Membership changes
+    /// are sent by the user's own client.
     pub fn asker(&self) -> Option<ClientId> {
         match self {
             Self::Request { client, .. } => Some(*client),
@@ -214,7 +222,7 @@ impl fmt::Display for Action {
             Self::Remove(node) => write!(f, "remove {node}"),
             Self::Demote(node) => write!(f, "demote {node}"),
             Self::Learn(node) => write!(f, "add {node} learner"),
-            Self::Members(nodes) => write!(f, "members {}", join(nodes)),
+            Self::Members(nodes) => write!(f, "members {}", format_nodes(nodes)),
             Self::Kill(node) => write!(f, "kill {node}"),
             Self::KillTorn(node) => write!(f, "kill {node} torn"),
             Self::Wipe(node) => write!(f, "wipe {node}"),
@@ -238,7 +246,10 @@ impl fmt::Display for Action {
                     Some(entries) => write!(f, "snapshot every {entries}")?,
                     None => write!(f, "snapshot off")?,
                 }
-                chunk.iter().try_for_each(|chunk| write!(f, " chunk {chunk}"))
+                if let Some(chunk) = chunk {
+                    write!(f, " chunk {chunk}")?;
+                }
+                Ok(())
             }
             Self::Timing(timing) => write!(f, "timing{timing}"),
             Self::Rule { rule, on } => write!(f, "rule {rule} {}", if *on { "on" } else { "off" }),
@@ -246,22 +257,18 @@ impl fmt::Display for Action {
             Self::Mail { .. } if let Some(hold) = Hold::of(self) => hold.fmt(f),
             Self::Mail { which, handling } => match handling {
                 MessageAction::Drop => write!(f, "drop {which}"),
-                MessageAction::Delay(span) => write!(f, "delay {which} {span}"),
+                MessageAction::Delay(delay) => write!(f, "delay {which} {delay}"),
                 MessageAction::Duplicate => write!(f, "duplicate {which}"),
                 MessageAction::Deliver => write!(f, "deliver {which}"),
             },
-            Self::Request { client, operation, via } => {
-                if !client.is_own() {
-                    write!(f, "as {client} ")?;
-                }
-                write_request(f, operation, *via)?;
-                f.write_str(if *client == ClientId::ONCE { " once" } else { "" })
-            }
+            Self::Request { client, operation, via } => write_request(f, *client, operation, *via),
             Self::Clients(None) => write!(f, "clients off"),
             Self::Clients(Some(workload)) => write!(f, "clients {workload}"),
             Self::Program { nodes, source } => {
                 write!(f, "program")?;
-                nodes.iter().try_for_each(|node| write!(f, " {node}"))?;
+                for node in nodes {
+                    write!(f, " {node}")?;
+                }
                 write!(f, " {}", Word(source.text()))
             }
             Self::Chaos(None) => write!(f, "chaos off"),
@@ -270,50 +277,78 @@ impl fmt::Display for Action {
     }
 }
 
-fn join(nodes: &[NodeId]) -> String {
+/// Formats node IDs as a space-separated list.
+fn format_nodes(nodes: &[NodeId]) -> String {
     nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
 
-/// `n1 n2 | n3`.
+/// Formats the groups of a partition, such as `n1 n2 | n3`.
 pub(in crate::cluster) fn sides(groups: &[Vec<NodeId>]) -> String {
-    groups.iter().map(|group| join(group)).collect::<Vec<_>>().join(" | ")
+    groups.iter().map(|group| format_nodes(group)).collect::<Vec<_>>().join(" | ")
 }
 
+/// Formats a client request as a script command, such as `as c1 get color from n2 stale`.
 fn write_request(
     f: &mut fmt::Formatter<'_>,
+    client: ClientId,
     operation: &Operation,
     via: Option<NodeId>,
 ) -> fmt::Result {
-    match (operation, via) {
-        (Operation::Read { consistency, .. }, from) => {
-            write!(f, "{operation}")?;
-            from.iter().try_for_each(|node| write!(f, " from {node}"))?;
-            match consistency {
-                Consistency::Linearizable => Ok(()),
-                weaker => write!(f, " {}", weaker.name()),
-            }
-        }
-        (_, Some(node)) => write!(f, "{operation} via {node}"),
-        (_, None) => write!(f, "{operation}"),
+    if !client.is_own() {
+        write!(f, "as {client} ")?;
     }
+    write!(f, "{operation}")?;
+
+    if let Operation::Read { consistency, .. } = operation {
+        if let Some(node) = via {
+            write!(f, " from {node}")?;
+        }
+        // Reads are linearizable by default.
+        if *consistency != Consistency::Linearizable {
+            write!(f, " {}", consistency.name())?;
+        }
+    } else if let Some(node) = via {
+        write!(f, " via {node}")?;
+    }
+
+    if client == ClientId::ONCE {
+        write!(f, " once")?;
+    }
+    Ok(())
 }
 
+/// Formats the change in script syntax, with a space before each setting.
 impl fmt::Display for Timing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some((min, max)) = self.election {
             write!(f, " election {min}..{max}")?;
         }
-        self.heartbeat.iter().try_for_each(|heartbeat| write!(f, " heartbeat {heartbeat}"))?;
-        self.batch.iter().try_for_each(|batch| write!(f, " batch {batch}"))?;
-        self.session.iter().try_for_each(|session| write!(f, " session {session}"))?;
-        self.drift.iter().try_for_each(|drift| write!(f, " drift {drift}%"))
+        if let Some(heartbeat) = self.heartbeat {
+            write!(f, " heartbeat {heartbeat}")?;
+        }
+        if let Some(batch) = self.batch {
+            write!(f, " batch {batch}")?;
+        }
+        if let Some(session) = self.session {
+            write!(f, " session {session}")?;
+        }
+        if let Some(drift) = self.drift {
+            write!(f, " drift {drift}%")?;
+        }
+        Ok(())
     }
 }
 
+/// Formats the change in script syntax, with a space before each setting.
 impl fmt::Display for ClockChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.rate.iter().try_for_each(|rate| write!(f, " rate {rate}"))?;
-        self.offset.iter().try_for_each(|offset| write!(f, " offset {offset}"))
+        if let Some(rate) = self.rate {
+            write!(f, " rate {rate}")?;
+        }
+        if let Some(offset) = self.offset {
+            write!(f, " offset {offset}")?;
+        }
+        Ok(())
     }
 }
 

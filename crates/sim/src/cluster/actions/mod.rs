@@ -1,5 +1,5 @@
-//! Actions on a cluster from outside: `action.rs` defines them, `perform.rs` performs them, and
-//! `random_faults.rs` draws random faults.
+//! The actions that you can apply to a cluster. They're defined in `action.rs` and implemented in
+//! `perform.rs`, and `random_faults.rs` generates them at random for fault injection.
 
 pub(super) mod action;
 pub(super) mod perform;

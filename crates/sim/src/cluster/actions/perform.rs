@@ -1,4 +1,4 @@
-//! Performs actions, or says why an action is refused. A refused action changes nothing.
+//! Applies actions to a cluster. An invalid action is rejected and leaves the cluster unchanged.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
@@ -12,30 +12,33 @@ use crate::cluster::{
     Server, Status, TouchedNodes, Workload, YOU,
 };
 
-/// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the
-/// simulation.
+/// The shortest interval allowed for timers and workload clients. Anything shorter is too fast to
+/// watch and would stall the simulation.
 const MIN_INTERVAL: Duration = Duration::from_millis(1);
 
 impl Cluster {
-    /// Performs the action now. Client requests and membership changes return the id of the request
-    /// that was sent; all other actions are complete on return.
+    /// Applies an action at the current time. Client requests and membership changes return the ID
+    /// of the request that was sent. All other actions are complete when this returns.
     ///
-    /// Fails, and changes nothing, if a node, link, message or leader is missing, if the action
-    /// would have no effect, or if a number is out of range.
+    /// Fails without changing anything if the action needs a node, link, message, or leader that
+    /// doesn't exist, if it would have no effect, or if a value is out of range.
     pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
+        // Any action can change which event comes next, so invalidate the caches.
         self.next = None;
         self.timers.touched = TouchedNodes::Anybody;
-        if self.has_programs() && action.needs_raft() {
+
+        if self.has_programs() && action.needs_builtin_raft() {
             return Err(ActionError::NeedsRaft);
         }
+
         match action {
-            Action::Add(node) => return self.add(Change::Add(*node)).map(Some),
-            Action::Learn(node) => return self.add(Change::Learn(*node)).map(Some),
+            Action::Add(node) => return self.add_member(Change::Add(*node)).map(Some),
+            Action::Learn(node) => return self.add_member(Change::Learn(*node)).map(Some),
             Action::Members(nodes) => return self.change_voters(nodes).map(Some),
-            Action::Remove(node) => return self.remove(*node).map(Some),
+            Action::Remove(node) => return self.remove_member(*node).map(Some),
             Action::Demote(node) => return self.demote(*node).map(Some),
             Action::Request { client, operation, via } => {
-                return self.request(*client, operation.clone(), *via).map(Some);
+                return self.submit_request(*client, operation.clone(), *via).map(Some);
             }
             Action::Kill(node) => self.kill(*node, false)?,
             Action::KillTorn(node) => self.kill(*node, true)?,
@@ -44,26 +47,13 @@ impl Cluster {
             Action::Pause(node) => self.pause(*node)?,
             Action::Resume(node) => self.resume(*node)?,
             Action::Partition(groups) => self.partition(groups)?,
-            Action::Heal => {
-                self.env.network.heal();
-                self.env.report(FactKind::Fault(Fault::Healed));
-                self.switch_off_retired();
-            }
-            Action::Cut { from, to } => {
-                self.check_link(*from, *to)?;
-                self.env.network.cut(*from, *to);
-                self.env.report(FactKind::Fault(Fault::Cut(*from, *to)));
-            }
-            Action::Mend { from, to } => {
-                self.check_link(*from, *to)?;
-                self.env.network.mend(*from, *to);
-                self.env.report(FactKind::Fault(Fault::Mended(*from, *to)));
-                self.switch_off_retired();
-            }
-            Action::Network(change) => self.env.network.change_all(check_change(*change)?),
+            Action::Heal => self.heal_network(),
+            Action::Cut { from, to } => self.cut_link(*from, *to)?,
+            Action::Mend { from, to } => self.restore_link(*from, *to)?,
+            Action::Network(change) => self.env.network.change_all(check_link_change(*change)?),
             Action::Link { from, to, change } => {
                 self.check_link(*from, *to)?;
-                self.env.network.change_link(*from, *to, check_change(*change)?);
+                self.env.network.change_link(*from, *to, check_link_change(*change)?);
             }
             Action::Disk { node, fsync } => self.server_mut(*node)?.disk.set_fsync(*fsync),
             Action::SetDisk { node, state } => self.set_disk(*node, *state)?,
@@ -86,30 +76,42 @@ impl Cluster {
         Ok(None)
     }
 
-    /// Tries the actions in order on a copy of the cluster, and returns the first refusal.
+    /// Tries the actions in order on a copy of the cluster, and returns the first error.
     pub fn check_all(&self, actions: &[Action]) -> Result<(), ActionError> {
         let mut copy = self.clone();
         actions.iter().try_for_each(|action| copy.apply(action).map(drop))
     }
 
-    /// Injects the next fault or repair, and schedules the one after it.
+    /// Applies a random fault or repair, and schedules the next one.
     pub(in crate::cluster) fn inject_chaos(&mut self) {
+        // Drawing a fault borrows the whole cluster, so use a copy of the generator.
         let mut rng = self.chaos.rng.clone();
-        // Recorded runs hold only the dial's setting, and their faults never targeted the leader of
-        // such a program.
-        let is_hidden = |server: &Server| server.program().is_some() && server.has_own_names();
-        let leader = self.leader().filter(|id| !self.server(*id).is_some_and(is_hidden));
-        let drawn = self.chaos.mix.draw_against(leader, self, &mut rng);
+        let actions = self.chaos.mix.draw_with_leader(self.leader_for_chaos(), self, &mut rng);
         self.chaos.rng = rng;
-        for action in drawn.into_iter().flatten() {
-            // A fault drawn by chance may make no sense. The cluster refuses it then, and nothing
-            // changes.
+
+        for action in actions.into_iter().flatten() {
+            // A random fault may not apply, such as killing a node that's already down. A rejected
+            // action changes nothing, so it's safe to ignore the error.
             let _ = self.apply(&action);
         }
         self.chaos.schedule(&mut self.env);
     }
 
-    fn known(&self, node: NodeId) -> Result<Status, ActionError> {
+    /// Returns the leader that random faults can target.
+    ///
+    /// A leader is ignored if it runs a program that doesn't use the paper's names for its role and
+    /// term. Recorded runs store only the chaos level and never targeted such leaders, so they
+    /// would otherwise replay with different faults.
+    fn leader_for_chaos(&self) -> Option<NodeId> {
+        let leader = self.leader()?;
+        let uses_custom_names = self
+            .server(leader)
+            .is_some_and(|server| server.program().is_some() && server.has_own_names());
+        if uses_custom_names { None } else { Some(leader) }
+    }
+
+    /// Returns a node's status, or an error if the node doesn't exist.
+    fn require_node(&self, node: NodeId) -> Result<Status, ActionError> {
         self.server(node).map(Server::status).ok_or(ActionError::Unknown(node))
     }
 
@@ -117,13 +119,16 @@ impl Cluster {
         self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))
     }
 
+    /// Checks that `from` and `to` are two different nodes that both exist.
     fn check_link(&self, from: NodeId, to: NodeId) -> Result<(), ActionError> {
-        self.known(from)?;
-        self.known(to)?;
+        self.require_node(from)?;
+        self.require_node(to)?;
         if from == to { Err(ActionError::SameNode(from)) } else { Ok(()) }
     }
 
-    fn request(
+    /// Sends a request on behalf of the user. It can come from the user's own client or a named
+    /// one, but not from a client that belongs to the background workload.
+    fn submit_request(
         &mut self,
         client: ClientId,
         operation: Operation,
@@ -133,47 +138,66 @@ impl Cluster {
             return Err(ActionError::NoName(client));
         }
         if let Some(node) = via {
-            self.known(node)?;
+            self.require_node(node)?;
         }
+
         Ok(self.begin_request(client, operation, via))
     }
 
-    fn add(&mut self, change: Change) -> Result<RequestId, ActionError> {
+    /// Asks the cluster to add a voter or learner, after starting a machine for it if necessary.
+    fn add_member(&mut self, change: Change) -> Result<RequestId, ActionError> {
+        let adds_voter = matches!(change, Change::Add(_));
         for node in change.wanted() {
-            let has_machine = self.membership.config.is_learner(*node) || self.is_left_out(*node);
-            if !(has_machine && matches!(change, Change::Add(_))) {
-                self.start_blank(*node)?;
+            // A learner or a spare machine can become a voter. In any other case, the node must be
+            // new.
+            let is_available = self.membership.config.is_learner(*node) || self.is_spare(*node);
+            let reuses_machine = adds_voter && is_available;
+            if !reuses_machine {
+                self.start_new_node(*node)?;
             }
         }
+
         Ok(self.begin_request(YOU, Operation::Change(change), None))
     }
 
-    /// Whether a machine is no member, and no client still asks to add it.
-    fn is_left_out(&self, node: NodeId) -> bool {
-        let is_wanted = self.request_traces().any(|request| {
-            matches!(&request.operation, Operation::Change(it) if it.wanted().contains(&node))
+    /// Returns whether a node's machine exists but is neither a member nor in the process of being
+    /// added. This happens when a request to add it times out, for example.
+    fn is_spare(&self, node: NodeId) -> bool {
+        let is_being_added = self.request_traces().any(|request| match &request.operation {
+            Operation::Change(change) => change.wanted().contains(&node),
+            _ => false,
         });
-        self.servers.contains_key(&node) && !self.membership.config.contains(node) && !is_wanted
+        let is_member = self.membership.config.contains(node);
+        self.servers.contains_key(&node) && !is_member && !is_being_added
     }
 
+    /// Asks the cluster to make `voters` its set of voters, after starting any that don't exist
+    /// yet.
     #[inline(never)]
-    fn change_voters(&mut self, nodes: &[NodeId]) -> Result<RequestId, ActionError> {
-        let mut new: Vec<NodeId> =
-            nodes.iter().copied().filter(|node| !self.servers.contains_key(node)).collect();
-        tiny_sort::unstable::sort(&mut new);
-        new.dedup();
-        self.membership.check_new(&new, &self.servers)?;
-        for node in new {
-            self.start_blank(node)?;
+    fn change_voters(&mut self, voters: &[NodeId]) -> Result<RequestId, ActionError> {
+        // Each new node's ID must be higher than all earlier ones, so start them in order.
+        let mut new_nodes: Vec<NodeId> =
+            voters.iter().copied().filter(|node| !self.servers.contains_key(node)).collect();
+        tiny_sort::unstable::sort(&mut new_nodes);
+        new_nodes.dedup();
+
+        // Check them all first, so that a rejected action doesn't leave some of them running.
+        self.membership.check_new(&new_nodes, &self.servers)?;
+        for node in new_nodes {
+            self.start_new_node(node)?;
         }
-        let change = Change::Members(Config::new(nodes.iter().copied()).voters().to_vec());
+
+        let config = Config::new(voters.iter().copied());
+        let change = Change::Members(config.voters().to_vec());
         Ok(self.begin_request(YOU, Operation::Change(change), None))
     }
 
-    /// Puts a machine with an empty disk into the world and starts it.
-    fn start_blank(&mut self, node: NodeId) -> Result<(), ActionError> {
+    /// Creates a machine with an empty disk and no configuration, boots it, and connects it to the
+    /// network.
+    fn start_new_node(&mut self, node: NodeId) -> Result<(), ActionError> {
         self.membership.check_new(&[node], &self.servers)?;
         self.membership.last_name = node;
+
         self.servers.insert(node, Server::new(node, Config::default(), self.env.now));
         self.boot(node);
         self.env.report(FactKind::Started(node));
@@ -181,54 +205,65 @@ impl Cluster {
         Ok(())
     }
 
-    fn remove(&mut self, node: NodeId) -> Result<RequestId, ActionError> {
-        self.known(node)?;
+    /// Asks the cluster to remove a node.
+    fn remove_member(&mut self, node: NodeId) -> Result<RequestId, ActionError> {
+        self.require_node(node)?;
         if self.servers.len() == 1 {
             return Err(ActionError::Last(node));
         }
         Ok(self.begin_request(YOU, Operation::Change(Change::Remove(node)), None))
     }
 
+    /// Asks the cluster to turn a voter into a learner.
     fn demote(&mut self, node: NodeId) -> Result<RequestId, ActionError> {
-        self.known(node)?;
+        self.require_node(node)?;
         Ok(self.begin_request(YOU, Operation::Change(Change::Demote(node)), None))
     }
 
+    /// Kills a node's process. If `torn` is set, part of an unsynced write may remain on its disk.
     fn kill(&mut self, node: NodeId, torn: bool) -> Result<(), ActionError> {
-        if self.known(node)? == Status::Down {
+        if self.require_node(node)? == Status::Down {
             return Err(ActionError::Down(node));
         }
+
         self.env.report(FactKind::Fault(Fault::Killed { node, torn }));
         self.end_process_and_calls(node, torn);
         Ok(())
     }
 
-    /// Sets a disk's state. Once a disk lies, Raft's invariants can no longer be asserted.
+    /// Changes how a node's disk handles writes.
     #[inline(never)]
     fn set_disk(&mut self, node: NodeId, state: DiskState) -> Result<(), ActionError> {
         self.server_mut(node)?.disk.set_state(state);
+
+        // A disk that lies about fsync can lose data, so stop asserting Raft's invariants.
         if state == DiskState::Lying {
             self.settings.lapses.add_lost_disk();
-            self.distribute_settings();
+            self.broadcast_settings();
         }
+
         self.env.report(FactKind::Fault(Fault::DiskSet(node, state)));
         Ok(())
     }
 
-    /// Erases a disk, after which Raft's invariants can no longer be asserted. The node restarts
-    /// blank, and must learn the configuration again.
+    /// Kills a node and erases its disk. When it restarts, it has to learn everything from the
+    /// leader again, including the configuration.
     fn wipe(&mut self, node: NodeId) -> Result<(), ActionError> {
         self.end_process(node, false);
         let server = self.server_mut(node)?;
         server.disk.wipe();
         server.known_committed = None;
         server.initial = Config::default();
+
+        // Raft assumes that durable state is never lost, so stop asserting its invariants.
         self.settings.lapses.add_lost_disk();
-        self.distribute_settings();
+        self.broadcast_settings();
+
         self.env.report(FactKind::Fault(Fault::Wiped(node)));
         Ok(())
     }
 
+    /// Changes the rate or offset of a node's clock.
     #[inline(never)]
     fn set_clock(&mut self, node: NodeId, change: ClockChange) -> Result<(), ActionError> {
         let now = self.env.now;
@@ -239,74 +274,101 @@ impl Cluster {
         if let Some(offset) = change.offset {
             server.clock.set_offset(offset);
         }
+
         self.env.report(FactKind::Fault(Fault::ClockSet(node, change)));
         Ok(())
     }
 
+    /// Asks the current leader to transfer leadership to the node `to`.
     fn transfer(&mut self, to: NodeId) -> Result<(), ActionError> {
-        self.known(to)?;
+        self.require_node(to)?;
         let leader = self.leader().ok_or(ActionError::NoLeader)?;
+
         let result =
             self.step_node_and(leader, Input::Transfer(to), |_, effects| effects.transfer.take());
-        result.flatten().unwrap_or(Ok(())).map_err(ActionError::Refused)
+        match result.flatten() {
+            Some(Err(refusal)) => Err(ActionError::Refused(refusal)),
+            Some(Ok(())) | None => Ok(()),
+        }
     }
 
+    /// Makes a node take a snapshot now and discard all the log entries that it covers.
     fn snapshot(&mut self, node: NodeId) -> Result<(), ActionError> {
-        if self.known(node)? == Status::Down {
+        if self.require_node(node)? == Status::Down {
             return Err(ActionError::Down(node));
         }
-        let state = self.server(node).and_then(Server::node);
-        if state.is_none_or(|node| node.applied_since_snapshot() == 0) {
+        let raft = self.server(node).and_then(Server::node);
+        if raft.is_none_or(|raft| raft.applied_since_snapshot() == 0) {
             return Err(ActionError::NothingNew(node));
         }
-        self.take_snapshot(node, 0);
+
+        let entries_to_keep = 0;
+        self.take_snapshot(node, entries_to_keep);
         Ok(())
     }
 
+    /// Sets the number of entries between automatic snapshots, or turns them off if `interval` is
+    /// `None`. Also sets the InstallSnapshot chunk size, if one is given.
     #[inline(never)]
-    fn set_snapshots(&mut self, every: Option<u64>, chunk: Option<u32>) -> Result<(), ActionError> {
-        if every == Some(0) || chunk == Some(0) {
+    fn set_snapshots(
+        &mut self,
+        interval: Option<u64>,
+        chunk_bytes: Option<u32>,
+    ) -> Result<(), ActionError> {
+        if interval == Some(0) || chunk_bytes == Some(0) {
             return Err(ActionError::BadTiming);
         }
-        self.snapshots.every = every;
-        if let Some(chunk) = chunk {
-            self.settings.snapshot_chunk = usize::try_from(chunk).unwrap_or(usize::MAX);
-            self.distribute_settings();
+
+        self.snapshots.every = interval;
+        if let Some(chunk_bytes) = chunk_bytes {
+            self.settings.snapshot_chunk = usize::try_from(chunk_bytes).unwrap_or(usize::MAX);
+            self.broadcast_settings();
         }
         Ok(())
     }
 
+    /// Makes a node's timer expire now. If it's an election timer that's on hold, it may fire after
+    /// a short delay instead.
     fn time_out(&mut self, node: NodeId) -> Result<(), ActionError> {
         let now = self.env.now;
-        let delay = self.held_timeout();
+        let delay = self.manual_timeout_delay();
         let server = self.server_mut(node)?;
+
         let has_timer = if server.is_timer_held() {
             server.release_timer(now, delay)
         } else {
             server.expire_timer(now)
         };
-        has_timer.then_some(()).ok_or(ActionError::NoTimer(node))
+        if has_timer { Ok(()) } else { Err(ActionError::NoTimer(node)) }
     }
 
+    /// Boots a node that's down, and reports what it recovered from its disk.
     fn restart(&mut self, node: NodeId) -> Result<(), ActionError> {
-        if self.known(node)? != Status::Down {
+        if self.require_node(node)? != Status::Down {
             return Err(ActionError::Running(node));
         }
         let recovered = self.boot(node);
+
         let server = self.server_mut(node)?;
         let DurableState { log, snapshot, .. } = server.disk.durable();
         let fault = if server.program.is_some() {
+            // A program's saved state is stored in the disk's snapshot slot.
             Fault::Relaunched { node, has_saved: snapshot.is_some() }
         } else {
-            let snapshot = count(log.base().map(|base| base.index));
-            Fault::Restarted { node, entries: count(log.last_index()), snapshot, recovered }
+            Fault::Restarted {
+                node,
+                entries: count(log.last_index()),
+                snapshot: count(log.base().map(|base| base.index)),
+                recovered,
+            }
         };
         self.env.report(FactKind::Fault(fault));
         Ok(())
     }
 
+    /// Freezes a running node's process.
     fn pause(&mut self, node: NodeId) -> Result<(), ActionError> {
-        match self.known(node)? {
+        match self.require_node(node)? {
             Status::Down => return Err(ActionError::Down(node)),
             Status::Paused => return Err(ActionError::Paused(node)),
             Status::Running => self.server_mut(node)?.paused = true,
@@ -315,151 +377,230 @@ impl Cluster {
         Ok(())
     }
 
+    /// Resumes a paused node, which then handles the inputs that queued up in the meantime.
     fn resume(&mut self, node: NodeId) -> Result<(), ActionError> {
-        match self.known(node)? {
+        match self.require_node(node)? {
             Status::Down => return Err(ActionError::Down(node)),
             Status::Running => return Err(ActionError::Running(node)),
             Status::Paused => {}
         }
-        self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))?.resume(&mut self.env);
+
+        let server = self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))?;
+        server.resume(&mut self.env);
         self.env.report(FactKind::Fault(Fault::Resumed(node)));
         Ok(())
     }
 
+    /// Splits the network into the given groups, plus one more group for any nodes that aren't
+    /// listed.
     fn partition(&mut self, groups: &[Vec<NodeId>]) -> Result<(), ActionError> {
-        let mut named = SortedSet::new();
+        let mut listed = SortedSet::new();
         for node in groups.iter().flatten() {
-            self.known(*node)?;
-            if !named.insert(*node) {
+            self.require_node(*node)?;
+            if !listed.insert(*node) {
                 return Err(ActionError::TwoGroups(*node));
             }
         }
-        let rest = self.servers.keys().copied().filter(|id| !named.contains(id)).collect();
+
+        let unlisted = self.servers.keys().copied().filter(|id| !listed.contains(id)).collect();
         let mut sides: Vec<Vec<NodeId>> = groups.to_vec();
-        sides.push(rest);
+        sides.push(unlisted);
         sides.retain(|side| !side.is_empty());
         if sides.len() < 2 {
             return Err(ActionError::OneGroup);
         }
+
         self.env.network.partition(&sides);
         self.env.report(FactKind::Fault(Fault::Partitioned(sides)));
         Ok(())
     }
 
-    #[inline(never)]
-    fn set_timing(&mut self, timing: Timing) -> Result<(), ActionError> {
-        let mut settings = self.settings;
-        if let Some((min, max)) = timing.election {
-            (settings.election_timeout_min, settings.election_timeout_max) = (min, max);
-        }
-        settings.heartbeat_interval = timing.heartbeat.unwrap_or(settings.heartbeat_interval);
-        if let Some(batch) = timing.batch {
-            settings.max_batch = usize::try_from(batch).unwrap_or(usize::MAX);
-        }
-        settings.clock_drift_percent = timing.drift.unwrap_or(settings.clock_drift_percent);
-        let session_lasts = timing.session.unwrap_or(self.session_lasts);
-        let spans = [settings.election_timeout_min, settings.heartbeat_interval, session_lasts];
-        if spans.iter().any(|span| *span < MIN_INTERVAL)
-            || settings.election_timeout_max < settings.election_timeout_min
-            || settings.max_batch == 0
-            || settings.clock_drift_percent > 99
-        {
-            return Err(ActionError::BadTiming);
-        }
-        (self.settings, self.session_lasts) = (settings, session_lasts);
-        self.distribute_settings();
+    /// Restores all cut links.
+    fn heal_network(&mut self) {
+        self.env.network.heal();
+        self.env.report(FactKind::Fault(Fault::Healed));
+
+        // Removed nodes that were cut off can now learn of their removal.
+        self.switch_off_retired();
+    }
+
+    /// Cuts a link in one direction.
+    fn cut_link(&mut self, from: NodeId, to: NodeId) -> Result<(), ActionError> {
+        self.check_link(from, to)?;
+        self.env.network.cut(from, to);
+        self.env.report(FactKind::Fault(Fault::Cut(from, to)));
         Ok(())
     }
 
+    /// Restores a link in one direction.
+    fn restore_link(&mut self, from: NodeId, to: NodeId) -> Result<(), ActionError> {
+        self.check_link(from, to)?;
+        self.env.network.restore(from, to);
+        self.env.report(FactKind::Fault(Fault::Mended(from, to)));
+
+        // A removed node that was cut off may now be able to learn of its removal.
+        self.switch_off_retired();
+        Ok(())
+    }
+
+    /// Changes the timing settings on every node, provided that the resulting settings are valid.
+    #[inline(never)]
+    fn set_timing(&mut self, timing: Timing) -> Result<(), ActionError> {
+        // Work on a copy, so that a rejected change has no effect.
+        let mut settings = self.settings;
+        if let Some((min, max)) = timing.election {
+            settings.election_timeout_min = min;
+            settings.election_timeout_max = max;
+        }
+        if let Some(heartbeat) = timing.heartbeat {
+            settings.heartbeat_interval = heartbeat;
+        }
+        if let Some(batch) = timing.batch {
+            settings.max_batch = usize::try_from(batch).unwrap_or(usize::MAX);
+        }
+        if let Some(drift) = timing.drift {
+            settings.clock_drift_percent = drift;
+        }
+        let session_timeout = timing.session.unwrap_or(self.session_lasts);
+
+        let is_valid = settings.election_timeout_min >= MIN_INTERVAL
+            && settings.election_timeout_max >= settings.election_timeout_min
+            && settings.heartbeat_interval >= MIN_INTERVAL
+            && session_timeout >= MIN_INTERVAL
+            && settings.max_batch > 0
+            && settings.clock_drift_percent < 100;
+        if !is_valid {
+            return Err(ActionError::BadTiming);
+        }
+
+        self.settings = settings;
+        self.session_lasts = session_timeout;
+        self.broadcast_settings();
+        Ok(())
+    }
+
+    /// Turns one of Raft's rules on or off on every node.
     fn switch_rule(&mut self, rule: Rule, on: bool) {
         self.settings.rules.set(rule, on);
+        // Remember that the rule was changed, because any damage remains after it's changed back.
         self.settings.lapses.add_rules(self.settings.rules);
-        self.distribute_settings();
+        self.broadcast_settings();
         self.env.report(FactKind::Switched(rule, on));
     }
 
-    /// Gives every process the cluster's settings. Call this after each change of them.
-    fn distribute_settings(&mut self) {
+    /// Copies the cluster's settings to every live Raft node. Call this whenever the settings
+    /// change.
+    fn broadcast_settings(&mut self) {
         for process in self.servers.values_mut().filter_map(|server| server.process.as_mut()) {
             process.node.set_settings(self.settings);
         }
     }
 
+    /// Drops, delays, duplicates, or delivers a message in flight.
     #[inline(never)]
     fn handle_mail(
         &mut self,
-        which: MessageRef,
-        handling: MessageAction,
+        message: MessageRef,
+        action: MessageAction,
     ) -> Result<(), ActionError> {
-        let slot = self.env.network.find(which).ok_or(ActionError::NoMessage(which))?;
-        let departure = match handling {
+        let slot = self.env.network.find(message).ok_or(ActionError::NoMessage(message))?;
+
+        let arrival = match action {
             MessageAction::Drop => {
-                let dropped = self.env.network.drop_by_hand(slot);
+                let dropped = self.env.network.drop_message(slot);
                 self.lose(dropped);
                 return Ok(());
             }
-            MessageAction::Delay(by) => self.env.network.delay(slot, by),
-            MessageAction::Duplicate => self.env.network.copy(self.env.now, slot),
-            MessageAction::Deliver => self.env.network.hurry(self.env.now, slot),
+            MessageAction::Delay(delay) => self.env.network.delay(slot, delay),
+            MessageAction::Duplicate => self.env.network.duplicate(self.env.now, slot),
+            MessageAction::Deliver => self.env.network.deliver_now(self.env.now, slot),
         };
-        if let Some(flight) = self.env.network.flight(departure.slot, departure.id) {
-            let (kind, from, to) = (flight.body.kind(), flight.from, flight.to);
-            self.env.report(FactKind::Handled { kind, from, to, handling });
+
+        if let Some(flight) = self.env.network.flight(arrival.slot, arrival.id) {
+            self.env.report(FactKind::Handled {
+                kind: flight.body.kind(),
+                from: flight.from,
+                to: flight.to,
+                handling: action,
+            });
         }
-        self.env.schedule(departure);
+        self.env.schedule(arrival);
         Ok(())
     }
 
-    /// Restarts the nodes with a program. The built-in Raft's data on disk is erased; data saved by
-    /// an earlier program is kept.
+    /// Restarts `nodes` with a program, or all nodes if the list is empty. Data that an earlier
+    /// program saved is kept, but anything that the built-in Raft wrote is erased.
     #[inline(never)]
     fn set_program(&mut self, nodes: &[NodeId], source: &Source) -> Result<(), ActionError> {
         if source.engine().is_none() {
             return Err(ActionError::NoEngine);
         }
-        let all: Vec<NodeId> = self.servers.keys().copied().collect();
-        let nodes = if nodes.is_empty() { &all } else { nodes };
-        nodes.iter().try_for_each(|node| self.known(*node).map(drop))?;
-        let built_in = || self.servers.values().filter(|server| server.program.is_none());
-        if !self.is_mixed() && built_in().any(|server| !nodes.contains(&server.id)) {
-            // Their logs could contain sessions, members and snapshots, which have no translation.
-            if built_in().any(|server| server.disk.durable().current_term.0 > 0) {
-                return Err(ActionError::MixedTooLate);
-            }
-            self.settings.lapses.add_programs();
-            self.distribute_settings();
+
+        let all_nodes: Vec<NodeId> = self.servers.keys().copied().collect();
+        let nodes = if nodes.is_empty() { &all_nodes } else { nodes };
+        for node in nodes {
+            self.require_node(*node)?;
         }
+
+        self.enter_mixed_mode_if_needed(nodes)?;
+        // Programs don't support holds.
         self.set_hold(Hold::Off);
+
         for node in nodes {
             self.end_process(*node, false);
             let Some(server) = self.servers.get_mut(node) else { continue };
-            if server.program.replace(source.clone()).is_none() {
+            let previous_program = server.program.replace(source.clone());
+            if previous_program.is_none() {
                 server.disk.wipe();
                 server.known_committed = None;
             }
         }
+
         for node in nodes {
             self.boot(*node);
         }
         Ok(())
     }
 
+    /// Prepares the built-in Raft to run alongside programs, if any node will still be using it
+    /// once `program_nodes` have switched. Fails if the first election has already started.
+    fn enter_mixed_mode_if_needed(&mut self, program_nodes: &[NodeId]) -> Result<(), ActionError> {
+        let builtin_nodes = || self.servers.values().filter(|server| server.program.is_none());
+        if self.is_mixed() || builtin_nodes().all(|server| program_nodes.contains(&server.id)) {
+            return Ok(());
+        }
+
+        // After an election, the nodes could have sessions, membership changes, or snapshots, none
+        // of which can be translated for a program.
+        if builtin_nodes().any(|server| server.disk.durable().current_term.0 > 0) {
+            return Err(ActionError::MixedTooLate);
+        }
+
+        self.settings.lapses.add_programs();
+        self.broadcast_settings();
+        Ok(())
+    }
+
+    /// Validates and starts a background workload, or stops the current one if `workload` is
+    /// `None`.
     #[inline(never)]
     fn set_workload(&mut self, workload: Option<Workload>) -> Result<(), ActionError> {
-        if let Some(Workload { clients, keys, every, .. }) = workload {
-            if clients == 0 || keys == 0 || every < MIN_INTERVAL {
+        if let Some(Workload { clients, keys, every: interval, .. }) = workload {
+            if clients == 0 || keys == 0 || interval < MIN_INTERVAL {
                 return Err(ActionError::EmptyWorkload);
             }
             if clients > Workload::MAX_CLIENTS || keys > Workload::MAX_KEYS {
                 return Err(ActionError::LargeWorkload);
             }
         }
+
         self.load.set(workload, &mut self.env);
         Ok(())
     }
 }
 
-fn check_change(change: LinkChange) -> Result<LinkChange, ActionError> {
+/// Returns the change if it's valid, or an error if its latency range ends before it starts.
+fn check_link_change(change: LinkChange) -> Result<LinkChange, ActionError> {
     match change.latency {
         Some((min, max)) if max < min => Err(ActionError::BadTiming),
         _ => Ok(change),

@@ -1,6 +1,9 @@
-//! Draws random faults, for the page's chaos dial and for the swarm.
+//! Generates random faults for the app's chaos setting and for fault-injection runs.
 //!
-//! Disks are deliberately never wiped: Raft guarantees nothing if a node loses durable state.
+//! Disks are never wiped, because Raft guarantees nothing if a node loses its durable state.
+//!
+//! Recorded runs depend on the exact sequence of random draws in this file, so adding, removing, or
+//! reordering a draw changes how they replay.
 
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
@@ -12,6 +15,15 @@ use crate::cluster::{
     Action, ClockChange, Cluster, Consistency, DiskState, Event, Operation, Rate, Server, Status,
     YOU,
 };
+
+/// Random membership changes never grow the cluster beyond this many nodes.
+const MAX_CLUSTER_SIZE: usize = 9;
+
+/// Faults that remove a single node do so only while there are more voters than this.
+const MIN_VOTERS: usize = 3;
+
+const MAX_FSYNC_MICROS: u64 = 60_000;
+const MAX_CPU_MICROS: u64 = 3_000;
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,31 +67,33 @@ impl FaultKind {
         Self::Demote,
     ];
 
-    /// Kinds added after swarm runs were first recorded. They use a separate random stream, so that
-    /// recorded runs without them stay the same.
+    /// The kinds that were added after the first fault-injection runs were recorded. They use a
+    /// separate random stream so that those runs still replay the same way.
     pub const LATER: [Self; 3] = [Self::Disk, Self::Ask, Self::Demote];
 
-    /// Whether this kind is in [`Self::LATER`].
+    /// Returns whether this is one of the newer kinds listed in [`Self::LATER`].
     pub fn is_later(self) -> bool {
         Self::LATER.contains(&self)
     }
 
-    /// The kinds that are not in [`Self::LATER`].
+    /// Returns the original kinds of faults, which are all those that aren't in [`Self::LATER`].
     pub fn first() -> Vec<Self> {
         Self::ALL.into_iter().filter(|kind| !kind.is_later()).collect()
     }
 
-    /// The name by which users select it.
+    /// Returns the name that users select this kind by.
     pub const fn name(self) -> &'static str {
-        self.texts().0
+        let (name, _) = self.name_and_description();
+        name
     }
 
-    /// A description in a few words.
+    /// Returns a short description.
     pub const fn about(self) -> &'static str {
-        self.texts().1
+        let (_, description) = self.name_and_description();
+        description
     }
 
-    const fn texts(self) -> (&'static str, &'static str) {
+    const fn name_and_description(self) -> (&'static str, &'static str) {
         match self {
             Self::Kill => ("kill", "a node is killed but keeps its disk"),
             Self::Tear => ("tear", "a node is killed, possibly in the middle of a write"),
@@ -102,7 +116,7 @@ impl FaultKind {
         }
     }
 
-    /// The kind of this name.
+    /// Looks up a kind by its name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
@@ -112,17 +126,19 @@ impl FaultKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultMix {
     pub kinds: Vec<FaultKind>,
-    /// Whether faults target the leader, in quick succession.
+    /// Whether to target the leader with faults in quick succession.
     pub hunts: bool,
 }
 
 impl FaultMix {
     /// Draws a random fault or repair. Some faults consist of several actions.
     pub fn draw(&self, cluster: &Cluster, rng: &mut Rng) -> Option<Vec<Action>> {
-        self.draw_against(cluster.leader(), cluster, rng)
+        self.draw_with_leader(cluster.leader(), cluster, rng)
     }
 
-    pub(super) fn draw_against(
+    /// Draws a random fault or repair, treating `leader` as the target for any leader faults.
+    /// Returns `None` if the chosen fault isn't possible right now.
+    pub(super) fn draw_with_leader(
         &self,
         leader: Option<NodeId>,
         cluster: &Cluster,
@@ -131,197 +147,273 @@ impl FaultMix {
         let servers: Vec<&Server> = cluster.servers().collect();
         let server = *rng.pick(&servers)?;
         let node = server.id();
-        match server.status() {
-            Status::Down if rng.range(0..=2) > 0 => return Some(vec![Action::Restart(node)]),
-            Status::Paused if rng.range(0..=1) > 0 => return Some(vec![Action::Resume(node)]),
-            _ => {}
+
+        // Consider repairs first, so that the cluster gets a chance to make progress.
+        if let Some(repair) = random_repair(server, &servers, rng) {
+            return Some(vec![repair]);
         }
-        if rng.range(0..=4) == 0 {
-            let other = rng.pick(&servers)?.id();
-            let mend = Action::Mend { from: node, to: other };
-            return Some(vec![if rng.range(0..=2) == 0 { mend } else { Action::Heal }]);
+
+        let targets_leader = self.hunts;
+        if targets_leader && one_in(2, rng) {
+            return self.random_leader_fault(leader?, cluster, &servers, rng);
         }
-        if self.hunts && rng.range(0..=1) == 0 {
-            return self.hunt(leader?, cluster, &servers, rng);
-        }
-        Some(vec![match rng.pick(&self.kinds)? {
+
+        let action = match rng.pick(&self.kinds)? {
             FaultKind::Kill => Action::Kill(node),
             FaultKind::Tear => Action::KillTorn(node),
             FaultKind::Pause => Action::Pause(node),
             FaultKind::Timeout => Action::Timeout(node),
-            FaultKind::Partition => Action::Partition(vec![some_of(&servers, rng)]),
+            FaultKind::Partition => Action::Partition(vec![random_subset(&servers, rng)]),
             FaultKind::Cut => Action::Cut { from: node, to: rng.pick(&servers)?.id() },
             FaultKind::Fsync => {
-                Action::Disk { node, fsync: Duration::from_micros(rng.range(0..=60_000)) }
+                Action::Disk { node, fsync: Duration::from_micros(rng.range(0..=MAX_FSYNC_MICROS)) }
             }
             FaultKind::Cpu => {
-                Action::Cpu { node, takes: Duration::from_micros(rng.range(0..=3_000)) }
+                Action::Cpu { node, takes: Duration::from_micros(rng.range(0..=MAX_CPU_MICROS)) }
             }
             FaultKind::Clock => Action::Clock { node, change: drift(rng) },
-            FaultKind::Membership => membership(cluster, &servers, rng)?,
+            FaultKind::Membership => random_membership_change(cluster, &servers, rng)?,
             FaultKind::Transfer => Action::Transfer(node),
             FaultKind::Snapshot => Action::Snapshot(node),
-            FaultKind::Leader => return self.hunt(leader?, cluster, &servers, rng),
-            FaultKind::Disk => disk(server, rng),
-            FaultKind::Ask => ask(node, cluster, rng)?,
-            FaultKind::Demote => demote(cluster, rng)?,
-        }])
+            FaultKind::Leader => return self.random_leader_fault(leader?, cluster, &servers, rng),
+            FaultKind::Disk => break_or_repair_disk(server, rng),
+            FaultKind::Ask => random_request(node, cluster, rng)?,
+            FaultKind::Demote => demote_or_promote(cluster, rng)?,
+        };
+        Some(vec![action])
     }
 
-    /// Draws a fault for the leader: kills it, pauses it, or isolates it with at most one other
-    /// node. If membership faults are on, an isolated leader is also asked for a change that it
-    /// can't replicate to the rest.
-    fn hunt(
+    /// Draws a fault that kills the leader, pauses it, or cuts it off with at most one other node.
+    fn random_leader_fault(
         &self,
         leader: NodeId,
         cluster: &Cluster,
         servers: &[&Server],
         rng: &mut Rng,
     ) -> Option<Vec<Action>> {
-        let other = rng.pick(servers)?.id();
-        let side = match rng.range(0..=3) {
+        let companion = rng.pick(servers)?.id();
+        let isolated = match rng.range(0..=3) {
             0 => return Some(vec![Action::Kill(leader)]),
             1 => return Some(vec![Action::Pause(leader)]),
-            3 if other != leader => vec![leader, other],
+            3 if companion != leader => vec![leader, companion],
             _ => vec![leader],
         };
-        let mut actions = vec![Action::Partition(vec![side])];
-        if self.kinds.contains(&FaultKind::Membership) && cluster.members().voters().len() > 3 {
-            let leaves = rng.pick(servers)?.id();
-            let operation = Operation::Change(Change::Remove(leaves));
+        let mut actions = vec![Action::Partition(vec![isolated])];
+
+        // Also give the isolated leader a membership change that it can't replicate to the others.
+        let has_spare_voter = cluster.members().voters().len() > MIN_VOTERS;
+        if self.kinds.contains(&FaultKind::Membership) && has_spare_voter {
+            let node_to_remove = rng.pick(servers)?.id();
+            let operation = Operation::Change(Change::Remove(node_to_remove));
             actions.push(Action::Request { client: YOU, operation, via: Some(leader) });
         }
         Some(actions)
     }
 }
 
-/// A server is added or removed, or several at once.
-fn membership(cluster: &Cluster, servers: &[&Server], rng: &mut Rng) -> Option<Action> {
+/// Returns `true` with a probability of 1 in `n`.
+fn one_in(n: u64, rng: &mut Rng) -> bool {
+    rng.range(0..=n - 1) == 0
+}
+
+/// Randomly decides whether to repair something, and if so, returns the action. It may restart or
+/// resume `server`, restore one of its links, or heal the whole network.
+fn random_repair(server: &Server, servers: &[&Server], rng: &mut Rng) -> Option<Action> {
+    let node = server.id();
+    // Restart a dead node two times out of three, and resume a paused one half the time.
+    match server.status() {
+        Status::Down if !one_in(3, rng) => return Some(Action::Restart(node)),
+        Status::Paused if !one_in(2, rng) => return Some(Action::Resume(node)),
+        _ => {}
+    }
+
+    let repairs_network = one_in(5, rng);
+    if !repairs_network {
+        return None;
+    }
+    let peer = rng.pick(servers)?.id();
+    Some(if one_in(3, rng) { Action::Mend { from: node, to: peer } } else { Action::Heal })
+}
+
+/// Draws a membership change that adds a node, promotes a learner, removes a node, or replaces
+/// several voters at once. Returns `None` if it chooses a promotion and there are no learners.
+fn random_membership_change(
+    cluster: &Cluster,
+    servers: &[&Server],
+    rng: &mut Rng,
+) -> Option<Action> {
     let node = rng.pick(servers)?.id();
-    let voters = cluster.members().voters();
+    let can_grow = servers.len() < MAX_CLUSTER_SIZE;
+    let can_shrink = cluster.members().voters().len() > MIN_VOTERS;
+
     Some(match rng.range(0..=5) {
-        0..=1 if servers.len() < 9 => Action::Add(cluster.next_node_id()),
-        2 if servers.len() < 9 => Action::Learn(cluster.next_node_id()),
+        0..=1 if can_grow => Action::Add(cluster.next_node_id()),
+        2 if can_grow => Action::Learn(cluster.next_node_id()),
         3 => Action::Add(*rng.pick(cluster.members().learners())?),
-        4 if voters.len() > 3 => Action::Remove(node),
-        _ => {
-            let mut next: Vec<NodeId> =
-                voters.iter().copied().filter(|_| rng.range(0..=2) > 0).collect();
-            let fresh = cluster.next_node_id();
-            let more = rng.range(0..=2).min(8_u64.saturating_sub(servers.len() as u64));
-            next.extend((0..more).filter_map(|at| Some(NodeId(fresh.0 + u32::try_from(at).ok()?))));
-            Action::Members(if next.len() < 2 { voters.to_vec() } else { next })
-        }
+        4 if can_shrink => Action::Remove(node),
+        _ => Action::Members(random_voters(cluster, servers.len(), rng)),
     })
 }
 
-/// Draws a fault of a kind in [`FaultKind::LATER`]. `None` for other kinds, or if no such fault is
-/// possible.
+/// Draws a new set of voters by dropping about a third of the current ones and adding up to two
+/// new nodes. Returns the current voters instead if that would leave fewer than two.
+fn random_voters(cluster: &Cluster, node_count: usize, rng: &mut Rng) -> Vec<NodeId> {
+    let current_voters = cluster.members().voters();
+    let mut voters = Vec::new();
+    for voter in current_voters {
+        let is_dropped = one_in(3, rng);
+        if !is_dropped {
+            voters.push(*voter);
+        }
+    }
+
+    // Add only as many nodes as will keep the cluster below its size limit.
+    let room = (MAX_CLUSTER_SIZE - 1).saturating_sub(node_count);
+    let new_node_count = rng.range(0..=2).min(room as u64);
+    let mut new_node = cluster.next_node_id();
+    for _ in 0..new_node_count {
+        voters.push(new_node);
+        new_node.0 += 1;
+    }
+
+    if voters.len() < 2 { current_voters.to_vec() } else { voters }
+}
+
+/// Draws a fault of one of the newer kinds listed in [`FaultKind::LATER`]. Returns `None` for any
+/// other kind, or if the fault isn't possible right now.
 pub fn later_fault(kind: FaultKind, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     let servers: Vec<&Server> = cluster.servers().collect();
     let server = *rng.pick(&servers)?;
     match kind {
-        FaultKind::Disk => Some(disk(server, rng)),
-        FaultKind::Ask => ask(server.id(), cluster, rng),
-        FaultKind::Demote => demote(cluster, rng),
+        FaultKind::Disk => Some(break_or_repair_disk(server, rng)),
+        FaultKind::Ask => random_request(server.id(), cluster, rng),
+        FaultKind::Demote => demote_or_promote(cluster, rng),
         _ => None,
     }
 }
 
-/// A voter loses its vote, or a learner gets one.
-fn demote(cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
-    let (voters, learners) = (cluster.members().voters(), cluster.members().learners());
-    if voters.len() > 2 && rng.range(0..=1) == 0 {
-        return rng.pick(voters).map(|node| Action::Demote(*node));
+/// Draws an action that demotes a voter or promotes a learner, always leaving at least two voters.
+/// Returns `None` if it chooses a promotion and there are no learners.
+fn demote_or_promote(cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
+    let members = cluster.members();
+    if members.voters().len() > 2 && one_in(2, rng) {
+        let voter = rng.pick(members.voters())?;
+        return Some(Action::Demote(*voter));
     }
-    rng.pick(learners).map(|node| Action::Add(*node))
+
+    let learner = rng.pick(members.learners())?;
+    Some(Action::Add(*learner))
 }
 
-/// Makes a disk full or failing, or repairs it. Never makes it lie: Raft guarantees nothing on such
-/// a disk.
-fn disk(server: &Server, rng: &mut Rng) -> Action {
-    let state = match (server.disk().state().takes_writes(), rng.range(0..=1)) {
-        (false, _) => DiskState::Good,
-        (true, 0) => DiskState::Full,
-        (true, _) => DiskState::Failing,
-    };
+/// Draws an action that makes a working disk fill up or fail, or that repairs a broken one. It
+/// never makes a disk lie about fsync, because Raft guarantees nothing in that case.
+fn break_or_repair_disk(server: &Server, rng: &mut Rng) -> Action {
+    // Draw even for a repair, because recorded runs depend on the sequence of random draws.
+    let broken_state = if one_in(2, rng) { DiskState::Full } else { DiskState::Failing };
+
+    let is_working = server.disk().state().takes_writes();
+    let state = if is_working { broken_state } else { DiskState::Good };
     Action::SetDisk { node: server.id(), state }
 }
 
-/// A named client writes, reads or deletes one of the keys that a workload has, through a given
-/// server or not.
-fn ask(node: NodeId, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
-    let name = u32::try_from(rng.range(1..=3)).ok()?;
-    let key = Key::new(format!("k{}", rng.range(1..=4))).ok()?;
-    // Written values are unique, like a workload's.
-    let value = Value::new(format!("{name}.{}", cluster.events())).ok()?;
+/// Draws a read or write from a named client, which sometimes sends it to `node` instead of the
+/// leader. Returns `None` for a compare-and-set if the leader has no value to compare with.
+fn random_request(node: NodeId, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
+    const CLIENT_COUNT: u64 = 3;
+    const KEY_COUNT: u64 = 4;
+
+    let client_number = u32::try_from(rng.range(1..=CLIENT_COUNT)).ok()?;
+    // Use the same key names as the background workload, so that the requests interact.
+    let key = Key::new(format!("k{}", rng.range(1..=KEY_COUNT))).ok()?;
+    // Make the value unique, so that the checkers can tell which write a read saw.
+    let value = Value::new(format!("{client_number}.{}", cluster.events())).ok()?;
+
     let operation = match rng.range(0..=5) {
         0 => Operation::Read { key, consistency: Consistency::Linearizable },
         1 => Operation::Read { key, consistency: Consistency::Stale },
         2 => Operation::Write(Command::Delete { key }),
         3 => {
-            let leader = cluster.leader().and_then(|id| cluster.server(id)?.store());
-            let old = leader.and_then(|store| store.get(&key)).cloned()?;
+            let leader = cluster.server(cluster.leader()?)?;
+            let old = leader.store()?.get(&key)?.clone();
             Operation::Write(Command::Cas { key, old, new: value })
         }
         _ => Operation::Write(Command::Set { key, value }),
     };
-    let via = (rng.range(0..=2) == 0).then_some(node);
-    Some(Action::Request { client: ClientId::named(name)?, operation, via })
+
+    let via = if one_in(3, rng) { Some(node) } else { None };
+    Some(Action::Request { client: ClientId::named(client_number)?, operation, via })
 }
 
-/// Draws a clock rate within the drift that leases tolerate.
+/// Draws a clock rate within the drift that leases tolerate, favoring the extremes.
 pub fn drift(rng: &mut Rng) -> ClockChange {
-    let rates = [900_000, 900_000, 1_000_000, 1_100_000, 1_100_000];
-    ClockChange { rate: rng.pick(&rates).copied().and_then(Rate::from_millionths), offset: None }
+    // Rates are in millionths of the true rate.
+    const SLOW: u32 = 900_000;
+    const EXACT: u32 = 1_000_000;
+    const FAST: u32 = 1_100_000;
+
+    let millionths = rng.pick(&[SLOW, SLOW, EXACT, FAST, FAST]).copied();
+    ClockChange { rate: millionths.and_then(Rate::from_millionths), offset: None }
 }
 
-fn some_of(servers: &[&Server], rng: &mut Rng) -> Vec<NodeId> {
-    let ids = servers.iter().map(|server| server.id());
-    ids.filter(|_| rng.range(0..=1) == 0).collect()
+/// Draws a subset of the nodes, including each one with a probability of one half.
+fn random_subset(servers: &[&Server], rng: &mut Rng) -> Vec<NodeId> {
+    let mut subset = Vec::new();
+    for server in servers {
+        if one_in(2, rng) {
+            subset.push(server.id());
+        }
+    }
+    subset
 }
 
-/// The stream of the run's randomness that the dial draws from.
-const STREAM: u64 = 5;
+/// The random stream that [`Chaos`] draws from.
+const CHAOS_STREAM: u64 = 5;
 
-/// Roughly the mean pause between two faults at the dial's lowest setting.
-const MAX_MEAN_PAUSE: Duration = Duration::from_secs(4);
+/// The approximate mean time between faults at the lowest chaos level.
+const MAX_MEAN_INTERVAL: Duration = Duration::from_secs(4);
 
-/// The mean pause at the dial's highest setting.
-const MIN_MEAN_PAUSE: Duration = Duration::from_millis(100);
+/// The mean time between faults at the highest chaos level.
+const MIN_MEAN_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The state of the chaos dial, which injects random faults during play.
+/// Schedules random faults while a cluster runs.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct Chaos {
-    /// The dial's setting; `None` is off.
+    /// How often faults occur, or `None` if they're turned off.
     pub(in crate::cluster) level: Option<Chance>,
-    /// Incremented whenever the dial is set, which invalidates faults scheduled earlier.
-    pub(in crate::cluster) setting: u64,
+    /// Incremented whenever the level is set, which invalidates any fault that's already scheduled.
+    pub(in crate::cluster) generation: u64,
     pub(super) mix: FaultMix,
     pub(super) rng: Rng,
 }
 
 impl Chaos {
+    /// Creates a fault injector that's initially turned off.
     pub(in crate::cluster) fn new(seed: u64) -> Self {
         use FaultKind::{Clock, Cpu, Cut, Fsync, Kill, Leader, Partition, Pause, Tear, Timeout};
         let kinds = vec![Kill, Tear, Pause, Timeout, Partition, Cut, Fsync, Cpu, Clock, Leader];
         let mix = FaultMix { kinds, hunts: false };
-        Self { level: None, setting: 0, mix, rng: Rng::new(seed, STREAM) }
+        Self { level: None, generation: 0, mix, rng: Rng::new(seed, CHAOS_STREAM) }
     }
 
-    /// Sets the dial.
+    /// Sets the chaos level and reschedules the next fault. A level of zero turns faults off.
     pub(in crate::cluster) fn set(&mut self, level: Option<Chance>, env: &mut Environment) {
         self.level = level.filter(|level| *level != Chance::NEVER);
-        self.setting += 1;
+        self.generation += 1;
         self.schedule(env);
     }
 
-    /// Schedules the next fault or repair, unless the dial is off.
+    /// Schedules the next fault or repair, unless random faults are turned off.
     pub(in crate::cluster) fn schedule(&mut self, env: &mut Environment) {
+        const MAX_LEVEL_PPM: u64 = 1_000_000;
         let Some(level) = self.level else { return };
-        let calm = u64::from(1_000_000 - level.as_ppm());
-        let mean = MIN_MEAN_PAUSE.as_micros() + MAX_MEAN_PAUSE.as_micros() / 1_000_000 * calm;
-        let pause = Duration::from_micros(self.rng.range(mean / 2..=mean * 3 / 2));
-        env.queue.push(env.now + pause, Event::Chaos(self.setting));
+
+        // The mean interval shrinks linearly as the level rises.
+        let ppm_below_max = MAX_LEVEL_PPM - u64::from(level.as_ppm());
+        let micros_per_ppm = MAX_MEAN_INTERVAL.as_micros() / MAX_LEVEL_PPM;
+        let mean_micros = MIN_MEAN_INTERVAL.as_micros() + micros_per_ppm * ppm_below_max;
+
+        // Vary the actual interval by up to 50% in either direction.
+        let interval = Duration::from_micros(self.rng.range(mean_micros / 2..=mean_micros * 3 / 2));
+        env.queue.push(env.now + interval, Event::Chaos(self.generation));
     }
 }

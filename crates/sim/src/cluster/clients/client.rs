@@ -1,4 +1,4 @@
-//! The requests of clients, their answers, and the hops in between.
+//! Client requests, their responses, and the traces that record each step in between.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub enum Consistency {
     Stale,
 }
 
-/// An operation that a client asks for.
+/// An operation that a client can request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
     Write(Command),
@@ -34,14 +34,15 @@ pub enum Operation {
 }
 
 impl Operation {
-    /// The result of this operation if it times out.
-    pub(in crate::cluster) const fn without_answer(&self) -> Answer {
+    /// Returns the result to report if this operation times out.
+    pub(in crate::cluster) const fn timeout_answer(&self) -> Answer {
         match self {
             Self::Write(_) | Self::Change(_) => Answer::Unknown,
             Self::Read { .. } => Answer::Unread,
         }
     }
 
+    /// Returns the key that this operation reads or writes, or `None` for a membership change.
     pub fn key(&self) -> Option<&Key> {
         match self {
             Self::Write(command) => Some(command.key()),
@@ -50,29 +51,32 @@ impl Operation {
         }
     }
 
-    /// The key whose history must linearize this operation; `None` for weak reads and membership
-    /// changes.
+    /// Returns the key whose history must be linearizable with this operation in it. Returns `None`
+    /// for weak reads and membership changes, which aren't checked for linearizability.
     pub fn ordered_key(&self) -> Option<&Key> {
-        let is_weak = matches!(self, Self::Read { consistency, .. } if !consistency.is_strong());
-        self.key().filter(|_| !is_weak)
+        match self {
+            Self::Read { consistency, .. } if !consistency.is_strong() => None,
+            _ => self.key(),
+        }
     }
 }
 
-/// Identifies a request among all clients of a run.
+/// Uniquely identifies a request across all clients in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);
 
-/// A request on its way to a server.
+/// One attempt at a request, as sent from a client to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientRequest {
     pub id: RequestId,
     pub client: ClientId,
-    /// 1 for the first attempt.
+    /// The attempt number, starting at 1.
     pub attempt: u32,
     pub call: Call,
 }
 
-/// A request to a server.
+/// An operation in the form that's sent to a node. Writes include their session and sequence
+/// number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Call {
     Write(Request),
@@ -80,7 +84,7 @@ pub enum Call {
     Change(Change),
 }
 
-/// An answer on its way to a client.
+/// A node's response to one attempt, as sent back to the client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientAnswer {
     pub id: RequestId,
@@ -89,7 +93,7 @@ pub struct ClientAnswer {
 }
 
 impl ClientAnswer {
-    /// Whether the client must retry, at another node or later.
+    /// Returns whether the client has to retry, either on another node or later.
     pub fn is_redirect(&self) -> bool {
         !matches!(self.reply, Reply::Done(_))
     }
@@ -98,11 +102,11 @@ impl ClientAnswer {
 /// A node's reply to one attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// The end of the request.
+    /// The request is complete.
     Done(Answer),
-    /// Ask the leader, if the server knows it.
+    /// The client should ask the leader instead. Includes the leader's ID if the node knows it.
     Redirect(Option<NodeId>),
-    /// Ask again later.
+    /// The client should try again later.
     Busy,
 }
 
@@ -111,26 +115,26 @@ pub enum Reply {
 pub enum Answer {
     /// The write was executed.
     Outcome(Outcome),
-    /// The value that was read; `None` if there is no such key.
+    /// The value that was read, or `None` if the key doesn't exist.
     Value(Option<Value>),
     /// The membership change is complete.
     Changed,
-    /// The membership change was accepted, then ended by a later one that contradicts it.
+    /// The membership change was accepted but then superseded by a later, conflicting one.
     Ended { by: Change },
-    /// The request was refused, and retrying would not help.
+    /// The request was rejected, and retrying wouldn't help.
     Refused(Refusal),
-    /// No answer to a write or a change came in time: it may have been executed, or not.
+    /// A write or membership change timed out, so it may or may not have taken effect.
     Unknown,
-    /// No answer to a read came in time.
+    /// A read timed out.
     Unread,
-    /// Compare and set found another value, and the node did not say which.
+    /// A compare-and-set found a different value, but the node didn't say what it was.
     Differed,
-    /// The node answered with this error, which promises that nothing has happened.
+    /// The node returned this error, which guarantees that the operation had no effect.
     Failed(std::sync::Arc<str>),
 }
 
 impl Answer {
-    /// Whether a node answered, that is, the request did not time out.
+    /// Returns whether a node responded before the request timed out.
     pub const fn has_come(&self) -> bool {
         !matches!(self, Self::Unknown | Self::Unread)
     }
@@ -152,7 +156,7 @@ pub enum CallEvent {
     },
 }
 
-/// A hop on the way of a request.
+/// One step in the life of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hop {
     Sent {
@@ -170,7 +174,7 @@ pub enum Hop {
         by: NodeId,
         position: Position,
     },
-    /// The leader asks a majority whether it still leads.
+    /// The leader is checking with a majority that it's still the leader.
     Confirming {
         by: NodeId,
     },
@@ -178,7 +182,7 @@ pub enum Hop {
         by: NodeId,
         position: Position,
     },
-    /// The entry is committed, and repeats a request that was applied before.
+    /// The entry was committed, but it duplicates a request that had already been applied.
     Repeated {
         by: NodeId,
         position: Position,
@@ -191,7 +195,7 @@ pub enum Hop {
         by: NodeId,
         why: Postponement,
     },
-    /// The leader continues the change once this learner has caught up.
+    /// The leader will continue the membership change once this learner has caught up.
     AwaitsLearner {
         by: NodeId,
         learner: NodeId,
@@ -205,31 +209,32 @@ pub enum Hop {
 /// Why a leader can't accept a request yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Postponement {
-    /// It is transferring the leadership to this node (thesis, section 3.10).
+    /// It's transferring leadership to this node (thesis, section 3.10).
     HandsOver(NodeId),
-    /// The earlier membership change at this index is not committed (thesis, section 4.1).
+    /// The previous membership change, at this index, isn't committed yet (thesis, section 4.1).
     ChangePending(Index),
-    /// It has committed no entry of its own term (the correction of 2015 to thesis, section 4.1).
+    /// It hasn't committed an entry in its own term yet (the 2015 correction to section 4.1 of the
+    /// thesis).
     NewTerm,
-    /// The same change is under way, and waits for this learner to catch up (thesis, section
-    /// 4.2.1).
+    /// The same change is already in progress and is waiting for this learner to catch up (thesis,
+    /// section 4.2.1).
     CatchesUp(NodeId),
-    /// The same change is under way.
+    /// The same change is already in progress.
     UnderWay,
 }
 
-/// A request from its beginning to its end, or as far as it has come.
+/// A record of everything that has happened to a request so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestTrace {
     pub id: RequestId,
     pub client: ClientId,
     pub operation: Operation,
     pub hops: Vec<(Time, Hop)>,
-    /// How it ended, and when.
+    /// When the request ended and with what result, or `None` if it's still pending.
     pub answer: Option<(Time, Answer)>,
 }
 
-/// As the script language writes it, without `via` and `from`.
+/// Formats the operation in script syntax, without any `via` or `from` clause.
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -241,10 +246,10 @@ impl fmt::Display for Operation {
 }
 
 impl Consistency {
-    /// All of them, the strongest first.
+    /// All consistency levels, from strongest to weakest.
     pub const ALL: [Self; 4] = [Self::Linearizable, Self::Lease, Self::Leader, Self::Stale];
 
-    /// The name in the script language.
+    /// Returns the keyword for this level in the script language.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Linearizable => "linearizable",
@@ -254,13 +259,13 @@ impl Consistency {
         }
     }
 
-    /// Whether it promises that no answered write is missed.
+    /// Returns whether a read at this level is guaranteed to see every acknowledged write.
     pub const fn is_strong(self) -> bool {
         matches!(self, Self::Linearizable | Self::Lease)
     }
 }
 
-/// In one short sentence without a full stop.
+/// Formats the result as a short phrase with no final period.
 impl fmt::Display for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -294,5 +299,5 @@ impl fmt::Display for Answer {
     }
 }
 
-/// How long a client waits for the answer to a request, over all its attempts.
+/// How long a client keeps trying a request, across all attempts, before it gives up.
 pub const CLIENT_TIMEOUT: Duration = Duration::from_secs(3);

@@ -15,10 +15,12 @@
 pub(super) mod client;
 pub(super) mod workload;
 
+use std::ops::Bound;
+
 use kvorum_determinism::digest::Digester;
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::store::{ClientId, Outcome, Request, Seq, SessionId, Stamp};
+use kvorum_raft::store::{ClientId, Command, Outcome, Request, Seq, SessionId, Stamp};
 use kvorum_raft::{ByNode, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -31,31 +33,44 @@ use super::event::Event;
 use super::machine::server::{Requester, Server};
 use super::{Body, Endpoint, FactKind};
 
-/// How long a client waits for the answer to one attempt.
+/// How long a client waits for the reply to one attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
-/// The first pause before a retry. It doubles with each attempt, up to eight times this value.
-const BACKOFF: Duration = Duration::from_millis(50);
 
-/// A request that has no answer yet.
+/// The delay before the first retry. It doubles with each attempt, up to a limit.
+const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
+const MAX_BACKOFF_DOUBLINGS: u32 = 3;
+
+/// A request that's still waiting for its final response.
 #[derive(Clone, Debug)]
 pub(super) struct PendingRequest {
     pub(super) request_trace: RequestTrace,
     call: Call,
-    /// Whether the request was sent through a given node, so that the client tries no other unless
-    /// redirected.
+    /// Whether the request was addressed to a specific node. If so, the client doesn't try other
+    /// nodes unless it's redirected.
     pub(super) pinned: bool,
+    /// The node that gets the current or next attempt.
     target: NodeId,
     attempt: u32,
-    /// The number of the latest timer (an attempt's timeout or a backoff). Earlier timers are
-    /// ignored.
-    pub(super) timer: u32,
-    /// Between two attempts; otherwise an attempt is under way.
-    pausing: bool,
+    /// Incremented whenever a timeout or backoff timer is set, which cancels the previous timer.
+    pub(super) timer_generation: u32,
+    /// Whether the client is waiting between attempts, rather than waiting for a reply.
+    is_backing_off: bool,
     pub(super) give_up_at: Time,
-    /// Whether a program that can't recognize a retry has the request, and has not refused it.
+    /// Whether a program that can't detect duplicates has received the request and hasn't
+    /// redirected it.
     is_delivered: bool,
-    /// Whether a leader has put it into its log.
+    /// Whether a leader has appended the request to its log.
     is_appended: bool,
+}
+
+impl PendingRequest {
+    /// Replaces this request's timer with one that fires after `delay`, or when it's time to give
+    /// up if that's sooner.
+    fn set_timer(&mut self, delay: Duration, env: &mut Environment) {
+        self.timer_generation += 1;
+        let deadline = (env.now + delay).min(self.give_up_at);
+        env.queue.push(deadline, Event::ClientTimer(self.request_trace.id, self.timer_generation));
+    }
 }
 
 /// All clients and their requests.
@@ -65,28 +80,32 @@ pub(super) struct Clients {
     pub(super) named: SortedSet<ClientId>,
     pub(super) pending: SortedMap<RequestId, PendingRequest>,
     sessions: SortedMap<ClientId, Session>,
+    /// The number of requests so far, which is also the latest request's ID.
     pub(super) next_request: u64,
-    /// The server that each client believes to be the leader.
+    /// The node that each client believes is the leader.
     believed_leader: SortedMap<ClientId, NodeId>,
-    /// The cluster time of all earlier runs. Sessions outlive a run, so their times include it.
+    /// The total duration of all earlier runs. Sessions can outlive a run, so their timestamps
+    /// include this offset.
     pub(super) epoch: Duration,
 }
 
-/// The state that clients take into the next run. They give their open requests up.
+/// The client state that's saved in a checkpoint. Pending requests aren't saved, so clients abandon
+/// them.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ClientsRecord {
     pub(super) epoch: Duration,
-    /// For each client, when its session was opened and last used, and its last request.
+    /// Each client's ID, the times that its session was opened and last used, and its last sequence
+    /// number.
     sessions: Vec<(ClientId, Time, Time, Seq)>,
     believed_leader: SortedMap<ClientId, NodeId>,
 }
 
 impl ClientsRecord {
+    /// Captures the clients' state for a checkpoint taken at `now`.
     pub(super) fn of(clients: &Clients, now: Time) -> Self {
-        let sessions = clients
-            .sessions
-            .iter()
-            .map(|(client, session)| (*client, session.opened, session.last_used, session.last));
+        let sessions = clients.sessions.iter().map(|(client, session)| {
+            (*client, session.opened, session.last_used, session.last_seq)
+        });
         Self {
             epoch: clients.epoch + now.since(Time::ZERO),
             sessions: sessions.collect(),
@@ -94,9 +113,10 @@ impl ClientsRecord {
         }
     }
 
+    /// Restores the clients from a checkpoint, with their sessions intact but no pending requests.
     pub(super) fn to_clients(&self) -> Clients {
-        let sessions = self.sessions.iter().map(|&(client, opened, last_used, last)| {
-            (client, Session { opened, last_used, last, unanswered: SortedSet::new() })
+        let sessions = self.sessions.iter().map(|&(client, opened, last_used, last_seq)| {
+            (client, Session { opened, last_used, last_seq, unanswered: SortedSet::new() })
         });
         Clients {
             epoch: self.epoch,
@@ -107,52 +127,52 @@ impl ClientsRecord {
     }
 }
 
-/// A client's own side of its session.
+/// The client's side of a session, which lets the store detect duplicate writes (thesis, section
+/// 6.3).
 #[derive(Clone, Debug, Default)]
 struct Session {
+    /// When the session was opened. Together with the client's ID, this identifies the session.
     opened: Time,
     last_used: Time,
-    last: Seq,
+    last_seq: Seq,
+    /// The sequence numbers of the writes that are still waiting for a response.
     unanswered: SortedSet<Seq>,
 }
 
 impl Session {
-    /// The earliest opening time of the client's next session, which keeps session ids unique.
-    fn next_opening(&self) -> Time {
-        self.opened + Duration::from_micros(1)
+    /// Creates a session that's identified by the time `opened` and hasn't sent any writes.
+    fn new(opened: Time) -> Self {
+        Self { opened, ..Self::default() }
+    }
+
+    /// Creates the session that replaces this one. It opens at `now`, or slightly later if that's
+    /// needed to give it a different ID.
+    fn successor(&self, now: Time) -> Self {
+        Self::new(now.max(self.opened + Duration::from_micros(1)))
+    }
+
+    /// Returns whether to replace this session because the store may be about to expire it. A
+    /// session with writes in progress is always kept, because their retries depend on it.
+    fn should_renew(&self, now: Time, session_timeout: Duration) -> bool {
+        let has_been_used = self.last_seq > Seq(0);
+        let is_half_expired = now.since(self.last_used) * 2 > session_timeout;
+        has_been_used && is_half_expired && self.unanswered.is_empty()
     }
 }
 
 impl Clients {
-    /// Makes the call for a new request: a write gets the next number of its session.
+    /// Assigns an ID to a new request and builds the call to send to the nodes.
     pub(super) fn new_call(
         &mut self,
         client: ClientId,
         operation: &Operation,
         now: Time,
-        session_lasts: Duration,
+        session_timeout: Duration,
     ) -> (RequestId, Call) {
         self.next_request += 1;
-        let now = now + self.epoch;
         let call = match operation {
             Operation::Write(command) => {
-                let fresh = Session { opened: now, ..Session::default() };
-                let session = self.sessions.or_insert_with(client, || fresh.clone());
-                let idle = now.since(session.last_used) * 2 > session_lasts;
-                if idle && session.unanswered.is_empty() && session.last > Seq(0) {
-                    // A new session is safer than one that may have expired.
-                    *session = Session { opened: now.max(session.next_opening()), ..fresh };
-                }
-                session.last_used = now;
-                session.last = Seq(session.last.0 + 1);
-                session.unanswered.insert(session.last);
-                Call::Write(Request {
-                    session: SessionId { client, opened: session.opened.as_micros() },
-                    seq: session.last,
-                    known_below: session.unanswered.first().copied().unwrap_or(session.last),
-                    stamp: Stamp::default(),
-                    command: command.clone(),
-                })
+                Call::Write(self.new_write(client, command, now, session_timeout))
             }
             Operation::Read { key, consistency } => {
                 Call::Read { key: key.clone(), consistency: *consistency }
@@ -162,7 +182,39 @@ impl Clients {
         (RequestId(self.next_request), call)
     }
 
-    /// Ends a request.
+    /// Builds a write request with the next sequence number in the client's session, opening a new
+    /// session if necessary.
+    fn new_write(
+        &mut self,
+        client: ClientId,
+        command: &Command,
+        now: Time,
+        session_timeout: Duration,
+    ) -> Request {
+        // Sessions can outlive a run, so their timestamps count from the start of the first run.
+        let now = now + self.epoch;
+        let session = self.sessions.or_insert_with(client, || Session::new(now));
+        if session.should_renew(now, session_timeout) {
+            *session = session.successor(now);
+        }
+
+        let seq = Seq(session.last_seq.0 + 1);
+        session.last_used = now;
+        session.last_seq = seq;
+        session.unanswered.insert(seq);
+
+        let oldest_unanswered = session.unanswered.first().copied().unwrap_or(seq);
+        Request {
+            session: SessionId { client, opened: session.opened.as_micros() },
+            seq,
+            known_below: oldest_unanswered,
+            stamp: Stamp::default(),
+            command: command.clone(),
+        }
+    }
+
+    /// Removes a pending request and records its result. Returns its trace and, if it was a write,
+    /// its session and sequence number. Returns `None` if the request has already finished.
     pub(super) fn finish(
         &mut self,
         now: Time,
@@ -170,33 +222,46 @@ impl Clients {
         answer: Answer,
     ) -> Option<(RequestTrace, Option<(SessionId, Seq)>)> {
         let PendingRequest { mut request_trace, call, .. } = self.pending.remove(&id)?;
-        let wrote = match call {
-            Call::Write(request) => Some((request.session, request.seq)),
+
+        let write_id = match call {
+            Call::Write(write) => {
+                self.update_session(now, &write, &answer);
+                Some((write.session, write.seq))
+            }
             Call::Read { .. } | Call::Change(_) => None,
         };
-        if let Some((SessionId { client, opened }, seq)) = wrote
-            && let Some(session) = self.sessions.get_mut(&client)
-            && session.opened.as_micros() == opened
-        {
-            session.unanswered.remove(&seq);
-            if let Answer::Outcome(Outcome::Expired(clock)) = answer {
-                let now = now + self.epoch;
-                // Use the store's time if the client's clock is behind it.
-                let opened = now.max(Time::from_micros(clock)).max(session.next_opening());
-                *session = Session { opened, last_used: now, ..Session::default() };
-            }
-        }
+
         request_trace.answer = Some((now, answer));
-        Some((request_trace, wrote))
+        Some((request_trace, write_id))
     }
 
-    /// Whether the client waits for an answer.
+    /// Marks a write as finished in its session. If the answer says that the session has expired,
+    /// opens a new one.
+    fn update_session(&mut self, now: Time, write: &Request, answer: &Answer) {
+        let Some(session) = self.sessions.get_mut(&write.session.client) else { return };
+        let is_current_session = session.opened.as_micros() == write.session.opened;
+        if !is_current_session {
+            return;
+        }
+
+        session.unanswered.remove(&write.seq);
+
+        if let Answer::Outcome(Outcome::Expired(store_micros)) = *answer {
+            let now = now + self.epoch;
+            // If the store's clock is ahead, a session opened at the client's time could look
+            // expired.
+            *session = session.successor(now.max(Time::from_micros(store_micros)));
+            session.last_used = now;
+        }
+    }
+
+    /// Returns whether a client is waiting for a response.
     pub(super) fn is_busy(&self, client: ClientId) -> bool {
         self.pending.values().any(|pending| pending.request_trace.client == client)
     }
 
-    /// Sends a new request: through `via`, or else to the node that the client believes to be the
-    /// leader.
+    /// Starts tracking a new request and sends the first attempt to `via`, or else to the node that
+    /// the client believes is the leader.
     pub(super) fn begin(
         &mut self,
         request_trace: RequestTrace,
@@ -206,93 +271,106 @@ impl Clients {
         env: &mut Environment,
     ) {
         let RequestTrace { id, client, .. } = request_trace;
-        self.named.extend(client.name().map(|_| client));
-        let target = via
-            .or(self.believed_leader.get(&client).copied())
-            .filter(|id| servers.contains_key(id));
-        let target = target.or_else(|| servers.keys().next().copied());
+        if client.name().is_some() {
+            self.named.insert(client);
+        }
+
+        let preferred_node = via.or(self.believed_leader.get(&client).copied());
+        let target = match preferred_node {
+            Some(node) if servers.contains_key(&node) => node,
+            _ => servers.keys().next().copied().unwrap_or(NodeId(1)),
+        };
+        // The `ONCE` client doesn't retry after a timeout, so it waits only as long as one attempt.
+        let timeout = if client == ClientId::ONCE { ATTEMPT_TIMEOUT } else { CLIENT_TIMEOUT };
+
         let pending = PendingRequest {
             request_trace,
             call,
             pinned: via.is_some(),
-            target: target.unwrap_or(NodeId(1)),
+            target,
             attempt: 0,
-            timer: 0,
-            pausing: false,
+            timer_generation: 0,
+            is_backing_off: false,
             is_delivered: false,
             is_appended: false,
-            give_up_at: env.now
-                + if client == ClientId::ONCE { ATTEMPT_TIMEOUT } else { CLIENT_TIMEOUT },
+            give_up_at: env.now + timeout,
         };
         self.pending.insert(id, pending);
-        self.attempt(id, env);
+        self.send_attempt(id, env);
     }
 
-    /// Sends a request, for the first time or again.
-    fn attempt(&mut self, id: RequestId, env: &mut Environment) {
+    /// Sends the next attempt at a request to its current target, and sets a timeout for the reply.
+    fn send_attempt(&mut self, id: RequestId, env: &mut Environment) {
         let Some(pending) = self.pending.get_mut(&id) else { return };
         pending.attempt += 1;
-        pending.timer += 1;
-        pending.pausing = false;
-        let (client, attempt, target) =
-            (pending.request_trace.client, pending.attempt, pending.target);
-        let call = pending.call.clone();
-        let deadline = (env.now + ATTEMPT_TIMEOUT).min(pending.give_up_at);
-        env.queue.push(deadline, Event::ClientTimer(id, pending.timer));
+        pending.is_backing_off = false;
+        pending.set_timer(ATTEMPT_TIMEOUT, env);
+
+        let PendingRequest { target, attempt, .. } = *pending;
+        let client = pending.request_trace.client;
+        let request = ClientRequest { id, client, attempt, call: pending.call.clone() };
         self.note(id, Hop::Sent { to: target, attempt }, env);
-        let body = Body::Request(ClientRequest { id, client, attempt, call });
-        env.send(Endpoint::Client(client), Endpoint::Node(target), body);
+        env.send(Endpoint::Client(client), Endpoint::Node(target), Body::Request(request));
     }
 
-    /// Handles a reply that reaches a client. Returns the answer if it ends the request.
+    /// Handles a node's response to a client. Returns the final answer if there is one, and
+    /// otherwise arranges a retry.
     pub(super) fn on_answer(
         &mut self,
-        answer: ClientAnswer,
+        response: ClientAnswer,
         servers: &ByNode<Server>,
         env: &mut Environment,
     ) -> Option<Answer> {
-        let ClientAnswer { id, attempt, reply } = answer;
+        let ClientAnswer { id, attempt, reply } = response;
         let pending = self.pending.get_mut(&id)?;
+        let client = pending.request_trace.client;
+        let is_latest_attempt = attempt == pending.attempt;
+
         match reply {
             Reply::Done(answer) => {
-                let stale =
+                // Any node can serve a stale read, so that says nothing about who the leader is.
+                let is_stale_read =
                     matches!(pending.call, Call::Read { consistency: Consistency::Stale, .. });
-                if !stale && attempt == pending.attempt {
-                    let client = pending.request_trace.client;
+                if is_latest_attempt && !is_stale_read {
                     self.believed_leader.insert(client, pending.target);
                 }
                 return Some(answer);
             }
-            // Ignore the reply to an attempt that has timed out.
-            Reply::Redirect(_) | Reply::Busy if attempt != pending.attempt || pending.pausing => {}
-            // A deposed leader also redirects, and its entry may survive.
-            Reply::Redirect(_)
-                if pending.is_appended && pending.request_trace.client == ClientId::ONCE => {}
+
+            // The client has already moved on from this attempt.
+            Reply::Redirect(_) | Reply::Busy if !is_latest_attempt || pending.is_backing_off => {}
+
+            // A deposed leader redirects the client even though its entry may survive. Retrying
+            // could append a second entry, which the `ONCE` client must never do.
+            Reply::Redirect(_) if pending.is_appended && client == ClientId::ONCE => {}
+
             Reply::Redirect(Some(leader)) if leader != pending.target => {
                 pending.target = leader;
-                self.believed_leader.insert(pending.request_trace.client, leader);
-                self.attempt(id, env);
+                self.believed_leader.insert(client, leader);
+                self.send_attempt(id, env);
             }
+
+            // The node doesn't know who the leader is, so wait a little and try another one.
             Reply::Redirect(_) => {
-                self.turn_to_next(id, servers);
-                self.ask_again_later(id, env);
+                self.target_next_node(id, servers);
+                self.back_off(id, env);
             }
-            Reply::Busy => self.ask_again_later(id, env),
+
+            Reply::Busy => self.back_off(id, env),
         }
         None
     }
 
-    /// Retries after a backoff.
-    fn ask_again_later(&mut self, id: RequestId, env: &mut Environment) {
+    /// Schedules a retry with exponential backoff.
+    fn back_off(&mut self, id: RequestId, env: &mut Environment) {
         let Some(pending) = self.pending.get_mut(&id) else { return };
-        pending.timer += 1;
-        let pause = BACKOFF * (1 << (pending.attempt - 1).min(3));
-        let at = (env.now + pause).min(pending.give_up_at);
-        env.queue.push(at, Event::ClientTimer(id, pending.timer));
-        pending.pausing = true;
+        let doublings = (pending.attempt - 1).min(MAX_BACKOFF_DOUBLINGS);
+        pending.set_timer(INITIAL_BACKOFF * (1 << doublings), env);
+        pending.is_backing_off = true;
     }
 
-    /// Retries after a timeout or a backoff. Returns the answer if the client gives up instead.
+    /// Retries a request when an attempt times out or a backoff ends. If the client gives up
+    /// instead, returns the final answer.
     pub(super) fn on_timer(
         &mut self,
         id: RequestId,
@@ -300,79 +378,109 @@ impl Clients {
         env: &mut Environment,
     ) -> Option<Answer> {
         let pending = self.pending.get(&id)?;
-        let is_last = pending.request_trace.client == ClientId::ONCE && !pending.pausing;
-        if env.now >= pending.give_up_at || is_last {
-            let answer = pending.request_trace.operation.without_answer();
+        let client = pending.request_trace.client;
+        let attempt = pending.attempt;
+        let attempt_timed_out = !pending.is_backing_off;
+
+        // The `ONCE` client can't retry after a timeout, because its write may have been appended.
+        if env.now >= pending.give_up_at || (attempt_timed_out && client == ClientId::ONCE) {
+            let answer = pending.request_trace.operation.timeout_answer();
             self.note(id, Hop::GaveUp, env);
             return Some(answer);
         }
-        if !pending.pausing {
-            let (client, attempt) = (pending.request_trace.client, pending.attempt);
+
+        // The node may be down or cut off, so try a different one.
+        if attempt_timed_out {
             self.note(id, Hop::TimedOut { attempt }, env);
             self.believed_leader.remove(&client);
             for _ in 0..nodes_to_advance(servers, id, attempt) {
-                self.turn_to_next(id, servers);
+                self.target_next_node(id, servers);
             }
         }
-        self.attempt(id, env);
+
+        self.send_attempt(id, env);
         None
     }
 
-    /// Targets the node with the next id, unless the request is pinned.
-    fn turn_to_next(&mut self, id: RequestId, servers: &ByNode<Server>) {
-        let Some(pending) = self.pending.get_mut(&id).filter(|pending| !pending.pinned) else {
+    /// Points a request at the node with the next higher ID, wrapping around after the last one.
+    /// Does nothing if the request is pinned to a specific node.
+    fn target_next_node(&mut self, id: RequestId, servers: &ByNode<Server>) {
+        let Some(pending) = self.pending.get_mut(&id) else { return };
+        if pending.pinned {
             return;
-        };
-        let after = (std::ops::Bound::Excluded(pending.target), std::ops::Bound::Unbounded);
-        let next = servers.range(after).next().or_else(|| servers.iter().next());
-        pending.target = next.map_or(pending.target, |(id, _)| *id);
+        }
+
+        let higher_ids = (Bound::Excluded(pending.target), Bound::Unbounded);
+        if let Some((next, _)) = servers.range(higher_ids).next().or_else(|| servers.iter().next())
+        {
+            pending.target = *next;
+        }
     }
 
-    /// Records and reports a hop of a user's request. Workload requests are not traced.
+    /// Adds a hop to a request's trace and reports it. Requests from the background workload aren't
+    /// traced, and nothing is traced in quiet mode.
     pub(super) fn note(&mut self, id: RequestId, hop: Hop, env: &mut Environment) {
-        let is_appended = matches!(hop, Hop::Appended { .. });
-        if env.is_quiet && !is_appended {
+        // This affects retries, so it has to be recorded even when the request isn't traced.
+        if matches!(hop, Hop::Appended { .. })
+            && let Some(pending) = self.pending.get_mut(&id)
+        {
+            pending.is_appended = true;
+        }
+
+        if env.is_quiet {
             return;
         }
         let Some(pending) = self.pending.get_mut(&id) else { return };
-        pending.is_appended |= is_appended;
-        let RequestTrace { client, ref operation, ref mut hops, .. } = pending.request_trace;
-        // A postponed request gets the same reason at each retry; report it once.
-        let is_known = matches!(hop, Hop::Postponed { .. } | Hop::AwaitsLearner { .. })
-            && hops.iter().any(|(_, known)| *known == hop);
-        if client.is_by_hand() && !is_known && !env.is_quiet {
-            hops.push((env.now, hop));
-            let operation = operation.clone();
-            env.report(FactKind::Request { id, client, operation, hop });
+        let trace = &mut pending.request_trace;
+        let is_from_user = trace.client.is_by_hand();
+        if !is_from_user {
+            return;
         }
+
+        // A postponed request gets the same explanation on every retry, so report it only once.
+        let is_waiting = matches!(hop, Hop::Postponed { .. } | Hop::AwaitsLearner { .. });
+        if is_waiting && trace.hops.iter().any(|(_, earlier_hop)| *earlier_hop == hop) {
+            return;
+        }
+
+        trace.hops.push((env.now, hop));
+        let operation = trace.operation.clone();
+        env.report(FactKind::Request { id, client: trace.client, operation, hop });
     }
 
-    /// Sends a node's reply to a client.
+    /// Sends a node's reply to a client, and adds it to the request's trace.
     pub(super) fn send_reply(
         &mut self,
         by: NodeId,
-        asker: Requester,
+        requester: Requester,
         reply: Reply,
         env: &mut Environment,
     ) {
         match reply {
-            Reply::Done(_) => self.note(asker.id, Hop::Answered { by }, env),
-            Reply::Redirect(leader) => self.note(asker.id, Hop::Redirected { by, leader }, env),
+            Reply::Done(_) => self.note(requester.id, Hop::Answered { by }, env),
+            Reply::Redirect(leader) => self.note(requester.id, Hop::Redirected { by, leader }, env),
             Reply::Busy => {}
         }
-        let body = Body::Answer(ClientAnswer { id: asker.id, attempt: asker.attempt, reply });
-        env.send(Endpoint::Node(by), Endpoint::Client(asker.client), body);
+
+        let body =
+            Body::Answer(ClientAnswer { id: requester.id, attempt: requester.attempt, reply });
+        env.send(Endpoint::Node(by), Endpoint::Client(requester.client), body);
     }
 
-    /// Notes that a program gets a request. Returns `false` if it must not, because an earlier copy
-    /// may still be executed.
+    /// Marks a request as delivered to a program that can't detect duplicates. Returns `false` if
+    /// the request has finished or was already delivered, in which case the caller must drop this
+    /// copy so that it isn't executed twice.
     pub(super) fn deliver_once(&mut self, id: RequestId) -> bool {
-        self.pending
-            .get_mut(&id)
-            .is_some_and(|pending| !std::mem::replace(&mut pending.is_delivered, true))
+        let Some(pending) = self.pending.get_mut(&id) else { return false };
+        if pending.is_delivered {
+            return false;
+        }
+        pending.is_delivered = true;
+        true
     }
 
-    /// A program has refused a request.
+    /// Allows a request to be delivered to a program again. Call this when the program has
+    /// redirected the request without executing it.
     pub(super) fn allow_retry(&mut self, id: RequestId) {
         if let Some(pending) = self.pending.get_mut(&id) {
             pending.is_delivered = false;
@@ -380,13 +488,17 @@ impl Clients {
     }
 }
 
-/// How many nodes a client skips ahead after a timeout. With programs the number is pseudo-random:
-/// a program may keep leading without a majority, and the next node would redirect the client to it
-/// forever.
+/// Returns how many nodes a client should skip ahead after an attempt times out.
+///
+/// With the built-in Raft, the client simply tries the next node. A program, however, may remain
+/// leader without a majority, and the next node could redirect the client back to it forever. To
+/// break that loop, the client skips a pseudorandom number of nodes.
 fn nodes_to_advance(servers: &ByNode<Server>, request: RequestId, attempt: u32) -> u64 {
     if servers.values().all(|server| server.program.is_none()) {
         return 1;
     }
-    let others = (servers.len() as u64).max(2) - 1;
-    1 + Digester::new(request.0).number(attempt.into()).finish().0 % others
+
+    let other_nodes = (servers.len() as u64).saturating_sub(1).max(1);
+    let hash = Digester::new(request.0).number(attempt.into()).finish().0;
+    1 + hash % other_nodes
 }
