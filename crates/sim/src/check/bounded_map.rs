@@ -1,9 +1,9 @@
-//! A table that keeps only the highest keys.
+//! A sorted map that drops its lowest key when it's full.
 
 use std::collections::VecDeque;
 
-/// At most `CAPACITY` values in the order of their keys. Keyframes clone it, and new keys mostly
-/// come at the end, so it is one contiguous buffer.
+/// A map that holds the `CAPACITY` highest keys. It's stored as one sorted buffer because it's
+/// cloned for every keyframe, and because new keys usually belong at the end.
 #[derive(Clone, Debug)]
 pub(super) struct BoundedMap<K, V, const CAPACITY: usize> {
     items: VecDeque<(K, V)>,
@@ -16,40 +16,43 @@ impl<K, V, const CAPACITY: usize> Default for BoundedMap<K, V, CAPACITY> {
 }
 
 impl<K: Copy + Ord, V: Copy, const CAPACITY: usize> BoundedMap<K, V, CAPACITY> {
-    /// The value stored for this key.
     pub(super) fn get(&self, key: K) -> Option<&V> {
-        self.find(key).ok().map(|at| &self.items[at].1)
+        let index = self.search(key).ok()?;
+        let (_, value) = &self.items[index];
+        Some(value)
     }
 
-    /// Stores a value for a key that has none. Returns the value that the key has now.
+    /// Returns the key's existing value. If there is none, inserts `value` and returns it.
     pub(super) fn get_or_insert(&mut self, key: K, value: V) -> V {
-        match self.find(key) {
-            Ok(at) => self.items[at].1,
-            Err(at) => {
-                self.insert_at(at, key, value);
+        match self.search(key) {
+            Ok(index) => self.items[index].1,
+            Err(index) => {
+                self.insert_at(index, key, value);
                 value
             }
         }
     }
 
-    /// Stores a value for a key, replacing any other.
+    /// Sets the key's value, replacing any existing one.
     pub(super) fn insert(&mut self, key: K, value: V) {
-        match self.find(key) {
-            Ok(at) => self.items[at].1 = value,
-            Err(at) => self.insert_at(at, key, value),
+        match self.search(key) {
+            Ok(index) => self.items[index].1 = value,
+            Err(index) => self.insert_at(index, key, value),
         }
     }
 
-    /// The place of the key, or `Err` with the place where it belongs.
-    fn find(&self, key: K) -> Result<usize, usize> {
-        match self.items.back() {
-            Some((last, _)) if *last >= key => self.items.binary_search_by_key(&key, |item| item.0),
-            _ => Err(self.items.len()),
+    /// Returns the index of the key, or `Err` with the index at which it should be inserted.
+    fn search(&self, key: K) -> Result<usize, usize> {
+        // New keys usually belong at the end, which doesn't take a binary search.
+        if self.items.back().is_none_or(|(last_key, _)| *last_key < key) {
+            return Err(self.items.len());
         }
+        self.items.binary_search_by_key(&key, |(item_key, _)| *item_key)
     }
 
-    fn insert_at(&mut self, at: usize, key: K, value: V) {
-        self.items.insert(at, (key, value));
+    /// Inserts a new item, and then drops the lowest key if the map is over capacity.
+    fn insert_at(&mut self, index: usize, key: K, value: V) {
+        self.items.insert(index, (key, value));
         if self.items.len() > CAPACITY {
             self.items.pop_front();
         }

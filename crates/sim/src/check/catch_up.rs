@@ -1,226 +1,318 @@
-//! Catch-up: a server that runs and is connected to its leader catches up with it, or makes
-//! progress towards that.
+//! Checks that a running follower that's connected to its leader catches up, or at least keeps
+//! making progress.
 //!
-//! Raft promises this for a follower whose messages arrive: the leader retries forever (paper,
-//! section 5.3), and sends a snapshot when its log no longer has what the follower needs (section
-//! 7). As for liveness, the judge checks periodically whether conditions are good enough for a
-//! leader and a follower. If they have been for long without interruption, there must have been
-//! progress in that time. A leader that searches for where the logs agree, or sends chunks of a
-//! snapshot, makes progress when it gets further than ever before; starting over does not count. A
-//! follower that gets entries, but fewer than the leader adds, is left behind as well.
+//! Raft guarantees this as long as messages arrive, because the leader retries forever (paper,
+//! section 5.3) and sends a snapshot if it has compacted the entries that the follower needs
+//! (section 7). Like the liveness checker, this one periodically tests whether both nodes and the
+//! link between them are healthy. If they stay healthy for long enough, the follower must make
+//! progress during that time.
 //!
-//! A follower with a slow disk may lag. It is left behind only if it installs one snapshot after
-//! another, each too late for the entries that follow it.
+//! While the leader is probing for a matching entry or sending a snapshot in chunks, only getting
+//! further than before counts as progress, so starting over doesn't. A follower is also considered
+//! left behind if it keeps receiving entries more slowly than the leader appends them.
+//!
+//! A follower with a slow disk is allowed to lag. It's considered left behind only if it installs
+//! one snapshot after another because each one is already out of date when it's installed.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Index, Node, NodeId, Progress, ProgressState, Role, Term, count};
 
-use super::liveness::{is_healthy, is_working};
+use super::liveness::{MAX_LOSS_PPM, is_healthy, is_healthy_ignoring_fsync};
 use super::property::{Evidence, Property, Violation, broken};
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Server};
 
-/// How long a follower may make no progress under good conditions.
+/// How long a healthy, connected follower may go without progress.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The highest latency of a good link: sixteen round trips fit into [`PROGRESS_TIMEOUT`].
+/// The highest latency of a good link. It allows for 16 round trips within [`PROGRESS_TIMEOUT`].
 const MAX_LATENCY: Duration = Duration::from_millis(250);
 
-/// A follower is left behind once its lag has grown in `MAX_LAG_GROWTHS` consecutive periods of
-/// [`PROGRESS_TIMEOUT`] and exceeds `MAX_LAG` entries. This tolerates bursts of requests.
-const MAX_LAG_GROWTHS: u32 = 3;
+// A burst of requests makes any follower lag for a while. To tolerate that, we report a follower
+// only if its lag has grown for this many periods in a row and exceeds this many entries.
+const MAX_GROWING_PERIODS: u32 = 3;
 const MAX_LAG: u64 = 200;
 
-/// The most entries that a leader is expected to keep while a follower installs a snapshot. No log
-/// can wait for every disk.
+/// The most entries that a leader is expected to keep while a follower installs a snapshot. There
+/// has to be a limit, because a disk can be arbitrarily slow.
 const MAX_EXPECTED_RETENTION: u64 = 1_000;
 
-/// The servers that are behind.
+/// Checks that followers catch up with their leader.
 #[derive(Clone, Debug, Default)]
 pub struct CatchUp {
-    behind: SortedMap<NodeId, LaggingFollower>,
+    lagging: SortedMap<NodeId, LaggingFollower>,
 }
 
-/// A server that is behind, although connected to its leader.
-#[derive(Clone, Copy, Debug)]
-struct LaggingFollower {
-    pair: Pair,
-    furthest: FollowerProgress,
-    /// When it last made progress.
-    since: Time,
-    distance: LagTrend,
-    /// When it first installed a snapshot in vain, unless it has been sent entries since.
-    wasted_since: Option<Time>,
-}
+impl CatchUp {
+    /// Reports [`Property::CatchUp`] if a follower that's connected to its leader has gone too long
+    /// without progress.
+    pub fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
+        let Some((leader, leader_node)) = cluster.leader().and_then(|id| raft_node(cluster, id))
+        else {
+            self.lagging.clear();
+            return Ok(());
+        };
+        let Role::Leader(leader_state) = leader_node.role() else { return Ok(()) };
+        self.lagging.retain(|id, _| leader_state.followers().contains_key(id));
 
-impl LaggingFollower {
-    /// Observes a follower with a slow disk. Returns since when it has installed snapshots in vain,
-    /// if that is too long.
-    #[inline(never)]
-    fn endless_snapshots(&mut self, now: Time, leader: &Node, progress: &Progress) -> Option<Time> {
-        let has_advanced = progress.match_index > self.furthest.match_index;
-        self.furthest.match_index = progress.match_index;
-        let missing = count(leader.log().last_index()) - count(progress.match_index);
-        if matches!(progress.state(), ProgressState::Pipeline) || missing > MAX_EXPECTED_RETENTION {
-            self.wasted_since = None;
-            return None;
+        let now = cluster.now();
+        let mut result = Ok(());
+        for (&id, progress) in leader_state.followers() {
+            let is_behind = progress.match_index < leader_node.log().last_index();
+            let (follower, follower_node) = match raft_node(cluster, id) {
+                Some((server, node)) if is_behind && can_catch_up(cluster, leader, server) => {
+                    (server, node)
+                }
+                _ => {
+                    self.lagging.remove(&id);
+                    continue;
+                }
+            };
+
+            let conditions = Conditions::new(cluster, leader, leader_node.current_term(), follower);
+            let current = FollowerProgress::new(progress, follower_node);
+            let fresh = LaggingFollower::new(now, conditions, current);
+            let tracked = self.lagging.or_insert_with(id, || fresh);
+
+            // Progress that was made under other conditions isn't comparable, so start over.
+            if tracked.conditions != conditions {
+                *tracked = fresh;
+                continue;
+            }
+
+            if let Some(since) = tracked.left_behind_since(now, leader_node, progress, current) {
+                let evidence = Evidence::LeftBehind { node: id, leader: leader.id(), since };
+                result = broken(Property::CatchUp, evidence);
+            }
         }
-        if !has_advanced || !leader.log().is_compacted(progress.match_index) {
-            return None;
-        }
-        let since = *self.wasted_since.get_or_insert(now);
-        // The snapshots that the leader sent before it could know of the slow disk need up to two
-        // more fsyncs.
-        (now.since(since) > PROGRESS_TIMEOUT + self.pair.slow_fsync? * 2).then_some(since)
+        result
     }
 }
 
-/// How many entries a follower lacks, over time.
+/// A follower that's behind even though it's connected to its leader.
+#[derive(Clone, Copy, Debug)]
+struct LaggingFollower {
+    conditions: Conditions,
+    best_progress: FollowerProgress,
+    last_progress_at: Time,
+    lag_trend: LagTrend,
+    /// When the follower first installed a snapshot that was already out of date. This is cleared
+    /// once the leader goes back to sending entries.
+    first_outdated_snapshot_at: Option<Time>,
+}
+
+impl LaggingFollower {
+    fn new(now: Time, conditions: Conditions, progress: FollowerProgress) -> Self {
+        Self {
+            conditions,
+            best_progress: progress,
+            last_progress_at: now,
+            lag_trend: LagTrend::new(now),
+            first_outdated_snapshot_at: None,
+        }
+    }
+
+    /// Records the follower's `current` progress. If the follower has been failing to catch up for
+    /// too long, returns the time when that began.
+    fn left_behind_since(
+        &mut self,
+        now: Time,
+        leader: &Node,
+        leader_view: &Progress,
+        current: FollowerProgress,
+    ) -> Option<Time> {
+        // A follower with a slow disk may lag, as long as it isn't stuck installing snapshots.
+        if self.conditions.slow_fsync.is_some() {
+            return self.endless_snapshots(now, leader, leader_view);
+        }
+
+        let keeps_falling_behind = self.lag_trend.record(now, lag_of(leader, leader_view));
+        if keeps_falling_behind {
+            return Some(self.lag_trend.growing_since);
+        }
+
+        if self.best_progress.advance_to(current) {
+            self.last_progress_at = now;
+            return None;
+        }
+
+        let is_stuck = now.since(self.last_progress_at) > PROGRESS_TIMEOUT;
+        is_stuck.then_some(self.last_progress_at)
+    }
+
+    /// Detects a follower whose disk is so slow that each snapshot is out of date by the time it's
+    /// installed. If that has gone on for too long, returns the time when it began.
+    #[inline(never)]
+    fn endless_snapshots(&mut self, now: Time, leader: &Node, progress: &Progress) -> Option<Time> {
+        let has_advanced = progress.match_index > self.best_progress.match_index;
+        self.best_progress.match_index = progress.match_index;
+
+        // Nothing is wrong if the follower is receiving entries again, or if it's so far behind
+        // that the leader can't be expected to keep the entries it needs.
+        let is_receiving_entries = matches!(progress.state(), ProgressState::Pipeline);
+        if is_receiving_entries || lag_of(leader, progress) > MAX_EXPECTED_RETENTION {
+            self.first_outdated_snapshot_at = None;
+            return None;
+        }
+
+        let installed_outdated_snapshot =
+            has_advanced && leader.log().is_compacted(progress.match_index);
+        if !installed_outdated_snapshot {
+            return None;
+        }
+
+        // Allow two more fsyncs for the snapshots that the leader sent before it could have noticed
+        // the slow disk.
+        let since = *self.first_outdated_snapshot_at.get_or_insert(now);
+        let timeout = PROGRESS_TIMEOUT + self.conditions.slow_fsync? * 2;
+        (now.since(since) > timeout).then_some(since)
+    }
+}
+
+/// Detects a lag that keeps growing. It divides time into periods of [`PROGRESS_TIMEOUT`] and
+/// compares the smallest lag in each period with that of the period before.
 #[derive(Clone, Copy, Debug)]
 struct LagTrend {
-    /// When the lag started to grow.
-    since: Time,
-    /// The start of the current period; `min_lag` and `previous_min_lag` are the minimum lag in
-    /// this period and the previous one.
-    began: Time,
+    growing_since: Time,
+    period_start: Time,
+    /// The smallest lag in the current period, or `u64::MAX` before the first measurement.
     min_lag: u64,
-    previous_min_lag: u64,
+    previous_min_lag: Option<u64>,
     /// The number of consecutive periods in which the lag has grown.
-    growths: u32,
+    growing_periods: u32,
 }
 
 impl LagTrend {
     fn new(now: Time) -> Self {
-        Self { since: now, began: now, min_lag: u64::MAX, previous_min_lag: u64::MAX, growths: 0 }
+        Self {
+            growing_since: now,
+            period_start: now,
+            min_lag: u64::MAX,
+            previous_min_lag: None,
+            growing_periods: 0,
+        }
     }
 
-    /// Records the current lag. Returns whether the follower keeps falling further behind.
-    fn measure(&mut self, now: Time, missing: u64) -> bool {
-        self.min_lag = self.min_lag.min(missing);
-        if now.since(self.began) <= PROGRESS_TIMEOUT {
+    /// Records how many entries the follower is missing. Returns `true` at the end of a period if
+    /// the lag is large and has been growing for too long.
+    fn record(&mut self, now: Time, lag: u64) -> bool {
+        self.min_lag = self.min_lag.min(lag);
+        if now.since(self.period_start) <= PROGRESS_TIMEOUT {
             return false;
         }
-        if self.min_lag <= self.previous_min_lag && self.previous_min_lag != u64::MAX {
-            *self = Self { previous_min_lag: self.min_lag, ..Self::new(now) };
-            return false;
+
+        // The period is over, so compare it with the previous one.
+        if let Some(previous_min_lag) = self.previous_min_lag {
+            if self.min_lag > previous_min_lag {
+                self.growing_periods += 1;
+            } else {
+                self.growing_periods = 0;
+                self.growing_since = now;
+            }
         }
-        self.growths += u32::from(self.previous_min_lag != u64::MAX);
-        (self.previous_min_lag, self.min_lag, self.began) = (self.min_lag, u64::MAX, now);
-        self.growths >= MAX_LAG_GROWTHS && missing > MAX_LAG
+
+        // Start the next period.
+        self.previous_min_lag = Some(self.min_lag);
+        self.min_lag = u64::MAX;
+        self.period_start = now;
+
+        self.growing_periods >= MAX_GROWING_PERIODS && lag > MAX_LAG
     }
 }
 
-/// A leader and a follower. Their progress starts over when the term changes, one of them restarts,
-/// or the follower's disk changes its speed.
+/// The conditions under which a follower is catching up. We start tracking its progress afresh if
+/// the term changes, either node restarts, or the speed of the follower's disk changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Pair {
+struct Conditions {
     leader: NodeId,
     term: Term,
-    lives: (u32, u32),
-    /// The duration of the follower's fsync, if it is too long for a healthy server.
+    leader_incarnation: u32,
+    follower_incarnation: u32,
+    /// How long the follower's fsync takes, if that's too long for a healthy node.
     slow_fsync: Option<Duration>,
 }
 
-/// The progress of a follower.
+impl Conditions {
+    /// Captures the current conditions. The follower must be healthy apart from its disk's speed.
+    fn new(cluster: &Cluster, leader: &Server, term: Term, follower: &Server) -> Self {
+        let has_slow_disk = !is_healthy(cluster, follower);
+        Self {
+            leader: leader.id(),
+            term,
+            leader_incarnation: leader.incarnation(),
+            follower_incarnation: follower.incarnation(),
+            slow_fsync: has_slow_disk.then(|| follower.disk().fsync()),
+        }
+    }
+}
+
+/// How far a follower has gotten in catching up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct FollowerProgress {
-    /// The last entry known to match.
+    /// The last entry that's known to match the leader's log.
     match_index: Option<Index>,
-    /// From here backwards the leader searches for where the logs agree.
+    /// This decreases while the leader probes for a matching entry.
     next_index: Index,
-    /// The bytes of a snapshot that were received.
-    received: u64,
+    /// How much of an incoming snapshot the follower has received.
+    snapshot_bytes: u64,
 }
 
 impl FollowerProgress {
-    fn of(progress: &Progress, follower: &Node) -> Self {
-        let received = follower.incoming_snapshot().map_or(0, |(_, bytes)| bytes);
-        let Progress { match_index, next_index, .. } = *progress;
-        Self { match_index, next_index, received }
+    fn new(leader_view: &Progress, follower: &Node) -> Self {
+        Self {
+            match_index: leader_view.match_index,
+            next_index: leader_view.next_index,
+            snapshot_bytes: follower.incoming_snapshot().map_or(0, |(_, bytes)| bytes),
+        }
     }
 
-    /// Merges the furthest progress. Returns whether there was any.
-    fn improve(&mut self, now: Self) -> bool {
-        if now.match_index > self.match_index {
-            *self = now;
+    /// Updates the best progress so far. Returns whether `current` got further than ever before.
+    fn advance_to(&mut self, current: Self) -> bool {
+        if current.match_index > self.match_index {
+            *self = current;
             return true;
         }
-        let is_further = now.next_index < self.next_index || now.received > self.received;
-        self.next_index = self.next_index.min(now.next_index);
-        self.received = self.received.max(now.received);
-        is_further
+
+        // Without a new match, the leader can still make progress by probing further back in the
+        // log or by delivering more of a snapshot.
+        let probed_further = current.next_index < self.next_index;
+        let received_more = current.snapshot_bytes > self.snapshot_bytes;
+        self.next_index = self.next_index.min(current.next_index);
+        self.snapshot_bytes = self.snapshot_bytes.max(current.snapshot_bytes);
+        probed_further || received_more
     }
 }
 
-impl CatchUp {
-    /// Reports [`Property::CatchUp`] if a follower that is connected to its leader has made no
-    /// progress for too long.
-    pub fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
-        let now = cluster.now();
-        let leader = cluster.leader().and_then(|id| cluster.server(id));
-        let Some((server, node)) = leader.and_then(|server| Some((server, server.node()?))) else {
-            self.behind.clear();
-            return Ok(());
-        };
-        let Role::Leader(state) = node.role() else { return Ok(()) };
-        self.behind.retain(|follower, _| state.followers().contains_key(follower));
-        let mut found = Ok(());
-        for (id, progress) in state.followers() {
-            let follower = cluster.server(*id).filter(|follower| {
-                progress.match_index < node.log().last_index()
-                    && is_healthy(cluster, server)
-                    && is_working(cluster, follower)
-                    && has_good_link(cluster, server.id(), *id)
-            });
-            let Some((follower, state)) =
-                follower.and_then(|server| Some((server, server.node()?)))
-            else {
-                self.behind.remove(id);
-                continue;
-            };
-            let lives = (server.incarnation(), follower.incarnation());
-            let slow_fsync = (!is_healthy(cluster, follower)).then(|| follower.disk().fsync());
-            let pair = Pair { leader: server.id(), term: node.current_term(), lives, slow_fsync };
-            let reached = FollowerProgress::of(progress, state);
-            let new = LaggingFollower {
-                pair,
-                furthest: reached,
-                since: now,
-                distance: LagTrend::new(now),
-                wasted_since: None,
-            };
-            let known = self.behind.or_insert_with(*id, || new);
-            let missing = count(node.log().last_index()) - count(progress.match_index);
-            let left_behind = if known.pair != pair {
-                *known = new;
-                None
-            } else if slow_fsync.is_some() {
-                known.endless_snapshots(now, node, progress)
-            } else if known.distance.measure(now, missing) {
-                Some(known.distance.since)
-            } else if known.furthest.improve(reached) {
-                known.since = now;
-                None
-            } else {
-                Some(known.since).filter(|since| now.since(*since) > PROGRESS_TIMEOUT)
-            };
-            if let Some(since) = left_behind {
-                let evidence = Evidence::LeftBehind { node: *id, leader: pair.leader, since };
-                found = broken(Property::CatchUp, evidence);
-            }
-        }
-        found
-    }
+/// Returns a server and its Raft state, or `None` if it's down or runs a custom program.
+fn raft_node(cluster: &Cluster, id: NodeId) -> Option<(&Server, &Node)> {
+    let server = cluster.server(id)?;
+    Some((server, server.node()?))
 }
 
-/// Whether messages between the two arrive soon and are rarely lost, in both directions.
-pub(super) fn has_good_link(cluster: &Cluster, one: NodeId, other: NodeId) -> bool {
+/// Returns how many of the leader's entries a follower isn't known to have.
+fn lag_of(leader: &Node, follower: &Progress) -> u64 {
+    count(leader.log().last_index()) - count(follower.match_index)
+}
+
+/// Returns whether both nodes and their link are healthy enough that we can expect the follower to
+/// make progress. The follower's disk may be slow.
+fn can_catch_up(cluster: &Cluster, leader: &Server, follower: &Server) -> bool {
+    is_healthy(cluster, leader)
+        && is_healthy_ignoring_fsync(cluster, follower)
+        && has_good_link(cluster, leader.id(), follower.id())
+}
+
+/// Returns whether messages between two nodes arrive quickly and reliably in both directions.
+pub(super) fn has_good_link(cluster: &Cluster, a: NodeId, b: NodeId) -> bool {
     let network = cluster.network();
-    let arrives = |from, to| {
+    let can_send = |from, to| {
         let link = network.link(from, to);
-        link.latency_max <= MAX_LATENCY && link.loss.as_ppm() <= 20_000 && !network.is_cut(from, to)
+        link.latency_max <= MAX_LATENCY
+            && link.loss.as_ppm() <= MAX_LOSS_PPM
+            && !network.is_cut(from, to)
     };
-    arrives(one, other) && arrives(other, one)
+
+    can_send(a, b) && can_send(b, a)
 }
 
 #[cfg(test)]
@@ -240,15 +332,16 @@ mod tests {
         LinkChange { latency: Some((millis(min), millis(max))), ..LinkChange::default() }
     }
 
-    /// Whether each of these steps is progress.
+    /// Returns whether every step is progress. A step is a match index, a next index, and the
+    /// number of snapshot bytes received.
     fn is_progress(history: &[(u64, u64, u64)]) -> bool {
         let reached = |(matches, next, received): (u64, u64, u64)| FollowerProgress {
             match_index: Index::new(matches),
             next_index: index(next),
-            received,
+            snapshot_bytes: received,
         };
         let mut furthest = reached(history[0]);
-        history[1..].iter().all(|now| furthest.improve(reached(*now)))
+        history[1..].iter().all(|now| furthest.advance_to(reached(*now)))
     }
 
     #[test]
@@ -269,7 +362,7 @@ mod tests {
             let mut distance = LagTrend::new(Time::ZERO);
             (0..600).any(|step| {
                 let now = Time::from_micros(step * 200_000);
-                distance.measure(now, missing(step))
+                distance.record(now, missing(step))
             })
         };
         assert!(falls(|step| step * 8));
@@ -278,7 +371,7 @@ mod tests {
         assert!(!falls(|step| step / 10), "they are few");
     }
 
-    /// A link that brings one entry at a time, and more clients than that.
+    /// The slow link delivers one entry at a time, and the clients write faster than that.
     #[test]
     fn a_follower_that_gets_fewer_entries_than_are_written_is_left_behind() {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 118 });
@@ -308,8 +401,8 @@ mod tests {
         assert!(matches!(evidence, Evidence::LeftBehind { node: NodeId(3), .. }), "{evidence}");
     }
 
-    /// Whether the judge rejects a run in which n3 is left behind: it runs, is connected, and its
-    /// leader sends to it, but each of its answers is dropped by an action.
+    /// Returns whether the checker reports n3 as left behind after the actions in `between`. If
+    /// `loses` is true, all of n3's responses to AppendEntries are dropped.
     fn left_behind(loses: bool, between: &[Action]) -> bool {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 118 });
         let mut catch_up = CatchUp::default();

@@ -1,5 +1,5 @@
-//! Judges two guarantees to clients: a request is executed once, and an acknowledged write is never
-//! lost.
+//! Checks two guarantees that clients rely on: a request is executed at most once, and an
+//! acknowledged write is never lost.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::store::{Seq, SessionId};
@@ -9,28 +9,28 @@ use super::bounded_map::BoundedMap;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::RequestId;
 
-/// The number of requests stored per session. A client waits for one before it sends the next, so a
-/// duplicate is never far behind.
+/// How many of a session's latest requests to remember. A client waits for each request before it
+/// sends the next one, so a duplicate is never far behind the original.
 const MAX_REQUESTS_PER_SESSION: usize = 128;
 
-/// The number of answered writes that are stored.
-const MAX_ANSWERED_WRITES: usize = 1_024;
+/// How many of the latest acknowledged writes to remember.
+const MAX_ACKED_WRITES: usize = 1_024;
 
-/// A request: session and sequence number.
-type Request = (SessionId, Seq);
+/// Identifies a write by its session and sequence number, which stay the same across retries.
+pub(super) type WriteId = (SessionId, Seq);
 
-/// The requests executed and answered so far.
+/// Checks that writes are executed at most once and aren't lost after being acknowledged.
 #[derive(Clone, Debug, Default)]
 pub struct Clients {
-    /// The index at which each request was executed first.
-    executed: SortedMap<SessionId, BoundedMap<Seq, Index, MAX_REQUESTS_PER_SESSION>>,
-    /// Answered writes, by their index in the log.
-    answered: BoundedMap<Index, Request, MAX_ANSWERED_WRITES>,
+    /// The log index at which each request was first executed.
+    executed_at: SortedMap<SessionId, BoundedMap<Seq, Index, MAX_REQUESTS_PER_SESSION>>,
+    acked_writes: BoundedMap<Index, WriteId, MAX_ACKED_WRITES>,
 }
 
 impl Clients {
-    /// A state machine has applied an entry. `request` is the request in it, if any; its last
-    /// element is `true` if the request was executed and not suppressed as a duplicate.
+    /// Records that a node applied the entry at `index`. If the entry contains a request, `request`
+    /// holds its session, its sequence number, and whether it was executed instead of being
+    /// skipped as a duplicate.
     ///
     /// Reports [`Property::AcknowledgedWrites`] if the entry replaces an acknowledged write, and
     /// [`Property::ExactlyOnce`] if the request was already executed at another index.
@@ -40,37 +40,45 @@ impl Clients {
         index: Index,
         request: Option<(SessionId, Seq, bool)>,
     ) -> Result<(), Violation> {
-        if let Some(stood) = self.answered.get(index)
-            && request.map(|(session, seq, _)| (session, seq)) != Some(*stood)
+        let applied_write = request.map(|(session, seq, _)| (session, seq));
+        if let Some(&acked_write) = self.acked_writes.get(index)
+            && applied_write != Some(acked_write)
         {
-            let (client, seq) = (stood.0.client, stood.1);
-            let evidence = Evidence::LostWrite { node, client, seq, index };
+            let (session, seq) = acked_write;
+            let evidence = Evidence::LostWrite { node, client: session.client, seq, index };
             return broken(Property::AcknowledgedWrites, evidence);
         }
-        let Some((session, seq, true)) = request else { return Ok(()) };
-        let first = self.executed.or_default(session).get_or_insert(seq, index);
+
+        let Some((session, seq, was_executed)) = request else { return Ok(()) };
+        if !was_executed {
+            return Ok(());
+        }
+
+        // Every node executes the request, so it's only a duplicate if the index differs.
+        let first = self.executed_at.or_default(session).get_or_insert(seq, index);
         if first != index {
-            let client = session.client;
-            let evidence = Evidence::Twice { client, seq, first, second: index };
+            let evidence = Evidence::Twice { client: session.client, seq, first, second: index };
             return broken(Property::ExactlyOnce, evidence);
         }
         Ok(())
     }
 
-    /// Records an acknowledged write. Reports [`Property::AcknowledgedWrites`] if no node has
-    /// executed it.
-    pub fn answered(&mut self, id: RequestId, (session, seq): Request) -> Result<(), Violation> {
+    /// Records that a write was acknowledged. Reports [`Property::AcknowledgedWrites`] if no node
+    /// has executed it.
+    pub fn answered(&mut self, id: RequestId, (session, seq): WriteId) -> Result<(), Violation> {
         let Some(index) = self.place(session, seq) else {
             let evidence = Evidence::NeverExecuted { request: id };
             return broken(Property::AcknowledgedWrites, evidence);
         };
-        self.answered.insert(index, (session, seq));
+
+        self.acked_writes.insert(index, (session, seq));
         Ok(())
     }
 
-    /// Where in the log a request was executed first.
+    /// Returns the log index at which a request was first executed, or `None` if it hasn't been
+    /// executed or is too old to be remembered.
     pub fn place(&self, session: SessionId, seq: Seq) -> Option<Index> {
-        self.executed.get(&session)?.get(seq).copied()
+        self.executed_at.get(&session)?.get(seq).copied()
     }
 }
 
@@ -127,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_lost_write_is_recognised_while_its_answer_is_stored() {
-        let remembered = MAX_ANSWERED_WRITES as u64;
+        let remembered = MAX_ACKED_WRITES as u64;
         let mut clients = Clients::default();
         let answer = |clients: &mut Clients, at| {
             assert_eq!(applies(clients, 1, at, at, true), None);

@@ -1,18 +1,18 @@
-//! How much evidence a run has given each judge, and the [`Judgment`] that follows from it.
+//! Counts how much evidence each checker has seen, and turns that into a [`Judgment`].
 //!
-//! The counts come from what the judges have seen. So a program whose state they don't recognize is
-//! not judged.
-//!
-//! The released `Verdict` has no place for that third outcome, so a judgment is a type of its own.
+//! A property that was never put to the test is reported as unchecked instead of as holding. For
+//! example, that happens when the checkers don't recognize a custom program's state. The public
+//! library's `Verdict` can't express this third outcome, which is why `Judgment` is a separate
+//! type.
 
 use kvorum_program::module::Part;
 
 use super::{Judgment, Judgments, Metric, MissingEvidence, Property, Run, Unit};
 
-/// The evidence that no judge counts by itself.
+/// Counts the kinds of evidence that the checkers don't count themselves.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Coverage {
-    /// The answers of any kind, which show that a program makes progress.
+    /// Responses of any kind, which show that a custom program is making progress.
     pub(super) answers: u64,
     pub(super) refusals: u64,
     pub(super) requested_changes: u64,
@@ -34,13 +34,13 @@ const CHECK_PROGRAM: &str = "If the program implements Raft, let it run longer o
                              Kvorum recognizes its state (see docs/reference/programs.md).";
 
 impl MissingEvidence {
-    /// Whether the run simply had no completed requests to check.
+    /// Returns whether the only problem is that the run had no completed requests to check.
     pub fn lacks_requests(&self) -> bool {
         self.advice == SEND_REQUESTS
     }
 }
 
-/// The properties whose judges need state that only the built-in Raft shows.
+/// The properties whose checkers need state that only the built-in Raft exposes.
 const BUILT_IN_ONLY: [Property; 6] = [
     Property::QuorumOverlap,
     Property::LeaseSafety,
@@ -50,45 +50,55 @@ const BUILT_IN_ONLY: [Property; 6] = [
     Property::TransferEnds,
 ];
 
-/// The properties of a lab's first part, and those of a program that shows no state.
-const OF_ELECTIONS: [Property; 5] = [
+/// The properties that apply to the lab's first part, which covers only elections.
+const ELECTION_PROPERTIES: [Property; 5] = [
     Property::ElectionSafety,
     Property::OneVote,
     Property::Monotonic,
     Property::Liveness,
     Property::Program,
 ];
-const OF_ANSWERS: [Property; 3] =
+
+/// The properties that apply to a program whose state we can't see.
+const BLACK_BOX_PROPERTIES: [Property; 3] =
     [Property::Linearizability, Property::Liveness, Property::Program];
 
 impl Run {
-    /// The judgments of the properties that apply to this kind of cluster, and of any other that is
-    /// broken.
+    /// Returns the result for each property that applies to this kind of cluster. A violated
+    /// property is always included, even if it wouldn't normally apply.
     pub fn judgments(&self) -> Judgments {
-        let applies = |property: &Property| match self.cluster.module().map(|module| module.part) {
-            Some(Part::Elections) => OF_ELECTIONS.contains(property),
-            Some(Part::LinKv) => OF_ANSWERS.contains(property),
-            _ if self.cluster.has_programs() => !BUILT_IN_ONLY.contains(property),
-            _ => *property != Property::Program,
-        };
-        let all = Property::ALL.into_iter().chain([Property::Program]);
-        let listed =
-            all.filter(|property| applies(property) || self.violation_of(*property).is_some());
-        listed.map(|property| (property.name(), self.judgment(property))).collect()
+        Property::ALL
+            .into_iter()
+            .chain([Property::Program])
+            .filter(|&property| {
+                self.is_applicable(property) || self.violation_of(property).is_some()
+            })
+            .map(|property| (property.name(), self.judgment(property)))
+            .collect()
     }
 
-    /// Whether a property holds so far, is broken, or is not judged.
+    /// Returns whether a property is meaningful for the code that the nodes are running.
+    fn is_applicable(&self, property: Property) -> bool {
+        match self.cluster.module().map(|module| module.part) {
+            Some(Part::Elections) => ELECTION_PROPERTIES.contains(&property),
+            Some(Part::LinKv) => BLACK_BOX_PROPERTIES.contains(&property),
+            _ if self.cluster.has_programs() => !BUILT_IN_ONLY.contains(&property),
+            _ => property != Property::Program,
+        }
+    }
+
+    /// Returns whether a property has held so far, has been violated, or couldn't be checked.
     pub fn judgment(&self, property: Property) -> Judgment {
         if let Some((at, violation)) = self.violation_of(property) {
             return Judgment::Broken { at: *at, how: violation.to_string() };
         }
+
         if property == Property::Linearizability
             && let Some(missing) = self.linearizability.gave_up()
         {
             return Judgment::NotJudged(missing);
         }
-        let has_programs = self.cluster.has_programs();
-        if has_programs && BUILT_IN_ONLY.contains(&property) {
+        if self.cluster.has_programs() && BUILT_IN_ONLY.contains(&property) {
             let advice = "For a custom program, check linearizability and liveness, which depend \
                          only on its responses.";
             return Judgment::not_judged(
@@ -96,15 +106,25 @@ impl Run {
                 advice,
             );
         }
-        let (count, unit) = self.evidence(property);
-        let (absence, advice) = match unit {
+
+        let (count, unit) = self.count_evidence(property);
+        let (reason, advice) = self.explain_missing_evidence(unit);
+        Judgment::of_count(count, unit, reason, advice)
+    }
+
+    /// Returns the reason and the advice to show if a checker has seen no evidence of this kind. A
+    /// `{}` in the reason is a placeholder for the name of the unit.
+    fn explain_missing_evidence(&self, unit: Unit) -> (&'static str, &'static str) {
+        match unit {
             Unit::ANSWERS => ("there were no responses to check", SEND_REQUESTS),
             WRITES => ("no write was acknowledged", SEND_REQUESTS),
             STEPS => ("no custom program has run", "Run a program on the nodes."),
             FOLLOWER_COMMITS => {
                 ("the program's state never showed a follower committing an entry", CHECK_PROGRAM)
             }
-            _ if has_programs => ("no {} was seen in the program's state", CHECK_PROGRAM),
+            _ if self.cluster.has_programs() => {
+                ("no {} was seen in the program's state", CHECK_PROGRAM)
+            }
             CHANGES | CONFIGS => ("no {} was seen", "Add or remove a node."),
             REFUSALS => (
                 "no leader rejected a request",
@@ -115,31 +135,36 @@ impl Run {
                 "no {} was seen",
                 "Use a cluster with several nodes, keep a majority up, and let it run longer.",
             ),
-        };
-        Judgment::of_count(count, unit, absence, advice)
+        }
     }
 
-    fn evidence(&self, property: Property) -> (u64, Unit) {
-        let (seen, has_programs) = (&self.coverage, self.cluster.has_programs());
+    /// Returns how much evidence the checker for a property has seen, and what kind it is.
+    fn count_evidence(&self, property: Property) -> (u64, Unit) {
+        let has_programs = self.cluster.has_programs();
+        let is_elections_only =
+            self.cluster.module().is_some_and(|module| !module.part.serves_clients());
         let (entries, commits) = self.invariants.highest_indexes();
         let writes = self.count(Metric::AcknowledgedWrites);
-        let only_elects = self.cluster.module().is_some_and(|module| !module.part.serves_clients());
+
         match property {
             Property::ElectionSafety | Property::LeaseSafety => {
                 (self.count(Metric::TermsWithLeader), Unit::ELECTIONS)
             }
             Property::OneVote => (self.servers.votes_for_others(), Unit::VOTES),
-            Property::Monotonic => (self.tally.terms(), TERMS),
+            Property::Monotonic => (self.tally.term_count(), TERMS),
             Property::LeaderAppendOnly | Property::LogMatching => (entries, Unit::ENTRIES),
-            Property::Liveness if only_elects => self.evidence(Property::ElectionSafety),
+            Property::Liveness if is_elections_only => {
+                self.count_evidence(Property::ElectionSafety)
+            }
             Property::StateMachineSafety => {
                 (commits.max(self.steps.applied_commands()), Unit::COMMITS)
             }
-            Property::Liveness if has_programs => (seen.answers, Unit::ANSWERS),
+            Property::Liveness if has_programs => (self.coverage.answers, Unit::ANSWERS),
             Property::CatchUp if has_programs => {
                 (self.program_catch_up.follower_commits, FOLLOWER_COMMITS)
             }
-            // The writes of a program are looked up in its committed entries.
+            // We look for a custom program's writes among its committed entries, so we can't check
+            // them if we haven't seen any commits.
             Property::AcknowledgedWrites if has_programs && commits == 0 && writes > 0 => {
                 (0, Unit::COMMITS)
             }
@@ -147,12 +172,12 @@ impl Run {
                 (commits, Unit::COMMITS)
             }
             Property::ExactlyOnce | Property::AcknowledgedWrites => (writes, WRITES),
-            Property::QuorumOverlap => (seen.committed_configs, CONFIGS),
-            Property::RefusedStaysRefused => (seen.refusals, REFUSALS),
-            Property::AnsweredChanges => (seen.requested_changes, CHANGES),
+            Property::QuorumOverlap => (self.coverage.committed_configs, CONFIGS),
+            Property::RefusedStaysRefused => (self.coverage.refusals, REFUSALS),
+            Property::AnsweredChanges => (self.coverage.requested_changes, CHANGES),
             Property::TransferEnds => (self.servers.transfers(), TRANSFERS),
             Property::Linearizability => (self.linearizability.answers(), Unit::ANSWERS),
-            Property::Program => (seen.program_steps, STEPS),
+            Property::Program => (self.coverage.program_steps, STEPS),
         }
     }
 }

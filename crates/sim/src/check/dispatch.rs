@@ -1,4 +1,8 @@
-//! Shows each judge its part of the last event or action, and keeps the violations that it reports.
+//! Passes the effects of each event or action to the checkers, and records the violations that
+//! they report.
+//!
+//! The app downloads the functions that handle client calls and program steps only when they're
+//! first needed, so each of them is guarded by a cheap check that there's something to do.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_raft::{Node, NodeId};
@@ -10,136 +14,166 @@ use crate::cluster::{
 };
 
 impl Run {
-    /// Runs the periodic judges: liveness and catch-up.
+    /// Runs the liveness and catch-up checkers, which run periodically instead of after every
+    /// event.
     #[inline(never)]
-    pub(super) fn judge_progress(&mut self) {
-        let found = self.liveness.check(&self.cluster);
-        let other = self.catch_up.check(&self.cluster);
-        self.keep(found);
-        self.keep(other);
+    pub(super) fn check_progress(&mut self) {
+        let liveness = self.liveness.check(&self.cluster);
+        let catch_up = self.catch_up.check(&self.cluster);
+        self.record(liveness);
+        self.record(catch_up);
+
         if self.cluster.has_programs() {
-            let found = self.program_catch_up.check(&self.cluster);
-            self.keep(found);
+            let program_catch_up = self.program_catch_up.check(&self.cluster);
+            self.record(program_catch_up);
         }
     }
 
-    /// Observes every server, and drops those that don't exist any more.
-    pub(super) fn judge_all(&mut self) {
+    /// Checks every node. Use this when any node may have changed, crashed, or been removed.
+    pub(super) fn check_all_nodes(&mut self) {
+        // Forget the logs of removed nodes and the leases of crashed ones.
         let cluster = &self.cluster;
         self.invariants.keep_only(|node| cluster.server(node).is_some());
         self.servers.keep_only(|node| {
             cluster.server(node).is_some_and(|server| server.status() != Status::Down)
         });
-        for node in self.cluster.servers().map(Server::id).collect::<Vec<_>>() {
-            self.judge(node);
+
+        let nodes: Vec<NodeId> = self.cluster.servers().map(Server::id).collect();
+        for node in nodes {
+            self.check_node(node);
         }
     }
 
-    /// Compares the whole log of every running server.
+    /// Checks the entire log of every node that's up. For speed, the check after each event looks
+    /// only at the end of a log, so it can miss a change in the middle.
     pub fn audit(&mut self) {
-        let running = self.cluster.servers().filter(|server| server.status() != Status::Down);
-        for node in running.map(Server::id).collect::<Vec<_>>() {
+        let up = self.cluster.servers().filter(|server| server.status() != Status::Down);
+        let nodes: Vec<NodeId> = up.map(Server::id).collect();
+
+        for node in nodes {
             if let Some(server) = self.cluster.server(node)
-                && let Some(observation) = observation(server, &self.cluster)
+                && let Some(observation) = observe_server(server, &self.cluster)
             {
-                let found = self.invariants.audit(&observation);
-                self.keep(found);
+                let result = self.invariants.audit(&observation);
+                self.record(result);
             }
         }
     }
 
-    /// Judges the steps of programs; usually there are none.
-    pub(super) fn judge_programs(&mut self) {
+    /// Checks the steps that custom programs took in the last event or action. Usually there are
+    /// none.
+    pub(super) fn check_programs(&mut self) {
         if !self.cluster.program_steps().is_empty() {
             self.judge_program_steps();
         }
     }
 
+    /// Checks that no custom program crashed or broke Raft's rules in the last event or action.
     #[inline(never)]
     fn judge_program_steps(&mut self) {
         self.coverage.program_steps += self.cluster.program_steps().len() as u64;
-        let when = (self.cluster.now(), self.cluster.events());
-        let mut found = Ok(());
+
+        // Every step has to be observed, but only the first violation is recorded.
+        let instant = (self.cluster.now(), self.cluster.events());
+        let mut result = Ok(());
         for step in self.cluster.program_steps() {
-            found = found.and(self.steps.observe(when, step));
+            result = result.and(self.steps.observe(instant, step));
+
             if let Some(failure) = &step.failed {
-                let line = failure.place.map(|(line, _)| line);
-                let line = line.filter(|_| step.source.module().is_none());
+                // A compiled module has no source text for a line number to refer to.
+                let is_module = step.source.module().is_some();
+                let line = if is_module { None } else { failure.place.map(|(line, _)| line) };
                 let evidence = Evidence::Failed { node: step.node(), line };
-                found = found.and(broken(Property::Program, evidence));
+                result = result.and(broken(Property::Program, evidence));
             }
         }
-        self.keep(found);
-        // A snapshot can replace the middle of a program's log, and leave its end as it was.
+        self.record(result);
+
+        // A snapshot can replace the middle of a program's log without changing its end, which is
+        // all that the regular check looks at.
         if self.cluster.program_steps().iter().any(ProgramStep::may_rewrite_log) {
             self.audit();
         }
     }
 
-    pub(super) fn judge(&mut self, node: NodeId) {
-        let now = self.cluster.now();
-        let server = self.cluster.server(node);
-        if let Some(observation) = server.and_then(|server| observation(server, &self.cluster)) {
-            let goals = server.and_then(Server::node).map_or(&[][..], Node::goals);
-            let found = self.invariants.observe(&observation);
-            let other = self.servers.observe(now, &observation);
-            let refused = self.changes.observe(&observation, goals);
-            self.tally.observe(&observation);
-            self.keep(found);
-            self.keep(other);
-            self.keep(refused);
-        }
+    /// Shows a node's current state to each checker that tracks nodes. Does nothing if the state
+    /// can't be read, for example because the node is down.
+    pub(super) fn check_node(&mut self, node: NodeId) {
+        let Some(server) = self.cluster.server(node) else { return };
+        let Some(observation) = observe_server(server, &self.cluster) else { return };
+        let unfinished_changes = server.node().map_or(&[][..], Node::goals);
+
+        let invariants = self.invariants.observe(&observation);
+        let servers = self.servers.observe(self.cluster.now(), &observation);
+        let changes = self.changes.observe(&observation, unfinished_changes);
+        self.tally.observe(&observation);
+
+        self.record(invariants);
+        self.record(servers);
+        self.record(changes);
     }
 
-    /// Judges what servers did that their state does not show: votes, applied entries, accepted and
-    /// refused requests.
-    pub(super) fn judge_server_events(&mut self) {
-        let mut found = Ok(());
-        for server_event in self.cluster.server_events() {
-            let judged = match server_event {
+    /// Checks the things that nodes did but that can't be read from their state afterward: casting
+    /// votes, applying entries, and accepting or rejecting requests.
+    pub(super) fn check_server_events(&mut self) {
+        // Every event has to be observed, but only the first violation is recorded.
+        let mut result = Ok(());
+        for event in self.cluster.server_events() {
+            match event {
                 ServerEvent::Voted { by, term, candidate } => {
-                    self.servers.voted(*by, *term, *candidate)
+                    result = result.and(self.servers.voted(*by, *term, *candidate));
                 }
                 ServerEvent::Applied { by, index, request } => {
-                    self.clients.applied(*by, *index, *request)
+                    result = result.and(self.clients.applied(*by, *index, *request));
                 }
                 ServerEvent::Accepted { by, term, id, change } => {
                     self.changes.accepted(*by, *term, *id, change.as_ref());
-                    Ok(())
                 }
                 ServerEvent::Refused { by, term, id } => {
                     self.changes.refused(*by, *term, *id);
                     self.coverage.refusals += 1;
-                    Ok(())
                 }
-            };
-            found = found.and(judged);
+            }
         }
-        self.keep(found);
-        let (at, config) = self.cluster.committed_config();
-        if at > self.committed_config {
-            self.committed_config = at;
+        self.record(result);
+
+        self.observe_membership();
+    }
+
+    /// Updates the checkers that depend on the committed configuration.
+    fn observe_membership(&mut self) {
+        let (config_index, config) = self.cluster.committed_config();
+        if config_index > self.committed_config_index {
+            self.committed_config_index = config_index;
             self.servers.committed(config);
             self.coverage.committed_configs += 1;
+
+            // The new configuration may have removed a node.
             let cluster = &self.cluster;
             self.invariants.keep_only(|node| cluster.server(node).is_some());
         }
+
         if !self.changes.is_idle() {
             self.changes.look(&self.cluster);
         }
     }
 
-    /// Judges the clients' invocations and completions of the last event; usually there are none.
-    pub(super) fn judge_clients(&mut self) {
+    /// Checks the client operations that began or ended in the last event or action. Usually there
+    /// are none.
+    pub(super) fn check_clients(&mut self) {
         if !self.cluster.calls().is_empty() {
             self.judge_calls();
         }
     }
 
+    /// Passes the client operations that just began or ended to each checker that tracks them.
     #[inline(never)]
     fn judge_calls(&mut self) {
-        let (mut found, mut orderly, mut changed) = (Ok(()), Ok(()), Ok(()));
         let now = self.cluster.now();
+        let mut writes_result = Ok(());
+        let mut linearizability_result = Ok(());
+        let mut changes_result = Ok(());
+
         for event in self.cluster.calls() {
             match event {
                 CallEvent::Began { id, operation, .. } => {
@@ -153,65 +187,81 @@ impl Run {
                     }
                 }
                 CallEvent::Ended { id, answer, wrote } => {
-                    changed = changed.and(self.changes.ended(*id, answer, &self.cluster));
-                    // A program's executions can't be observed, so `steps` checks its log instead.
-                    if let (Some(wrote), Answer::Outcome(outcome)) = (wrote, answer)
-                        && outcome.tells()
+                    changes_result =
+                        changes_result.and(self.changes.ended(*id, answer, &self.cluster));
+
+                    // We can't see a custom program execute a write, so `steps` looks for the
+                    // write in the program's log instead.
+                    let is_acked = matches!(answer, Answer::Outcome(outcome) if outcome.tells());
+                    if let Some(write) = wrote
+                        && is_acked
                         && !self.cluster.has_programs()
                     {
-                        found = found.and(self.clients.answered(*id, *wrote));
+                        writes_result = writes_result.and(self.clients.answered(*id, *write));
                     }
+
                     if answer.has_come() {
                         self.liveness.answered();
                         self.coverage.answers += 1;
                     }
                     self.tally.ended(now, *id, (answer, *wrote), &self.clients);
+
                     if self.linearizability.ended(*id, answer).is_err() {
                         let evidence = Evidence::NoOrder { request: *id };
-                        orderly = broken(Property::Linearizability, evidence);
+                        linearizability_result = broken(Property::Linearizability, evidence);
                     }
                 }
             }
         }
-        self.keep(found);
-        self.keep(orderly);
-        self.keep(changed);
+
+        self.record(writes_result);
+        self.record(linearizability_result);
+        self.record(changes_result);
         self.steps.note_calls(self.cluster.calls());
     }
 
-    fn keep(&mut self, found: Result<(), Violation>) {
-        if let Err(violation) = found {
+    /// Records the violation that a checker reported, if any.
+    fn record(&mut self, result: Result<(), Violation>) {
+        if let Err(violation) = result {
             self.keep_violation(violation);
         }
     }
 
+    /// Stores a violation if it's the first one of its property, and looks for a program step to
+    /// blame for it.
     #[cold]
     fn keep_violation(&mut self, violation: Violation) {
-        if self.violation_of(violation.property).is_none() {
-            let now = self.cluster.now();
-            self.violations.push((now, violation));
-            self.steps.blame((now, self.cluster.events()), violation, self.cluster.program_steps());
+        if self.violation_of(violation.property).is_some() {
+            return;
         }
+
+        let now = self.cluster.now();
+        self.violations.push((now, violation));
+        self.steps.blame((now, self.cluster.events()), violation, self.cluster.program_steps());
     }
 }
 
-fn observation<'a>(server: &'a Server, cluster: &'a Cluster) -> Option<Observation<'a>> {
-    let now = cluster.now();
-    if let Some(shown) = server.shown() {
-        return observation_of_program(server, shown, cluster);
+/// Collects the parts of a node's state that the checkers need. Returns `None` if the node is down
+/// or runs a custom program whose state can't be read.
+fn observe_server<'a>(server: &'a Server, cluster: &'a Cluster) -> Option<Observation<'a>> {
+    if let Some(fields) = server.shown() {
+        return observe_program(server, fields, cluster);
     }
+
     let node = server.node()?;
     let store = server.store()?;
+    // Raft as described in the paper makes no promises about leases, so there's nothing to check.
+    let lease_end = if cluster.is_paper() { None } else { server.lease_end() };
+
     Some(Observation {
         node: server.id(),
         incarnation: server.incarnation(),
         is_leader: node.is_leader(),
         current_term: node.current_term(),
         config: node.config(),
-        // The paper's Raft promises nothing about leases.
-        lease_end: server.lease_end().filter(|_| !cluster.is_paper()),
+        lease_end,
         transfer: node.transfer(),
-        free_at: server.free_at(now),
+        free_at: server.free_at(cluster.now()),
         base: node.log().base(),
         compacted_on_disk: server.disk().durable().log.base().map(|base| base.index),
         log: node.log().entries(),
@@ -221,31 +271,37 @@ fn observation<'a>(server: &'a Server, cluster: &'a Cluster) -> Option<Observati
     })
 }
 
-/// Observes a program, if its memory has a role and a term.
+/// Builds an observation from the Raft fields that were found in a custom program's memory.
+/// Returns `None` unless they're up to date and include a role and a term.
 #[inline(never)]
-fn observation_of_program<'a>(
+fn observe_program<'a>(
     server: &Server,
-    shown: &'a RaftFields,
+    fields: &'a RaftFields,
     cluster: &'a Cluster,
 ) -> Option<Observation<'a>> {
-    if shown.stance.is_none() || shown.reported.is_stale {
+    let has_role = fields.stance.is_some();
+    if !has_role || fields.reported.is_stale {
         return None;
     }
+
+    // In a single-node cluster, the node commits an entry in the same step that starts saving it.
+    // Only its response waits for the disk, so we check the response and ignore the commit index.
+    let can_check_commits = cluster.servers().len() > 1 && fields.has_log();
+    let commit_index = if can_check_commits { fields.commit_index } else { None };
+
     Some(Observation {
         node: server.id(),
         incarnation: server.incarnation(),
-        is_leader: shown.is_leader(),
-        current_term: shown.current_term?,
+        is_leader: fields.is_leader(),
+        current_term: fields.current_term?,
         config: cluster.members(),
         lease_end: None,
         transfer: None,
         free_at: None,
         base: None,
         compacted_on_disk: None,
-        log: shown.comparable_log(),
-        // A single node commits in the same step as it saves. Only its answer waits for the disk,
-        // so judge only that.
-        commit_index: shown.commit_index.filter(|_| cluster.servers().len() > 1 && shown.has_log()),
+        log: fields.comparable_log(),
+        commit_index,
         last_applied: None,
         store_digest: Digest::default(),
     })
@@ -260,8 +316,8 @@ mod tests {
     use crate::check::test_support::workload;
     use crate::cluster::ClusterConfig;
 
-    /// The judges were shown another first entry of the leader. Between events they compare only
-    /// the end of a log.
+    /// The checker is shown a different first entry than the leader really has. The regular check
+    /// misses the difference because it compares only the end of the log.
     #[test]
     fn an_audit_finds_what_has_changed_in_the_middle_of_a_log() {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 5 });
@@ -274,12 +330,12 @@ mod tests {
             run.step().unwrap();
         }
         let leader = run.cluster.leader().and_then(|id| run.cluster.server(id)).unwrap();
-        let (id, seen) = (leader.id(), observation(leader, &run.cluster).unwrap());
+        let (id, seen) = (leader.id(), observe_server(leader, &run.cluster).unwrap());
         let mut log = seen.log.to_vec();
         log[0].payload = Payload::Command(Data::new(*b"another"));
         run.invariants = Invariants::default();
         assert_eq!(run.invariants.observe(&Observation { log: &log, ..seen }), Ok(()));
-        run.judge(id);
+        run.check_node(id);
         assert_eq!(run.violation(), None);
         run.audit();
         assert!(run.violation_of(Property::LeaderAppendOnly).is_some());

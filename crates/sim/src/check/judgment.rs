@@ -1,5 +1,5 @@
-//! The three outcomes of judging a property. Runs, searches, storms, traces and logs all report
-//! them.
+//! The result of checking a property: it holds, it's broken, or there wasn't enough evidence to
+//! tell. Runs, searches, fault-injection runs, traces, and logs all report their results this way.
 
 use std::fmt;
 
@@ -8,73 +8,75 @@ use kvorum_determinism::time::Time;
 use super::{Linearizability, Property};
 use crate::counts::counted;
 
-/// The outcome for one property.
+/// The result of checking one property.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Judgment {
-    /// The judge has checked `count` things, at least one, and none contradicts the property.
-    Holds {
-        count: u64,
-        unit: Unit,
-    },
-    Broken {
-        at: Time,
-        how: String,
-    },
+    /// The checker examined `count` pieces of evidence, at least one, and found no violation.
+    Holds { count: u64, unit: Unit },
+    /// The property was first violated at the time `at`, and `how` describes the violation.
+    Broken { at: Time, how: String },
+    /// No violation was found, but there wasn't enough evidence to say that the property holds.
     NotJudged(MissingEvidence),
 }
 
-/// Judgments with the names of their properties, in the order in which they are reported.
+/// Each property's name and result, in the order in which they're reported.
 pub type Judgments = Vec<(&'static str, Judgment)>;
 
-/// Why a property or a whole test has no result.
+/// Explains why a property, or a whole test, couldn't be checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MissingEvidence {
-    /// A clause without a period: `no election was seen`.
+    /// A clause without a period, such as `no election was seen`.
     pub reason: String,
-    /// A sentence that says what would help.
+    /// A sentence that tells the user how to get the missing evidence.
     pub advice: &'static str,
 }
 
-/// The kind of thing that a judge counts as evidence.
+/// The kind of evidence that a checker counts, such as elections or log entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unit {
-    one: &'static str,
+    singular: &'static str,
+    /// The plural noun.
     pub many: &'static str,
 }
 
 impl Unit {
     pub const ELECTIONS: Self = Self::new("election", "elections");
-    /// Votes for other nodes. A node's vote for itself follows from its role, and shows nothing.
+    /// Only votes for other nodes count. Every candidate votes for itself, which proves nothing.
     pub const VOTES: Self = Self::new("vote", "votes");
     pub const ENTRIES: Self = Self::new("log entry", "log entries");
     pub const COMMITS: Self = Self::new("committed entry", "committed entries");
     pub const ANSWERS: Self = Self::new("answer", "answers");
 
-    pub const fn new(one: &'static str, many: &'static str) -> Self {
-        Self { one, many }
+    pub const fn new(singular: &'static str, plural: &'static str) -> Self {
+        Self { singular, many: plural }
     }
 
-    /// `1 election`, `1,930 answers`.
+    /// Formats a count with this unit, as in `1 election` or `1,930 answers`.
     pub fn counted(self, count: u64) -> String {
-        counted(count, self.one, self.many)
+        counted(count, self.singular, self.many)
     }
 }
 
 impl Judgment {
-    /// The judgment of a property that nothing contradicts. Without evidence the reason is
-    /// `absence`, with `{}` replaced by the unit.
-    pub fn of_count(count: u64, unit: Unit, absence: &str, advice: &'static str) -> Self {
+    /// Returns the result for a property that was never violated. It holds if the checker saw at
+    /// least one piece of evidence. Otherwise, it's reported as unchecked for the given `reason`,
+    /// in which `{}` is replaced with the name of the unit.
+    pub fn of_count(count: u64, unit: Unit, reason: &str, advice: &'static str) -> Self {
         if count > 0 {
             return Self::Holds { count, unit };
         }
-        let what = if unit == Unit::VOTES { "vote for another node" } else { unit.one };
-        Self::not_judged(absence.replace("{}", what), advice)
+
+        // Saying that there was no vote would be wrong if a candidate voted for itself.
+        let noun = if unit == Unit::VOTES { "vote for another node" } else { unit.singular };
+        Self::not_judged(reason.replace("{}", noun), advice)
     }
 
+    /// Returns the result for a property that couldn't be checked.
     pub fn not_judged(reason: impl Into<String>, advice: &'static str) -> Self {
         Self::NotJudged(MissingEvidence { reason: reason.into(), advice })
     }
 
+    /// Returns the reason why the property couldn't be checked, or `None` if it was checked.
     pub fn missing_evidence(&self) -> Option<&MissingEvidence> {
         match self {
             Self::NotJudged(missing) => Some(missing),
@@ -83,17 +85,21 @@ impl Judgment {
     }
 }
 
-/// The judgment of this property, if the list has one.
+/// Looks up the result for a property.
 pub fn judgment_of(judgments: &Judgments, property: Property) -> Option<&Judgment> {
     judgments.iter().find(|(name, _)| *name == property.name()).map(|(_, judgment)| judgment)
 }
 
 impl Linearizability {
-    /// Why a history without a violation is not known to be linearizable, if the judge has left a
-    /// key undecided.
+    /// Returns an explanation if the checker gave up on any key. In that case, the history may not
+    /// be linearizable even though no violation was found.
     pub fn gave_up(&self) -> Option<MissingEvidence> {
-        let keys = Some(self.undecided()).filter(|keys| *keys > 0)?;
-        let keys = counted(keys, "key", "keys");
+        let undecided_keys = self.undecided();
+        if undecided_keys == 0 {
+            return None;
+        }
+
+        let keys = counted(undecided_keys, "key", "keys");
         Some(MissingEvidence {
             reason: format!("the checker gave up on {keys} with too many concurrent operations"),
             advice: "Use more keys or fewer clients.",
@@ -101,7 +107,8 @@ impl Linearizability {
     }
 }
 
-/// `holds (41 elections)`, `BROKEN at 140000 us: ...` or `not judged: no election was seen`.
+/// Formats the result as `holds (41 elections)`, `BROKEN at 140000 us: ...`, or `not judged: no
+/// election was seen`.
 impl fmt::Display for Judgment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -5,85 +5,115 @@
 //! periodically tests whether the cluster is healthy enough to make progress. It reports a
 //! violation only if the cluster has stayed healthy for long enough and is still stalled.
 
+use std::mem;
+use std::ops::RangeInclusive;
+
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_program::module::Part;
-use kvorum_raft::{Index, Node, NodeId};
+use kvorum_raft::{Config, Index, Node, NodeId};
 
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{Cluster, Hold, Server, Status};
 
-/// The interval between two checks.
-const INTERVAL: Duration = Duration::from_millis(200);
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How long there may be no progress under good conditions: more than twenty times the longest
+/// How long a healthy cluster may go without progress. This is more than 20 times the longest
 /// default election timeout.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The lab's limits, counted from the last fault: for a leader, and for an answer.
+// Compiled modules are held to the time limits of the Raft lab's own tests, which are measured from
+// the last fault.
 const LAB_LEADER_TIMEOUT: Duration = Duration::from_secs(5);
-const LAB_ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+const LAB_RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The judge of liveness.
+/// A good link loses at most 2% of its messages.
+pub(super) const MAX_LOSS_PPM: u32 = 20_000;
+
+/// A healthy clock runs within 10% of the true rate, which is 1,000,000.
+const HEALTHY_CLOCK_RATES: RangeInclusive<u32> = 900_000..=1_100_000;
+
+/// A healthy processor can handle this many inputs within [`max_harmless_delay`].
+const MIN_INPUTS_PER_DELAY: u64 = 100;
+
+/// Checks that a healthy cluster keeps making progress.
 #[derive(Clone, Debug, Default)]
 pub struct Liveness {
     next_check: Time,
-    /// Since when conditions are good and nothing has progressed.
-    waiting_since: Option<Time>,
-    /// In a lab: since when conditions are good and no node leads.
+    /// When the cluster stopped making progress despite having a healthy majority.
+    stalled_since: Option<Time>,
+    /// When the cluster was first seen with a healthy majority but no leader. This is tracked only
+    /// for lab modules.
     leaderless_since: Option<Time>,
-    /// The highest commit index of a running server.
+    /// The highest commit index of any running node at the last check.
     commit_index: Option<Index>,
-    /// The requests answered since the last check. For programs, this is the only sign of progress.
-    answers: u64,
+    /// How many responses clients have received since the last check. For custom programs, this is
+    /// the only sign of progress.
+    recent_responses: u64,
 }
 
 impl Liveness {
-    /// A client got an answer.
+    /// Records that a client received a response.
     pub fn answered(&mut self) {
-        self.answers += 1;
+        self.recent_responses += 1;
     }
 
-    /// Something other than a request was done to the cluster. A module's limits begin again.
-    pub(super) fn disturb(&mut self, cluster: &Cluster) {
+    /// Restarts the timeouts after an action that may have been a fault. This applies only to
+    /// compiled modules, whose time limits are measured from the last fault.
+    pub(super) fn restart_timeouts(&mut self, cluster: &Cluster) {
         if cluster.module().is_some() {
-            (self.waiting_since, self.leaderless_since) = (None, None);
+            self.stalled_since = None;
+            self.leaderless_since = None;
         }
     }
 
-    pub(super) fn waiting_since(&self) -> Option<Time> {
-        self.waiting_since
+    pub(super) fn stalled_since(&self) -> Option<Time> {
+        self.stalled_since
     }
 
-    /// Whether the next check is due.
+    /// Returns whether it's time for the next periodic check.
     pub fn is_due(&self, now: Time) -> bool {
         now >= self.next_check
     }
 
-    /// Reports [`Property::Liveness`] if a majority has long been connected, but there is no leader
-    /// or no commit.
+    /// Reports [`Property::Liveness`] if a healthy majority has gone too long without electing a
+    /// leader or committing an entry.
     pub fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
-        let now = cluster.now();
-        self.next_check = now + INTERVAL;
-        let part = cluster.module().map(|module| module.part);
-        if part.is_some_and(|part| part != Part::LinKv) {
+        self.next_check = cluster.now() + CHECK_INTERVAL;
+
+        let Some(module) = cluster.module() else {
+            return self.check_progress(cluster, PROGRESS_TIMEOUT);
+        };
+
+        // A `lin-kv` module is checked only by its responses, so it doesn't need a visible leader.
+        if module.part != Part::LinKv {
             self.check_leader(cluster)?;
         }
-        if part.is_some_and(|part| !part.serves_clients()) {
+        if module.part.serves_clients() {
+            self.check_progress(cluster, LAB_RESPONSE_TIMEOUT)?;
+        }
+        Ok(())
+    }
+
+    /// Reports a violation if the cluster has had work to do and a healthy majority for longer than
+    /// `timeout`, but hasn't made any progress.
+    fn check_progress(&mut self, cluster: &Cluster, timeout: Duration) -> Result<(), Violation> {
+        let commit_index = cluster.running_nodes().map(Node::commit_index).max().flatten();
+        let previous_commit_index = mem::replace(&mut self.commit_index, commit_index);
+        let responses = mem::take(&mut self.recent_responses);
+        let made_progress =
+            commit_index != previous_commit_index || (responses > 0 && cluster.has_programs());
+
+        if made_progress || is_idle(cluster) || !has_healthy_majority(cluster) {
+            self.stalled_since = None;
             return Ok(());
         }
-        let commit_index = cluster.running_nodes().map(Node::commit_index).max();
-        let commit_index = commit_index.flatten();
-        let commits = std::mem::replace(&mut self.commit_index, commit_index) != commit_index;
-        let answers = std::mem::take(&mut self.answers) > 0;
-        let progress = commits || (answers && cluster.has_programs());
-        if progress || is_done(cluster) || !has_good_conditions(cluster) {
-            self.waiting_since = None;
+
+        let now = cluster.now();
+        let since = *self.stalled_since.get_or_insert(now);
+        if now.since(since) <= timeout {
             return Ok(());
         }
-        let since = *self.waiting_since.get_or_insert(now);
-        if now.since(since) <= part.map_or(PROGRESS_TIMEOUT, |_| LAB_ANSWER_TIMEOUT) {
-            return Ok(());
-        }
+
         if cluster.has_programs() {
             broken(Property::Liveness, Evidence::Unanswered { since })
         } else {
@@ -91,91 +121,112 @@ impl Liveness {
         }
     }
 
+    /// Reports a violation if a healthy majority has had no leader for longer than the lab allows.
     fn check_leader(&mut self, cluster: &Cluster) -> Result<(), Violation> {
-        if has_connected_leader(cluster) || !has_good_conditions(cluster) {
+        if has_connected_leader(cluster) || !has_healthy_majority(cluster) {
             self.leaderless_since = None;
             return Ok(());
         }
+
         let since = *self.leaderless_since.get_or_insert(cluster.now());
         if cluster.now().since(since) > LAB_LEADER_TIMEOUT {
-            broken(Property::Liveness, Evidence::Stalled { since })
-        } else {
-            Ok(())
+            return broken(Property::Liveness, Evidence::Stalled { since });
         }
+        Ok(())
     }
 }
 
-/// Whether a program leads that can reach a majority.
+/// Returns whether a node that runs a custom program is the leader and can reach a majority.
 pub fn has_connected_leader(cluster: &Cluster) -> bool {
     let running = || cluster.servers().filter(|server| server.status() == Status::Running);
-    running().filter(|server| server.shown().is_some_and(|shown| shown.is_leader())).any(|leader| {
-        let reached = running().filter(|other| !cluster.network().is_cut(leader.id(), other.id()));
-        reached.count() * 2 > cluster.servers().len()
+    let is_leader = |server: &Server| server.shown().is_some_and(|fields| fields.is_leader());
+    let reaches_majority = |leader: &Server| {
+        let reachable = running().filter(|peer| !cluster.network().is_cut(leader.id(), peer.id()));
+        reachable.count() * 2 > cluster.servers().len()
+    };
+
+    running().any(|server| is_leader(server) && reaches_majority(server))
+}
+
+/// Returns whether the cluster has nothing to do, in which case a lack of progress isn't a stall.
+fn is_idle(cluster: &Cluster) -> bool {
+    // Custom programs are idle when no client is waiting for a response.
+    if cluster.has_programs() {
+        // A client that has just timed out still counts as waiting if it will soon try again.
+        let will_retry_soon =
+            cluster.workload().is_some_and(|workload| workload.every <= PROGRESS_TIMEOUT / 8);
+        return !will_retry_soon && cluster.calls().is_empty() && !cluster.has_roaming_request();
+    }
+
+    let leader = cluster.leader().and_then(|id| cluster.server(id)).and_then(Server::node);
+    let Some(leader) = leader else { return false };
+    if leader.commit_index() == leader.log().last_index() {
+        return true;
+    }
+
+    // Without a no-op entry, a new leader can't commit older entries until a client writes.
+    cluster.is_paper() && leader.awaits_write()
+}
+
+/// Returns whether a majority of the nodes are healthy and have good links to each other, in which
+/// case Raft must make progress.
+fn has_healthy_majority(cluster: &Cluster) -> bool {
+    let healthy: Vec<NodeId> =
+        cluster.servers().filter(|server| is_healthy(cluster, server)).map(Server::id).collect();
+
+    let network = cluster.network();
+    let max_latency = max_harmless_delay(cluster);
+    let can_send = |from: NodeId, to: NodeId| {
+        let link = network.link(from, to);
+        let is_reliable = link.latency_max <= max_latency && link.loss.as_ppm() <= MAX_LOSS_PPM;
+        from == to || (is_reliable && !network.is_cut(from, to))
+    };
+
+    // Each node forms a group with its neighbors. Look for a fully connected group that's big
+    // enough.
+    healthy.iter().any(|&center| {
+        let is_neighbor = |&peer: &NodeId| can_send(center, peer) && can_send(peer, center);
+        let group: Vec<NodeId> = healthy.iter().copied().filter(is_neighbor).collect();
+
+        let is_fully_connected =
+            group.iter().all(|&from| group.iter().all(|&to| can_send(from, to)));
+        is_fully_connected && is_quorum(cluster, &group)
     })
 }
 
-/// Whether there is a leader that has committed all of its log; with programs, whether nobody waits
-/// for an answer.
-fn is_done(cluster: &Cluster) -> bool {
-    if cluster.has_programs() {
-        // A client that has just given up, and soon asks again, still waits.
-        let asks_soon =
-            cluster.workload().is_some_and(|clients| clients.every <= PROGRESS_TIMEOUT / 8);
-        return !asks_soon && cluster.calls().is_empty() && !cluster.has_roaming_request();
-    }
-    let leader = cluster.leader().and_then(|id| cluster.server(id)).and_then(Server::node);
-    // The paper promises no commit before a client writes.
-    let may_wait = |node: &Node| cluster.is_paper() && node.awaits_write();
-    leader.is_some_and(|node| node.commit_index() == node.log().last_index() || may_wait(node))
+/// Returns whether a group of nodes is a majority of the last committed configuration, and also of
+/// the configuration that each of them is using. These can differ because a configuration takes
+/// effect as soon as it's appended (paper, section 6).
+fn is_quorum(cluster: &Cluster, group: &[NodeId]) -> bool {
+    let is_majority_of = |config: &Config| {
+        config.halves().all(|voters| {
+            let present = voters.iter().filter(|voter| group.contains(voter)).count();
+            present > voters.len() / 2
+        })
+    };
+
+    let node_configs = group.iter().filter_map(|id| cluster.server(*id)?.node()).map(Node::config);
+    node_configs.chain([cluster.members()]).all(is_majority_of)
 }
 
-/// Whether enough members run and are connected well enough, with disks, processors and clocks that
-/// are fast enough; then there must be progress. Enough is a majority of the last committed
-/// configuration, and of each configuration in the log of one of them, since a configuration counts
-/// from the moment it is appended (section 6).
-fn has_good_conditions(cluster: &Cluster) -> bool {
-    let config = cluster.members();
-    let soon = max_delay(cluster);
-    let well: Vec<NodeId> =
-        cluster.servers().filter(|server| is_healthy(cluster, server)).map(Server::id).collect();
-    let network = cluster.network();
-    let open = |from: NodeId, to: NodeId| {
-        let link = network.link(from, to);
-        let fast = link.latency_max <= soon && link.loss.as_ppm() <= 20_000;
-        from == to || fast && !network.is_cut(from, to)
-    };
-    // Whether the servers connected to this one are connected to each other and form a majority.
-    let majority_around = |center: &NodeId| {
-        let near: Vec<NodeId> =
-            well.iter().copied().filter(|id| open(*center, *id) && open(*id, *center)).collect();
-        let all_meet = near.iter().all(|a| near.iter().all(|b| open(*a, *b)));
-        let enough = |half: &[NodeId]| {
-            let there = half.iter().filter(|id| near.contains(id)).count();
-            there > half.len() / 2
-        };
-        let own = near.iter().filter_map(|id| cluster.server(*id)?.node()).map(Node::config);
-        all_meet && own.chain([config]).all(|config| config.halves().all(enough))
-    };
-    well.iter().any(majority_around)
-}
-
-/// Whether a server runs, with a disk, a processor and a clock that are fast enough.
+/// Returns whether a node is running and its disk, processor, and clock are good enough for Raft.
 pub(super) fn is_healthy(cluster: &Cluster, server: &Server) -> bool {
-    is_working(cluster, server) && server.disk().fsync() <= max_delay(cluster)
+    is_healthy_ignoring_fsync(cluster, server)
+        && server.disk().fsync() <= max_harmless_delay(cluster)
 }
 
-/// The longest delay that doesn't disturb elections.
-fn max_delay(cluster: &Cluster) -> Duration {
-    cluster.settings().election_timeout_min / 4
-}
-
-/// Whether a server is healthy, except that its disk may be slow.
-pub(super) fn is_working(cluster: &Cluster, server: &Server) -> bool {
+/// Like [`is_healthy`], but accepts a disk that's slow, as long as it still takes writes.
+pub(super) fn is_healthy_ignoring_fsync(cluster: &Cluster, server: &Server) -> bool {
     server.status() == Status::Running
         && cluster.hold() == Hold::Off
         && server.disk().state().takes_writes()
-        && server.cpu() * 100 <= max_delay(cluster)
-        && (900_000..=1_100_000).contains(&server.clock().rate().millionths())
+        && server.cpu() * MIN_INPUTS_PER_DELAY <= max_harmless_delay(cluster)
+        && HEALTHY_CLOCK_RATES.contains(&server.clock().rate().millionths())
+}
+
+/// Returns the longest network or disk delay that doesn't interfere with elections.
+fn max_harmless_delay(cluster: &Cluster) -> Duration {
+    cluster.settings().election_timeout_min / 4
 }
 
 #[cfg(test)]
@@ -201,7 +252,7 @@ mod tests {
         stalls_with(3, actions)
     }
 
-    /// Whether twelve seconds after these actions the judge has found a violation.
+    /// Returns whether liveness is violated within 12 seconds of these actions.
     fn stalls_with(nodes: u32, actions: &[Action]) -> bool {
         let mut run = Run::new(ClusterConfig { nodes, seed: 5 });
         // A client keeps asking: without events there are no checks.
@@ -263,6 +314,6 @@ mod tests {
         assert!(liveness.is_due(cluster.now()));
         assert_eq!(liveness.check(&cluster), Ok(()));
         assert!(!liveness.is_due(cluster.now()));
-        assert!(liveness.is_due(cluster.now() + INTERVAL));
+        assert!(liveness.is_due(cluster.now() + CHECK_INTERVAL));
     }
 }

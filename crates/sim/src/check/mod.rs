@@ -1,4 +1,4 @@
-//! The checkers that verify a run, which the code calls *judges*.
+//! The checkers that verify a run. Public names such as [`Judgment`] call them *judges*.
 //!
 //! Checkers observe the cluster from the outside and share no logic with the nodes, so a bug in
 //! Raft isn't simply repeated in the code that checks it.
@@ -54,7 +54,7 @@ use crate::cluster::{
     Action, ActionError, Cluster, ClusterConfig, ProgramStep, RequestId, Server, TouchedNodes,
 };
 
-/// A cluster with its judges.
+/// A cluster together with its checkers.
 #[derive(Clone, Debug)]
 pub struct Run {
     cluster: Cluster,
@@ -63,7 +63,7 @@ pub struct Run {
     clients: Clients,
     changes: Changes,
     linearizability: Linearizability,
-    /// Whether the clients' history is judged: that may cost more than everything else.
+    /// Checking linearizability can cost more than everything else combined, so it's optional.
     checks_linearizability: bool,
     catch_up: CatchUp,
     program_catch_up: ProgramCatchUp,
@@ -71,24 +71,26 @@ pub struct Run {
     tally: Tally,
     coverage: Coverage,
     steps: Steps,
-    /// The index of the last configuration seen to be committed.
-    committed_config: Option<Index>,
-    /// The first violation of each property, the earliest first.
+    /// The log index of the last committed configuration that the checkers have seen.
+    committed_config_index: Option<Index>,
+    /// The first violation of each property, in the order in which they happened.
     violations: Vec<(Time, Violation)>,
 }
 
 impl Run {
-    /// A new cluster.
+    /// Creates a new cluster that uses the newest simulation version.
     pub fn new(cluster_config: ClusterConfig) -> Self {
         Self::with_behavior(cluster_config, Behavior::NEWEST)
     }
 
-    /// A new cluster with the behavior that a recorded run was made with.
+    /// Creates a new cluster that uses the given simulation version, so that a run recorded with
+    /// that version replays exactly.
     pub fn with_behavior(cluster_config: ClusterConfig, behavior: Behavior) -> Self {
-        Self::judging(Cluster::with_behavior(cluster_config, behavior))
+        Self::from_cluster(Cluster::with_behavior(cluster_config, behavior))
     }
 
-    fn judging(cluster: Cluster) -> Self {
+    /// Pairs a cluster with checkers that haven't observed anything yet.
+    fn from_cluster(cluster: Cluster) -> Self {
         Self {
             cluster,
             invariants: Invariants::default(),
@@ -103,18 +105,17 @@ impl Run {
             tally: Tally::default(),
             coverage: Coverage::default(),
             steps: Steps::default(),
-            committed_config: None,
+            committed_config_index: None,
             violations: Vec::new(),
         }
     }
 
-    /// A new cluster for a search for one property (`None` for any). It plays like any run of this
-    /// configuration, but records no facts, and checks linearizability only if the search may be
-    /// for it.
-    pub fn about(cluster_config: ClusterConfig, wanted: Option<Property>) -> Self {
-        let checks_linearizability =
-            wanted.is_none_or(|wanted| wanted == Property::Linearizability);
-        let mut run = Self { checks_linearizability, ..Self::new(cluster_config) };
+    /// Creates a new cluster to search for violations of the `target` property, or of any property
+    /// if it's `None`. The cluster behaves as usual but runs faster, because it doesn't record
+    /// facts and checks linearizability only if the search needs that.
+    pub fn about(cluster_config: ClusterConfig, target: Option<Property>) -> Self {
+        let mut run = Self::new(cluster_config);
+        run.checks_linearizability = matches!(target, None | Some(Property::Linearizability));
         run.cluster.be_quiet();
         run
     }
@@ -123,110 +124,120 @@ impl Run {
         &self.cluster
     }
 
-    /// Shares the memory of equal logs. Call this on a copy that is stored, such as a keyframe.
+    /// Saves memory by sharing identical logs. Call this on a copy that you're going to store, such
+    /// as a keyframe.
     pub fn share(&mut self) {
         self.cluster.share_logs();
         self.invariants.share();
     }
 
-    /// The state of the judge of the clients' history.
+    /// Returns the linearizability checker, which holds the clients' history.
     pub fn linearizability(&self) -> &Linearizability {
         &self.linearizability
     }
 
-    /// The current value of a counter.
-    pub fn count(&self, counted: Metric) -> u64 {
-        match counted {
+    /// Returns the current value of a counter.
+    pub fn count(&self, metric: Metric) -> u64 {
+        match metric {
             Metric::Leaders => {
-                // A program can lead without terms.
-                let leads = |server: &&Server| {
+                // `leads` returns the leader's term, but a custom program may not use terms at all.
+                let is_leader = |server: &&Server| {
                     server.leads().is_some()
-                        || server.shown().is_some_and(|shown| shown.is_leader())
+                        || server.shown().is_some_and(|fields| fields.is_leader())
                 };
-                self.cluster.servers().filter(leads).count() as u64
+                self.cluster.servers().filter(is_leader).count() as u64
             }
             Metric::OverwrittenEntries => self.invariants.overwritten_entries(),
-            _ => self.tally.count(counted, self.cluster.now()),
+            _ => self.tally.count(metric, self.cluster.now()),
         }
     }
 
-    /// The cluster, to ask for its next event or to take its facts. Events and actions must go
-    /// through [`Run::step`] and [`Run::apply`], so that they are judged.
+    /// Returns the cluster so that you can ask for its next event or take its facts. Don't use this
+    /// to run events or actions, because only [`Run::step`] and [`Run::apply`] check them.
     pub fn cluster_mut(&mut self) -> &mut Cluster {
         &mut self.cluster
     }
 
-    /// Handles one event and judges it. Returns what it touched, or `None` if nothing will ever
-    /// happen again.
+    /// Runs the next event and checks its effects. Returns the nodes that it touched, or `None` if
+    /// there are no more events.
     pub fn step(&mut self) -> Option<TouchedNodes> {
+        // Clear the previous reports, so that the checkers see each one only once.
         self.cluster.forget_deeds();
         let touched = self.cluster.step()?;
-        self.judge_programs();
-        self.judge_server_events();
+
+        self.check_programs();
+        self.check_server_events();
         match touched {
             TouchedNodes::Nobody => {}
-            TouchedNodes::Server(node) => self.judge(node),
-            TouchedNodes::Anybody => self.judge_all(),
+            TouchedNodes::Server(node) => self.check_node(node),
+            TouchedNodes::Anybody => self.check_all_nodes(),
         }
-        self.judge_clients();
+        self.check_clients();
+
         if self.liveness.is_due(self.cluster.now()) {
-            self.judge_progress();
+            self.check_progress();
         }
         Some(touched)
     }
 
-    /// Performs an action and judges the result. Fails like [`Cluster::apply`].
+    /// Performs an action and checks its effects. Returns the same result as [`Cluster::apply`].
     pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
+        // Clear the previous reports, so that the checkers see each one only once.
         self.cluster.forget_deeds();
         let result = self.cluster.apply(action);
-        // This includes a hold, which also keeps messages from arriving.
+
+        // Dropping or holding a message can keep a response from arriving, and that isn't the
+        // leader's fault.
         if matches!(action, Action::Mail { .. }) {
             self.changes.disturb();
         }
+        // Anything other than a client request may be a fault, so allow time to recover from it.
         if !matches!(action, Action::Request { .. }) {
-            self.liveness.disturb(&self.cluster);
-            self.program_catch_up.disturb();
+            self.liveness.restart_timeouts(&self.cluster);
+            self.program_catch_up.restart_timeouts();
         }
-        self.judge_programs();
-        self.judge_server_events();
-        self.judge_all();
-        self.judge_clients();
+
+        self.check_programs();
+        self.check_server_events();
+        self.check_all_nodes();
+        self.check_clients();
         result
     }
 
-    /// The first violation of each property and its time, the earliest first.
+    /// Returns the first violation of each property and its time, in chronological order.
     pub fn violations(&self) -> &[(Time, Violation)] {
         &self.violations
     }
 
-    /// The first violation and its time.
+    /// Returns the first violation of any property and its time.
     pub fn violation(&self) -> Option<&(Time, Violation)> {
         self.violations.first()
     }
 
-    /// The first violation of this property and its time.
+    /// Returns the first violation of the given property and its time.
     pub fn violation_of(&self, property: Property) -> Option<&(Time, Violation)> {
         self.violations.iter().find(|(_, violation)| violation.property == property)
     }
 
-    /// Since when the judge of liveness has been waiting for progress that is due.
+    /// If the cluster should be making progress but isn't, returns the time when the stall began.
     pub fn stalled_since(&self) -> Option<Time> {
-        self.liveness.waiting_since()
+        self.liveness.stalled_since()
     }
 
-    /// The first step of a program that Raft forbids, or that broke a property. It may be found
-    /// before any property breaks.
+    /// Returns the first step in which a custom program did something that Raft forbids or that
+    /// violated a property. There can be a wrong step before any property is violated.
     pub fn wrong_step(&self) -> Option<WrongStep> {
         self.steps.first()
     }
 
-    /// Whether there is a [wrong step](Self::wrong_step). This does not trace the step, and so
-    /// costs nothing.
+    /// Returns whether there's a [wrong step](Self::wrong_step). This is much cheaper than getting
+    /// the step, which requires tracing it.
     pub fn has_wrong_step(&self) -> bool {
         self.steps.misstep().is_some()
     }
 
-    /// The mistake of the [wrong step](Self::wrong_step), and the step itself.
+    /// Returns the mistake that was made in the [wrong step](Self::wrong_step), and the step
+    /// itself.
     pub fn misstep(&self) -> Option<(&Misstep, &ProgramStep)> {
         self.steps.misstep()
     }

@@ -1,6 +1,8 @@
-//! Catch-up for programs: after a quiet period, each node that is connected to the leader has
-//! applied all committed entries. A module's service shows that; other programs show only their
-//! commit index.
+//! The catch-up checker for custom programs. After a period without faults, every node that's
+//! connected to the leader must have applied all committed entries.
+//!
+//! A compiled module reports the entries that it applies. For other programs, we use the commit
+//! index instead.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_program::layout::StateField;
@@ -12,21 +14,25 @@ use super::liveness::is_healthy;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{Cluster, Server};
 
-/// The lab's limit for an agreement. A `Call` from before the quiet period may take 7 s of it.
+/// How long the Raft lab's tests wait for agreement. An RPC (`Call`) that was sent before the
+/// faults ended can use up 7 seconds of this.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The further time for each entry that a node lacks: a leader may back up by one in a heartbeat.
+/// The extra time allowed for each missing entry, because a leader may back up by only one entry
+/// per heartbeat.
 const TIME_PER_ENTRY: Duration = Duration::from_millis(500);
 
-/// The lab's tests demand that a leader backs up faster, so a module gets time for no more entries.
+/// A module gets extra time for at most this many entries, because the lab's tests require leaders
+/// to back up faster than one entry at a time.
 const MAX_LAB_ENTRIES: u64 = 40;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProgramCatchUp {
     /// The leader's term at the last check.
     term: Option<Term>,
+    /// The nodes that were healthy and connected to the leader at the last check.
     nodes: Vec<NodeProgress>,
-    /// The entries that nodes were seen to apply while they followed.
+    /// How many entries we've seen followers apply.
     pub(super) follower_commits: u64,
 }
 
@@ -34,119 +40,183 @@ pub(super) struct ProgramCatchUp {
 struct NodeProgress {
     node: NodeId,
     applied: u64,
-    /// Since when the node is behind without progress, and until when it may be.
-    wait: Option<(Time, Time)>,
+    stall: Option<Stall>,
+}
+
+/// A period in which a node is behind and doesn't apply any entries.
+#[derive(Clone, Copy, Debug)]
+struct Stall {
+    since: Time,
+    deadline: Time,
 }
 
 impl ProgramCatchUp {
-    /// Begins the quiet period again.
-    pub(super) fn disturb(&mut self) {
+    /// Gives every node a new deadline after an action that may have been a fault.
+    pub(super) fn restart_timeouts(&mut self) {
         for progress in &mut self.nodes {
-            progress.wait = None;
+            progress.stall = None;
         }
     }
 
     /// Reports [`Property::CatchUp`] if a node has been behind for too long without progress.
     #[inline(never)]
     pub(super) fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
-        let mut earlier = std::mem::take(&mut self.nodes);
-        let Some((leader, committed)) = leader_and_committed(cluster) else { return Ok(()) };
+        // Tracking starts over whenever there's no healthy leader or the term changes.
+        let mut previous_nodes = std::mem::take(&mut self.nodes);
+        let Some((leader, committed)) = leader_and_commit_count(cluster) else { return Ok(()) };
         if self.term != leader.leads() {
             self.term = leader.leads();
-            earlier.clear();
+            previous_nodes.clear();
         }
-        let (now, mut found) = (cluster.now(), Ok(()));
+
+        let now = cluster.now();
+        let mut result = Ok(());
         for (server, applied) in connected_nodes(cluster, leader) {
-            let (node, mut wait) = (server.id(), None);
-            let known = earlier.iter().find(|known| known.node == node);
-            if let Some(known) = known
+            let node = server.id();
+            let previous = previous_nodes.iter().find(|previous| previous.node == node);
+            if let Some(previous) = previous
                 && node != leader.id()
             {
-                self.follower_commits += applied.saturating_sub(known.applied);
+                self.follower_commits += applied.saturating_sub(previous.applied);
             }
-            if applied < committed && self.can_judge(server) {
-                let unchanged = known.filter(|known| known.applied == applied);
-                let first_wait = || (now, now + timeout(server, leader, committed - applied));
-                let (since, deadline) =
-                    unchanged.and_then(|known| known.wait).unwrap_or_else(first_wait);
-                if now > deadline {
-                    let evidence = Evidence::LeftBehind { node, leader: leader.id(), since };
-                    found = found.and(broken(Property::CatchUp, evidence));
-                }
-                wait = Some((since, deadline));
+
+            let is_behind = applied < committed && self.trusts_applied_count(server);
+            if !is_behind {
+                self.nodes.push(NodeProgress { node, applied, stall: None });
+                continue;
             }
-            self.nodes.push(NodeProgress { node, applied, wait });
+
+            // A node that has made progress since the last check gets a new deadline.
+            let ongoing_stall = match previous {
+                Some(previous) if previous.applied == applied => previous.stall,
+                _ => None,
+            };
+            let stall = ongoing_stall.unwrap_or_else(|| Stall {
+                since: now,
+                deadline: now + catch_up_timeout(server, leader, committed - applied),
+            });
+            self.nodes.push(NodeProgress { node, applied, stall: Some(stall) });
+
+            if now > stall.deadline {
+                let since = stall.since;
+                let evidence = Evidence::LeftBehind { node, leader: leader.id(), since };
+                result = result.and(broken(Property::CatchUp, evidence));
+            }
         }
-        found
+        result
     }
 
-    /// A field that was only guessed to be the commit index may be one that only leaders use.
-    fn can_judge(&self, server: &Server) -> bool {
+    /// Returns whether we can rely on a program's count of applied entries. If we only guessed
+    /// which field holds the commit index, it may be a field that only leaders update, and every
+    /// follower would appear to be stuck.
+    fn trusts_applied_count(&self, server: &Server) -> bool {
         let Some(source) = server.program() else { return false };
-        let name = || source.layout().memory.name_of(StateField::Commit);
-        self.follower_commits > 0
-            || source.module().is_some()
-            || name().is_some_and(|name| name.ends_with(StateField::Commit.paper_name()))
+
+        // There's no doubt if a follower has already updated the count, or if the program is a
+        // module, which reports its applied entries itself.
+        if self.follower_commits > 0 || source.module().is_some() {
+            return true;
+        }
+
+        let field_name = source.layout().memory.name_of(StateField::Commit);
+        field_name.is_some_and(|name| name.ends_with(StateField::Commit.paper_name()))
     }
 }
 
-/// Whether a program that is connected to its leader has yet to apply a committed entry.
+/// Returns whether any node that runs a custom program and is connected to its leader has yet to
+/// apply a committed entry.
 pub fn has_lagging_program(run: &Run) -> bool {
-    let Some((leader, committed)) = leader_and_committed(&run.cluster) else { return false };
-    connected_nodes(&run.cluster, leader)
-        .any(|(server, applied)| applied < committed && run.program_catch_up.can_judge(server))
+    let Some((leader, committed)) = leader_and_commit_count(&run.cluster) else { return false };
+
+    connected_nodes(&run.cluster, leader).any(|(server, applied)| {
+        applied < committed && run.program_catch_up.trusts_applied_count(server)
+    })
 }
 
-/// The number of entries that a program has applied; `None` if it does not show that.
+/// Returns how many entries a node's custom program has applied, or `None` if we can't tell.
 pub fn applied_entries(server: &Server) -> Option<u64> {
-    let (source, shown) = (server.program()?, server.shown()?);
+    let source = server.program()?;
+    let fields = server.shown()?;
+
+    // A compiled module reports every entry that it applies.
     if source.module().is_some() {
-        return Some(shown.reported.applied.as_list().unwrap_or_default().len() as u64);
+        let applied = fields.reported.applied.as_list().unwrap_or_default();
+        return Some(applied.len() as u64);
     }
-    source.layout().memory.commit(server.memory()?)?;
-    shown.has_log().then(|| count(shown.commit_index))
+
+    // For any other program, the commit index is the closest thing we can see.
+    let has_commit_index = source.layout().memory.commit(server.memory()?).is_some();
+    if !has_commit_index || !fields.has_log() {
+        return None;
+    }
+    Some(count(fields.commit_index))
 }
 
-/// A healthy leader, and the number of entries that it must know to be committed. A follower can
-/// be ahead of a new leader, but not with an entry of that leader's own term.
-fn leader_and_committed(cluster: &Cluster) -> Option<(&Server, u64)> {
-    let leader = cluster.server(cluster.leader()?).filter(|leader| is_healthy(cluster, leader))?;
-    let (log, mut committed) = (&leader.shown()?.log, applied_entries(leader)?);
-    let mut connected = 0;
+/// Returns the leader and the number of entries that it must know to be committed. Returns `None`
+/// unless the leader is healthy, reaches a majority, and isn't about to be deposed.
+fn leader_and_commit_count(cluster: &Cluster) -> Option<(&Server, u64)> {
+    let leader = cluster.server(cluster.leader()?)?;
+    if !is_healthy(cluster, leader) {
+        return None;
+    }
+    let leader_term = leader.leads();
+    let leader_log = &leader.shown()?.log;
+
+    let mut committed = applied_entries(leader)?;
+    let mut connected_count = 0;
     for (server, applied) in connected_nodes(cluster, leader) {
-        let last = log.get((applied as usize).wrapping_sub(1));
-        if server.shown()?.current_term > leader.leads() {
+        if server.shown()?.current_term > leader_term {
             return None;
-        } else if last.map(|entry| entry.term) == leader.leads() {
+        }
+        connected_count += 1;
+
+        // A follower can know of commits that a new leader doesn't, but only for entries from
+        // earlier terms. An entry from the current term must have been committed by this leader.
+        let last_applied = (applied as usize).checked_sub(1).and_then(|last| leader_log.get(last));
+        if last_applied.map(|entry| entry.term) == leader_term {
             committed = committed.max(applied);
         }
-        connected += 1;
     }
-    (connected * 2 > cluster.servers().len()).then_some((leader, committed))
+
+    let has_majority = connected_count * 2 > cluster.servers().len();
+    has_majority.then_some((leader, committed))
 }
 
-/// The leader and the healthy programs that it reaches, each with its applied entries.
+/// Returns the healthy nodes that have a good link to the leader, including the leader itself, and
+/// the number of entries that each has applied. Skips any node for which that number is unknown.
 fn connected_nodes<'a>(
     cluster: &'a Cluster,
     leader: &'a Server,
 ) -> impl Iterator<Item = (&'a Server, u64)> {
-    let healthy = cluster.servers().filter(|server| is_healthy(cluster, server));
-    let connected = healthy.filter(|server| has_good_link(cluster, leader.id(), server.id()));
-    connected.filter_map(|server| Some((server, applied_entries(server)?)))
+    cluster
+        .servers()
+        .filter(|server| is_healthy(cluster, server))
+        .filter(|server| has_good_link(cluster, leader.id(), server.id()))
+        .filter_map(|server| Some((server, applied_entries(server)?)))
 }
 
-/// How long a node may go without progress if it has yet to apply `lag` entries.
-fn timeout(server: &Server, leader: &Server, lag: u64) -> Duration {
-    let mut missing = missing_entries(server, leader).unwrap_or(lag);
-    if leader.program().is_some_and(|source| source.module().is_some()) {
+/// Returns how long a node may go without progress, which depends on how many entries its log is
+/// missing. If the logs can't be read, we assume that it's missing all `unapplied` entries.
+fn catch_up_timeout(server: &Server, leader: &Server, unapplied: u64) -> Duration {
+    let mut missing = missing_entries(server, leader).unwrap_or(unapplied);
+
+    let is_module = leader.program().is_some_and(|source| source.module().is_some());
+    if is_module {
         missing = missing.min(MAX_LAB_ENTRIES);
     }
+
     PROGRESS_TIMEOUT + TIME_PER_ENTRY * missing
 }
 
-/// The number of the leader's entries that a node lacks; `None` if their logs can't be read.
+/// Returns how many of the leader's entries a node is missing, or `None` if the logs can't be read.
 fn missing_entries(server: &Server, leader: &Server) -> Option<u64> {
-    let (own, wanted) = (server.shown()?, leader.shown().filter(|shown| shown.has_log())?);
-    let common = own.log.iter().zip(&*wanted.log).take_while(|(one, other)| one.term == other.term);
-    Some((wanted.log.len() - common.count()) as u64)
+    let node_fields = server.shown()?;
+    let leader_fields = leader.shown()?;
+    if !leader_fields.has_log() {
+        return None;
+    }
+
+    let entry_pairs = node_fields.log.iter().zip(&*leader_fields.log);
+    let matching = entry_pairs.take_while(|(ours, leaders)| ours.term == leaders.term).count();
+    Some((leader_fields.log.len() - matching) as u64)
 }

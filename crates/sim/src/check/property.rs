@@ -1,4 +1,4 @@
-//! The properties that every run must have, and the evidence when one is broken.
+//! The properties that every run must satisfy, and the evidence that describes a violation.
 
 use std::fmt;
 
@@ -9,52 +9,55 @@ use kvorum_raft::{Index, NodeId, Term};
 
 use crate::cluster::RequestId;
 
-/// A property that every run must have.
+/// A property that every run must satisfy. Section numbers refer to the Raft paper unless they name
+/// the thesis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Property {
     /// At most one leader can be elected in a given term (section 5.2).
     ElectionSafety,
     /// A leader never overwrites or deletes entries in its log (section 5.3).
     LeaderAppendOnly,
-    /// Two logs with an entry of the same index and term are identical up to there (section 5.3).
+    /// If two logs have an entry with the same index and term, they're identical up to that entry
+    /// (section 5.3).
     LogMatching,
     /// A committed entry is in the logs of the leaders of all higher terms (section 5.4).
     LeaderCompleteness,
-    /// No two servers apply different entries at the same index (section 5.4.3).
+    /// No two nodes apply different entries at the same index (section 5.4.3).
     StateMachineSafety,
-    /// A server gives at most one vote in a term (section 5.2).
+    /// A node votes for at most one candidate in each term (section 5.2).
     OneVote,
-    /// While a server runs, its term and its commit index only grow (Figure 2).
+    /// A node's term and commit index never decrease while it's running (Figure 2).
     Monotonic,
-    /// A leader's quorums share a server with every majority of the last committed configuration
-    /// (section 6).
+    /// Every quorum of a leader's configuration overlaps with every quorum of the last committed
+    /// configuration (section 6).
     QuorumOverlap,
-    /// No server is elected while another leader may still answer reads by its lease (thesis
-    /// 6.4.1).
+    /// No leader is elected while an earlier one can still serve reads under its lease (thesis,
+    /// section 6.4.1).
     LeaseSafety,
-    /// A request is executed once, however often it was sent (section 8).
+    /// A request is executed at most once, no matter how many times it's sent (section 8).
     ExactlyOnce,
-    /// An answered write was applied, and keeps its index in the log.
+    /// An acknowledged write has been applied and keeps its index in the log.
     AcknowledgedWrites,
-    /// A refused request changes nothing, now or later (section 6).
+    /// A rejected request doesn't change anything, now or later (section 6).
     RefusedStaysRefused,
-    /// A membership change that was answered has happened, and one that has happened is answered
-    /// (section 6).
+    /// A membership change is acknowledged if it completes, and only then (section 6).
     AnsweredChanges,
-    /// The clients' history is one that a single store could have given.
+    /// All the responses that clients received could have come from a single copy of the store.
     Linearizability,
-    /// A leadership transfer ends in time, however often it is requested (thesis 3.10).
+    /// A leadership transfer ends by its deadline, even if it's requested repeatedly (thesis,
+    /// section 3.10).
     TransferEnds,
-    /// A server that runs and is connected to the leader catches up, or makes progress (section 7).
+    /// A running node that's connected to the leader catches up, or at least keeps making progress
+    /// (section 7).
     CatchUp,
-    /// With a connected majority there is a leader, and it commits, within a bounded time.
+    /// A connected majority elects a leader and commits entries within a time limit.
     Liveness,
-    /// No node's program fails. Applies only to clusters that run programs.
+    /// No node's program crashes. This applies only to clusters that run custom programs.
     Program,
 }
 
 impl Property {
-    /// All properties of a cluster that runs the built-in Raft.
+    /// The properties that apply to the built-in Raft, which is all except [`Self::Program`].
     pub const ALL: [Self; 17] = [
         Self::ElectionSafety,
         Self::LeaderAppendOnly,
@@ -75,7 +78,7 @@ impl Property {
         Self::Liveness,
     ];
 
-    /// Its name in the script language.
+    /// Returns the property's name in the script language.
     pub const fn name(self) -> &'static str {
         match self {
             Self::ElectionSafety => "election-safety",
@@ -99,7 +102,7 @@ impl Property {
         }
     }
 
-    /// The property in a few plain words.
+    /// Returns a short, plain-language title for the property.
     pub const fn title(self) -> &'static str {
         match self {
             Self::ElectionSafety => "One leader per term",
@@ -123,7 +126,7 @@ impl Property {
         }
     }
 
-    /// The property in a plain sentence.
+    /// Returns a one-sentence explanation of the property.
     pub const fn means(self) -> &'static str {
         match self {
             Self::ElectionSafety => "At most one leader is elected in any given term.",
@@ -182,7 +185,7 @@ impl Property {
         }
     }
 
-    /// The section of the paper or the thesis.
+    /// Returns the sections of the Raft paper or thesis that describe the property.
     pub const fn section(self) -> &'static str {
         match self {
             Self::ElectionSafety => "paper 5.2, Figure 3",
@@ -205,7 +208,7 @@ impl Property {
         }
     }
 
-    /// The property of this name.
+    /// Looks up a property by its name in the script language.
     pub fn named(name: &str) -> Option<Self> {
         let mut all = Self::ALL.into_iter().chain([Self::Program]);
         all.find(|property| property.name() == name)
@@ -218,14 +221,14 @@ impl fmt::Display for Property {
     }
 }
 
-/// A broken property.
+/// A violated property, together with the evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Violation {
     pub property: Property,
     pub evidence: Evidence,
 }
 
-/// Returns a violation. Marked cold, to keep the judges' normal path fast.
+/// Returns a violation as an error. It's marked cold to keep the checkers' normal path fast.
 #[cold]
 #[inline(never)]
 pub(super) fn broken(property: Property, evidence: Evidence) -> Result<(), Violation> {
@@ -235,63 +238,64 @@ pub(super) fn broken(property: Property, evidence: Evidence) -> Result<(), Viola
 /// The details of a violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Evidence {
-    /// Both servers led this term.
+    /// Both nodes became leader in the same term.
     TwoLeaders { term: Term, first: NodeId, second: NodeId },
-    /// The leader changed its own log from this index on.
+    /// The leader changed its own log, starting at `index`.
     Overwritten { leader: NodeId, term: Term, index: Index },
-    /// This server's entry, or one before it, differs from another's of the same index and term.
+    /// This node and another both have an entry with this index and term, but their logs differ at
+    /// or before that entry.
     Mismatch { node: NodeId, index: Index, term: Term },
-    /// The leader lacks the committed entry at this index.
+    /// The leader is missing the committed entry at `index`.
     Missing { leader: NodeId, term: Term, index: Index },
-    /// This server commits or applies another entry than an earlier server did.
+    /// The node committed or applied a different entry at `index` than another node did earlier.
     Different { node: NodeId, index: Index },
-    /// This server applied the same entries as another, but its store differs.
+    /// The node applied the same entries as another node, but their stores differ.
     Diverged { node: NodeId, index: Index },
-    /// It commits or applies an entry that it does not have.
+    /// The node committed or applied an entry that it doesn't have.
     Beyond { node: NodeId, index: Index },
-    /// It voted for both candidates in this term.
+    /// The node voted for both candidates in the same term.
     TwoVotes { node: NodeId, term: Term, first: NodeId, second: NodeId },
-    /// Its term went back.
+    /// The node's term decreased.
     TermWentBack { node: NodeId, from: Term, to: Term },
-    /// Its commit index went back.
+    /// The node's commit index decreased.
     CommitWentBack { node: NodeId, from: Index },
-    /// A majority of the leader's configuration shares no server with a majority of the last
-    /// committed configuration.
+    /// The leader can form a majority that doesn't overlap with a majority of the last committed
+    /// configuration.
     NoOverlap { leader: NodeId, term: Term },
-    /// The leader of `term` was elected although the lease of `older` lasts until `until`.
+    /// The leader of `term` was elected before the lease of an `older` leader expired at `until`.
     LeaseOverlap { leader: NodeId, term: Term, older: NodeId, until: Time },
     /// The request was executed at both indexes.
     Twice { client: ClientId, seq: Seq, first: Index, second: Index },
-    /// A write was answered that no server has executed.
+    /// A write was acknowledged, but no node has executed it.
     NeverExecuted { request: RequestId },
-    /// The answered write of this client was at this index, where this server has something else.
+    /// The client's write was acknowledged at `index`, but this node has a different entry there.
     LostWrite { node: NodeId, client: ClientId, seq: Seq, index: Index },
-    /// The leader has refused this request, but its log or its pending changes have changed.
+    /// The leader rejected the request but still modified its log or its pending membership
+    /// changes.
     RefusedInPart { leader: NodeId, term: Term, request: RequestId },
-    /// The leader has changed the membership of this server without having accepted a request for
-    /// it.
+    /// The leader changed the node's membership without accepting a request to do so.
     Unasked { leader: NodeId, term: Term, node: NodeId },
-    /// This change was answered as done, but no committed configuration has matched it since it was
-    /// requested.
+    /// The membership change was reported as complete, but no committed configuration has satisfied
+    /// it since it was requested.
     NeverSo { request: RequestId },
-    /// This change is done since `since`, its leader knows it and still leads, and the client was
-    /// not told.
+    /// The leader completed the membership change at `since` and is still the leader, but the
+    /// client never received a response.
     NotTold { request: RequestId, leader: NodeId, since: Time },
-    /// The leader's transfer to this server goes on after its deadline, or its deadline was put
-    /// off.
+    /// The leader extended the deadline of a leadership transfer, or didn't abort the transfer
+    /// after the deadline.
     TransferGoesOn { leader: NodeId, term: Term, to: NodeId },
-    /// This server is behind the leader, and has made no progress since `since`.
+    /// The node is behind and has been failing to catch up since `since`.
     LeftBehind { node: NodeId, leader: NodeId, since: Time },
-    /// No order of the clients' operations explains the answer to this request.
+    /// No ordering of the clients' operations can explain the response to this request.
     NoOrder { request: RequestId },
-    /// There has been no leader, or no commit of pending entries, since `since`.
+    /// Since `since`, there has been no leader, or pending entries haven't been committed.
     Stalled { since: Time },
-    /// Nodes run a program, and no client has got an answer since `since`.
+    /// The nodes run a custom program, and no client has received a response since `since`.
     Unanswered { since: Time },
-    /// Programs have repeatedly started an election right after a message of their leader, this
-    /// node last.
+    /// Custom programs have repeatedly started an election right after hearing from their leader.
+    /// `node` was the last one to do so.
     Restless { node: NodeId },
-    /// This node's program failed, in this line.
+    /// The node's program crashed, on the given line if it's known.
     Failed { node: NodeId, line: Option<u32> },
 }
 
@@ -301,19 +305,24 @@ impl fmt::Display for Violation {
     }
 }
 
-/// The text of a violation without the name of its property. Released verdicts hold only that text.
-pub fn evidence_of<'a>(property: &str, how: &'a str) -> &'a str {
-    how.strip_prefix(property).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(how)
+/// Strips the leading `property: ` from the text of a violation, if it's there. The public
+/// library's verdicts store a violation only as that text.
+pub fn evidence_of<'a>(property: &str, text: &'a str) -> &'a str {
+    text.strip_prefix(property).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(text)
 }
 
-fn stall(f: &mut fmt::Formatter<'_>, since: Time, lack: &str) -> fmt::Result {
-    write!(f, "a majority has been connected since {since}, but {lack}")
+/// Describes a liveness violation. `symptom` says what kind of progress is missing.
+fn fmt_stall(f: &mut fmt::Formatter<'_>, since: Time, symptom: &str) -> fmt::Result {
+    write!(f, "a majority has been connected since {since}, but {symptom}")
 }
 
-fn lag(f: &mut fmt::Formatter<'_>, since: Time, node: NodeId, leader: NodeId) -> fmt::Result {
+/// Describes a node that isn't catching up.
+fn fmt_lag(f: &mut fmt::Formatter<'_>, since: Time, node: NodeId, leader: NodeId) -> fmt::Result {
+    // With a custom program, the leader itself can fail to apply a committed entry.
     if node == leader {
         return write!(f, "the leader, {node}, has been behind its followers since {since}");
     }
+
     write!(
         f,
         "{node} has been connected to the leader, {leader}, since {since} but isn't catching up"
@@ -371,7 +380,7 @@ impl fmt::Display for Evidence {
                 "{leader}, the leader of term {term}, is still transferring leadership to {to} \
                  after the deadline"
             ),
-            Self::LeftBehind { node, leader, since } => lag(f, *since, *node, *leader),
+            Self::LeftBehind { node, leader, since } => fmt_lag(f, *since, *node, *leader),
             Self::Twice { .. }
             | Self::NeverExecuted { .. }
             | Self::LostWrite { .. }
@@ -379,11 +388,11 @@ impl fmt::Display for Evidence {
             | Self::Unasked { .. }
             | Self::NeverSo { .. }
             | Self::NotTold { .. }
-            | Self::NoOrder { .. } => self.write_of_requests(f),
+            | Self::NoOrder { .. } => self.fmt_request_evidence(f),
             Self::Stalled { since } => {
-                stall(f, *since, "there's no leader or nothing is being committed")
+                fmt_stall(f, *since, "there's no leader or nothing is being committed")
             }
-            Self::Unanswered { since } => stall(f, *since, "no client has received a response"),
+            Self::Unanswered { since } => fmt_stall(f, *since, "no client has received a response"),
             Self::Restless { node } => {
                 write!(f, "nodes such as {node} keep disrupting healthy leaders")
             }
@@ -396,7 +405,8 @@ impl fmt::Display for Evidence {
 }
 
 impl Evidence {
-    /// The server whose last step broke the property, and the part of its state that shows it.
+    /// Returns the node whose last step caused the violation, and the part of its state where the
+    /// mistake is visible. Returns `None` if the evidence doesn't point to a single field.
     pub(super) fn field(&self) -> Option<(NodeId, StateField)> {
         Some(match self {
             Self::TwoLeaders { second: node, .. } | Self::Missing { leader: node, .. } => {
@@ -415,8 +425,9 @@ impl Evidence {
         })
     }
 
-    /// Formats the evidence about client requests; `fmt` handles the rest.
-    fn write_of_requests(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// Formats the variants that concern client requests. The `Display` implementation handles all
+    /// the others and never passes them to this function.
+    fn fmt_request_evidence(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Twice { client, seq, first, second } => write!(
                 f,

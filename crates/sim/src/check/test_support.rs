@@ -1,4 +1,4 @@
-//! Set-up that the tests of several judges share.
+//! Helpers shared by the checkers' tests.
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
@@ -19,22 +19,28 @@ pub(super) fn percent(percent: u32) -> Chance {
     Chance::from_ppm(percent * 10_000).unwrap()
 }
 
-/// Starts clients that send a request every `every` milliseconds. `writes` is a percentage.
-pub(super) fn workload(clients: u32, keys: u32, writes: u32, every: u64) -> Action {
-    let (writes, every, reads) = (percent(writes), millis(every), Consistency::Linearizable);
-    Action::Clients(Some(Workload { clients, keys, writes, every, reads }))
+/// Returns an action that starts clients, which send writes and linearizable reads at a fixed
+/// interval.
+pub(super) fn workload(clients: u32, keys: u32, write_percent: u32, interval_ms: u64) -> Action {
+    Action::Clients(Some(Workload {
+        clients,
+        keys,
+        writes: percent(write_percent),
+        every: millis(interval_ms),
+        reads: Consistency::Linearizable,
+    }))
 }
 
-/// Plays the events of the next `span`.
-pub(super) fn play_for(run: &mut Run, span: Duration) {
-    let until = run.cluster().now() + span;
+/// Advances the run by `duration`, handling every event along the way.
+pub(super) fn play_for(run: &mut Run, duration: Duration) {
+    let until = run.cluster().now() + duration;
     while run.cluster_mut().next_time().is_some_and(|next| next <= until) {
         run.step();
     }
     run.cluster_mut().rest_until(until);
 }
 
-/// The property that a judge reports as broken.
+/// Returns the property that a checker reported as violated, if any.
 pub(super) fn property(result: Result<(), Violation>) -> Option<Property> {
     result.err().map(|violation| violation.property)
 }

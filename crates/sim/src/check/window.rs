@@ -1,58 +1,60 @@
-//! A growable array whose prefix can be dropped without changing the indexes.
+//! A growable array whose oldest items can be dropped without changing the indexes of the rest.
 
 use std::collections::VecDeque;
 
-/// The items from index `first` on.
+/// The part of an array that starts at `first_index`.
 #[derive(Clone, Debug)]
 pub(super) struct Window<T> {
-    first: u64,
+    first_index: u64,
     items: VecDeque<T>,
 }
 
 impl<T> Default for Window<T> {
     fn default() -> Self {
-        Self { first: 0, items: VecDeque::new() }
+        Self { first_index: 0, items: VecDeque::new() }
     }
 }
 
 impl<T: Default> Window<T> {
-    /// A window that has dropped everything before this place.
-    pub(super) fn starting_at(first: u64) -> Self {
-        Self { first, items: VecDeque::new() }
+    /// Creates an empty window in which everything before `first_index` counts as dropped.
+    pub(super) fn starting_at(first_index: u64) -> Self {
+        Self { first_index, items: VecDeque::new() }
     }
 
-    fn offset(&self, place: u64) -> Option<usize> {
-        place.checked_sub(self.first)?.try_into().ok()
+    /// Converts an index to an offset into `items`. Returns `None` if the item was dropped.
+    fn offset(&self, index: u64) -> Option<usize> {
+        index.checked_sub(self.first_index)?.try_into().ok()
     }
 
-    /// The item at this place; `None` beyond the end and where it was dropped.
-    pub(super) fn get(&self, place: u64) -> Option<&T> {
-        self.items.get(self.offset(place)?)
+    /// Returns the item at `index`, or `None` if it was dropped or is past the end.
+    pub(super) fn get(&self, index: u64) -> Option<&T> {
+        self.items.get(self.offset(index)?)
     }
 
-    /// The item at this place, created if needed; `None` where it was dropped.
-    pub(super) fn slot(&mut self, place: u64) -> Option<&mut T> {
-        let at = self.offset(place)?;
-        while self.items.len() <= at {
+    /// Returns the item at `index`, extending the window with default items if necessary. Returns
+    /// `None` if the item was dropped.
+    pub(super) fn slot(&mut self, index: u64) -> Option<&mut T> {
+        let offset = self.offset(index)?;
+        while self.items.len() <= offset {
             self.items.push_back(T::default());
         }
-        self.items.get_mut(at)
+        self.items.get_mut(offset)
     }
 
-    /// The place after the last item.
+    /// Returns the index just past the last item.
     pub(super) fn end(&self) -> u64 {
-        self.first + self.items.len() as u64
+        self.first_index + self.items.len() as u64
     }
 
-    /// The last place for which `wanted` holds.
-    pub(super) fn last_where(&self, wanted: impl Fn(&T) -> bool) -> Option<u64> {
-        self.items.iter().rposition(wanted).map(|at| self.first + at as u64)
+    /// Returns the index of the last item that satisfies the predicate.
+    pub(super) fn last_where(&self, predicate: impl Fn(&T) -> bool) -> Option<u64> {
+        self.items.iter().rposition(predicate).map(|offset| self.first_index + offset as u64)
     }
 
-    /// Drops everything before this place.
-    pub(super) fn forget_before(&mut self, place: u64) {
-        while self.first < place && self.items.pop_front().is_some() {
-            self.first += 1;
+    /// Drops all items before `index`.
+    pub(super) fn forget_before(&mut self, index: u64) {
+        while self.first_index < index && self.items.pop_front().is_some() {
+            self.first_index += 1;
         }
     }
 }

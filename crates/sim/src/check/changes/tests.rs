@@ -98,9 +98,7 @@ fn a_voter_is_demoted_only_on_request() {
     accepts(&mut changes, &demote);
     assert_eq!(sees(&mut changes, &demoted, &[]), None);
     assert!(sees(&mut unasked, &demoted, &[]).is_some());
-    assert!(
-        matches_config(&demote, &demoted) && !matches_config(&demote, &config(&[1, 2, 3], &[]))
-    );
+    assert!(is_satisfied(&demote, &demoted) && !is_satisfied(&demote, &config(&[1, 2, 3], &[])));
 }
 
 /// A leader completes what an earlier one has begun, once the joint configuration is in force.
@@ -179,7 +177,7 @@ fn answered(
     run.apply(&Action::Learn(N4)).unwrap();
     let term = run.cluster().server(N1).and_then(Server::node).unwrap().current_term();
     changes.accepted(N1, term, RequestId(1), Some(&change));
-    while !matches_config(&change, run.cluster().members()) {
+    while !is_satisfied(&change, run.cluster().members()) {
         run.step();
         changes.look(run.cluster());
     }

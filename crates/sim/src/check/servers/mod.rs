@@ -1,5 +1,12 @@
-//! Properties of servers beyond Figure 3: one vote per term, monotonic terms and commit indexes,
-//! overlapping quorums, exclusive leases, transfers that end.
+//! Checks the properties of nodes that go beyond Figure 3 of the paper:
+//!
+//! - A node votes at most once per term.
+//! - A running node's term and commit index never decrease.
+//! - A leader's quorums overlap with those of the committed configuration.
+//! - No leader is elected during another leader's lease.
+//! - Leadership transfers end by their deadline.
+
+use std::mem;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{ByNode, Config, Index, NodeId, Term};
@@ -7,194 +14,261 @@ use kvorum_raft::{ByNode, Config, Index, NodeId, Term};
 use super::invariants::Observation;
 use super::property::{Evidence, Property, Violation, broken};
 
-/// The judge of these properties, with the last observation of each node.
+/// How long a leadership transfer may continue past its deadline, in true time. This is generous,
+/// because a leader that's free to act aborts the transfer immediately.
+const TRANSFER_GRACE: Duration = Duration::from_secs(1);
+
+/// Checks votes, terms, commit indexes, quorums, leases, and leadership transfers.
 #[derive(Clone, Debug, Default)]
 pub struct Servers {
-    /// Each server's last vote.
-    votes: ByNode<(Term, NodeId)>,
-    seen: ByNode<ObservedServer>,
-    /// The highest term that had a leader, and that leader.
-    latest: Option<(Term, NodeId)>,
-    /// The last configuration known to be committed, and the highest term that had a leader then.
-    committed: Option<(Config, Term)>,
+    /// The term and candidate of each node's latest vote. Votes survive a restart.
+    latest_votes: ByNode<(Term, NodeId)>,
+    observed: ByNode<ObservedServer>,
+    /// The highest term that has had a leader, and that leader.
+    latest_leader: Option<(Term, NodeId)>,
+    /// The last committed configuration, and the latest leader's term when it was committed.
+    committed_config: Option<(Config, Term)>,
     votes_for_others: u64,
     transfers: u64,
 }
 
-/// A server as it was last observed.
+/// A node's state when it was last observed.
 #[derive(Clone, Debug, Default)]
 struct ObservedServer {
     incarnation: u32,
     term: Term,
     commit_index: Option<Index>,
-    led: Option<Term>,
-    config: Config,
+    /// The node's term if it was the leader, or `None` if it wasn't.
+    leader_term: Option<Term>,
+    /// The configuration whose quorums we last checked for this node.
+    checked_config: Config,
     lease_end: Option<Time>,
     transfer: Option<PendingTransfer>,
 }
 
-/// A leadership transfer, since it was first observed.
+/// A leadership transfer in progress.
 #[derive(Clone, Copy, Debug)]
 struct PendingTransfer {
     to: NodeId,
-    /// When it must end, by the leader's clock.
+    /// The transfer's original deadline, according to the leader's clock.
     deadline: Time,
-    /// Since when the leader has been free to end it and did not.
+    /// How far back the leader has been free to abort the transfer without doing so, in true time.
     late_since: Option<Time>,
 }
-
-/// How long a transfer may go on after its deadline, in true time; a leader that is free ends it at
-/// once.
-const TRANSFER_GRACE: Duration = Duration::from_secs(1);
 
 impl Servers {
     /// Records a vote. Reports [`Property::OneVote`] if the node has already voted for another
     /// candidate in this term.
-    pub fn voted(&mut self, by: NodeId, term: Term, candidate: NodeId) -> Result<(), Violation> {
-        let is_new = self.votes.get(&by).is_none_or(|(last, _)| *last < term);
-        self.votes_for_others += u64::from(is_new && candidate != by);
-        let (last, first) = *self.votes.or_insert_with(by, || (term, candidate));
-        if last < term {
-            self.votes.insert(by, (term, candidate));
-        } else if last == term && first != candidate {
-            let evidence = Evidence::TwoVotes { node: by, term, first, second: candidate };
-            return broken(Property::OneVote, evidence);
+    pub fn voted(&mut self, node: NodeId, term: Term, candidate: NodeId) -> Result<(), Violation> {
+        if let Some(&(latest_term, first)) = self.latest_votes.get(&node) {
+            if term == latest_term && candidate != first {
+                let evidence = Evidence::TwoVotes { node, term, first, second: candidate };
+                return broken(Property::OneVote, evidence);
+            }
+            // Repeating a vote is harmless, and so is a late copy of an old one.
+            if term <= latest_term {
+                return Ok(());
+            }
+        }
+
+        self.latest_votes.insert(node, (term, candidate));
+        if candidate != node {
+            self.votes_for_others += 1;
         }
         Ok(())
     }
 
+    /// Returns how many votes have been cast, not counting candidates' votes for themselves.
     pub(super) fn votes_for_others(&self) -> u64 {
         self.votes_for_others
     }
 
+    /// Returns how many leadership transfers have been started.
     pub(super) fn transfers(&self) -> u64 {
         self.transfers
     }
 
-    /// A configuration was committed.
+    /// Records that a new configuration was committed.
     pub fn committed(&mut self, config: &Config) {
-        let term = self.latest.map_or(Term::default(), |(term, _)| term);
-        self.committed = Some((config.clone(), term));
+        let latest_term = self.latest_leader.map_or(Term::default(), |(term, _)| term);
+        self.committed_config = Some((config.clone(), latest_term));
     }
 
-    /// Observes a node at the time `now`, after an event. Reports violations of
-    /// [`Property::Monotonic`], [`Property::QuorumOverlap`], [`Property::LeaseSafety`] and
-    /// [`Property::TransferEnds`].
-    pub fn observe(&mut self, now: Time, saw: &Observation<'_>) -> Result<(), Violation> {
-        let seen = self.seen.or_default(saw.node);
-        if seen.incarnation != saw.incarnation {
-            *seen = ObservedServer { incarnation: saw.incarnation, ..ObservedServer::default() };
+    /// Observes a node after an event. Reports violations of [`Property::Monotonic`],
+    /// [`Property::QuorumOverlap`], [`Property::TransferEnds`], and [`Property::LeaseSafety`].
+    pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> Result<(), Violation> {
+        let Observation { node, incarnation, is_leader, current_term: term, .. } = *observation;
+
+        // A node loses its memory when it restarts, so don't compare it with its earlier state.
+        let server = self.observed.or_default(node);
+        if server.incarnation != incarnation {
+            *server = ObservedServer { incarnation, ..ObservedServer::default() };
         }
-        let (node, from) = (saw.node, seen.term);
-        let commit_before = std::mem::replace(&mut seen.commit_index, saw.commit_index);
-        seen.term = saw.current_term;
-        seen.lease_end = saw.lease_end.filter(|_| saw.is_leader);
-        let leads = saw.is_leader.then_some(saw.current_term);
-        let is_new = leads.is_some() && (seen.led != leads || seen.config != *saw.config);
-        self.transfers += u64::from(saw.transfer.is_some() && seen.transfer.is_none());
-        let goes_on = goes_on(&mut seen.transfer, now, saw, seen.led == leads);
-        seen.led = leads;
-        if saw.current_term < from {
-            let evidence = Evidence::TermWentBack { node, from, to: saw.current_term };
-            return broken(Property::Monotonic, evidence);
+
+        // Update our record first, because any of the checks below can return early.
+        let leader_term = is_leader.then_some(term);
+        let leadership_changed = server.leader_term != leader_term;
+        server.leader_term = leader_term;
+        server.lease_end = if is_leader { observation.lease_end } else { None };
+        if observation.transfer.is_some() && server.transfer.is_none() {
+            self.transfers += 1;
         }
-        if let Some(from) = commit_before.filter(|before| saw.commit_index < Some(*before)) {
-            return broken(Property::Monotonic, Evidence::CommitWentBack { node, from });
+        let overdue_transfer = server.track_transfer(now, observation, leadership_changed);
+
+        server.check_monotonic(observation)?;
+        if is_leader && (leadership_changed || server.checked_config != *observation.config) {
+            server.checked_config = observation.config.clone();
+            self.check_overlap(observation)?;
         }
-        if is_new {
-            seen.config = saw.config.clone();
-            self.check_overlap(saw)?;
-        }
-        if let Some(to) = goes_on {
-            let evidence = Evidence::TransferGoesOn { leader: node, term: saw.current_term, to };
+        if let Some(to) = overdue_transfer {
+            let evidence = Evidence::TransferGoesOn { leader: node, term, to };
             return broken(Property::TransferEnds, evidence);
         }
-        if saw.is_leader { self.check_lease(now, saw) } else { Ok(()) }
-    }
-
-    /// Checks that all quorums of this leader overlap with those of the last committed
-    /// configuration.
-    #[inline(never)]
-    fn check_overlap(&self, saw: &Observation<'_>) -> Result<(), Violation> {
-        let (leader, term) = (saw.node, saw.current_term);
-        match &self.committed {
-            // A leader of an older term may use the configuration that was in force then.
-            Some((_, then)) if term < *then => Ok(()),
-            Some((config, _)) if !must_overlap(config, saw.config) => {
-                broken(Property::QuorumOverlap, Evidence::NoOverlap { leader, term })
-            }
-            _ => Ok(()),
+        if is_leader {
+            self.check_lease(now, observation)?;
         }
+        Ok(())
     }
 
-    fn check_lease(&mut self, now: Time, saw: &Observation<'_>) -> Result<(), Violation> {
-        let (leader, term) = (saw.node, saw.current_term);
-        let overlap = |leader, term, older, until| {
-            let evidence = Evidence::LeaseOverlap { leader, term, older, until };
-            broken(Property::LeaseSafety, evidence)
-        };
-        match self.latest {
-            Some((latest, new)) if term < latest => match saw.lease_end {
-                Some(until) if until > now => overlap(new, latest, leader, until),
+    /// Checks that every quorum of a leader's configuration overlaps with every quorum of the last
+    /// committed configuration. Otherwise, two leaders could commit different entries.
+    #[inline(never)]
+    fn check_overlap(&self, observation: &Observation<'_>) -> Result<(), Violation> {
+        let Some((committed_config, committed_in)) = &self.committed_config else { return Ok(()) };
+        let term = observation.current_term;
+
+        // A deposed leader may still be using the configuration from its own term.
+        if term < *committed_in {
+            return Ok(());
+        }
+
+        if !quorums_overlap(committed_config, observation.config) {
+            let evidence = Evidence::NoOverlap { leader: observation.node, term };
+            return broken(Property::QuorumOverlap, evidence);
+        }
+        Ok(())
+    }
+
+    /// Observes a leader, and checks that no lease outlasts the election of a newer leader.
+    /// Otherwise, the old leader could serve stale reads.
+    fn check_lease(&mut self, now: Time, observation: &Observation<'_>) -> Result<(), Violation> {
+        let node = observation.node;
+        let term = observation.current_term;
+
+        match self.latest_leader {
+            Some((latest_term, _)) if term == latest_term => Ok(()),
+
+            // This leader has been replaced, so it must not hold a lease anymore.
+            Some((latest_term, leader)) if term < latest_term => match observation.lease_end {
+                Some(until) if until > now => {
+                    let evidence =
+                        Evidence::LeaseOverlap { leader, term: latest_term, older: node, until };
+                    broken(Property::LeaseSafety, evidence)
+                }
                 _ => Ok(()),
             },
-            Some((latest, _)) if term == latest => Ok(()),
+
             _ => {
-                self.latest = Some((term, leader));
-                let lasting = self.seen.iter().find_map(|(older, seen)| {
-                    let until = seen.lease_end.filter(|until| *until > now)?;
-                    (*older != leader && seen.led < Some(term)).then_some((*older, until))
-                });
-                lasting.map_or(Ok(()), |(older, until)| overlap(leader, term, older, until))
+                self.latest_leader = Some((term, node));
+                self.check_older_leases(now, node, term)
             }
         }
     }
 
-    /// Drops the leases of servers that don't run.
-    pub fn keep_only(&mut self, runs: impl Fn(NodeId) -> bool) {
-        for (node, seen) in self.seen.iter_mut() {
-            if !runs(*node) {
-                (seen.lease_end, seen.led) = (None, None);
+    /// Checks that the leases of all earlier leaders had expired when `leader` was elected.
+    fn check_older_leases(&self, now: Time, leader: NodeId, term: Term) -> Result<(), Violation> {
+        for (&older, server) in &self.observed {
+            let is_earlier_leader = older != leader && server.leader_term < Some(term);
+            if is_earlier_leader
+                && let Some(until) = server.lease_end
+                && until > now
+            {
+                let evidence = Evidence::LeaseOverlap { leader, term, older, until };
+                return broken(Property::LeaseSafety, evidence);
+            }
+        }
+        Ok(())
+    }
+
+    /// Forgets the lease and leadership of every node that isn't up. A crashed leader can't serve
+    /// reads, so it's safe to elect a new one before its lease ends.
+    pub fn keep_only(&mut self, is_up: impl Fn(NodeId) -> bool) {
+        for (node, server) in self.observed.iter_mut() {
+            if !is_up(*node) {
+                server.lease_end = None;
+                server.leader_term = None;
             }
         }
     }
 }
 
-/// The target of a transfer that goes on longer than its first deadline in this term allows.
-fn goes_on(
-    pending: &mut Option<PendingTransfer>,
-    now: Time,
-    saw: &Observation<'_>,
-    same_term: bool,
-) -> Option<NodeId> {
-    let Some(transfer) = saw.transfer else {
-        *pending = None;
-        return None;
-    };
-    let first = pending.take().filter(|first| same_term && first.to == transfer.to);
-    let (to, deadline) = (transfer.to, first.map_or(transfer.deadline, |first| first.deadline));
-    let is_late = saw.free_at.is_some_and(|own| own > deadline);
-    let late_since = first.and_then(|first| first.late_since).or(Some(now)).filter(|_| is_late);
-    *pending = Some(PendingTransfer { to, deadline, late_since });
-    let too_late = late_since.is_some_and(|since| now.since(since) > TRANSFER_GRACE);
-    (transfer.deadline > deadline || too_late).then_some(to)
+impl ObservedServer {
+    /// Saves the node's new term and commit index, and checks that neither has decreased.
+    fn check_monotonic(&mut self, observation: &Observation<'_>) -> Result<(), Violation> {
+        let node = observation.node;
+        let previous_term = mem::replace(&mut self.term, observation.current_term);
+        let previous_commit_index = mem::replace(&mut self.commit_index, observation.commit_index);
+
+        if self.term < previous_term {
+            let evidence = Evidence::TermWentBack { node, from: previous_term, to: self.term };
+            return broken(Property::Monotonic, evidence);
+        }
+        if let Some(from) = previous_commit_index
+            && self.commit_index < previous_commit_index
+        {
+            return broken(Property::Monotonic, Evidence::CommitWentBack { node, from });
+        }
+        Ok(())
+    }
+
+    /// Tracks the node's leadership transfer. Returns the transfer's target if the leader has
+    /// extended the original deadline or has ignored it for too long.
+    fn track_transfer(
+        &mut self,
+        now: Time,
+        observation: &Observation<'_>,
+        leadership_changed: bool,
+    ) -> Option<NodeId> {
+        let previous = self.transfer.take();
+        let transfer = observation.transfer?;
+
+        // Only a new term or a new target starts a new transfer with its own deadline.
+        let mut pending = match previous {
+            Some(previous) if !leadership_changed && previous.to == transfer.to => previous,
+            _ => PendingTransfer { to: transfer.to, deadline: transfer.deadline, late_since: None },
+        };
+
+        // A paused or busy leader can't abort the transfer, so it's late only while it's free.
+        let is_late = observation.free_at.is_some_and(|local_time| local_time > pending.deadline);
+        pending.late_since = if is_late { pending.late_since.or(Some(now)) } else { None };
+        self.transfer = Some(pending);
+
+        let was_extended = transfer.deadline > pending.deadline;
+        let is_overdue = pending.late_since.is_some_and(|since| now.since(since) > TRANSFER_GRACE);
+        (was_extended || is_overdue).then_some(transfer.to)
+    }
 }
 
-/// Whether every majority of one configuration shares a server with every majority of the other. Of
-/// joint configurations it is enough that two halves do.
-fn must_overlap(one: &Config, other: &Config) -> bool {
-    one.halves().any(|left| other.halves().any(|right| majorities_overlap(left, right)))
+/// Returns whether every quorum of one configuration shares a node with every quorum of the other.
+/// A joint configuration needs a majority of both its halves, so one overlapping half is enough.
+fn quorums_overlap(a: &Config, b: &Config) -> bool {
+    a.halves().any(|left| b.halves().any(|right| majorities_overlap(left, right)))
 }
 
-/// Whether all majorities of the two sets intersect. In the worst case, each majority first takes
-/// the voters that the other set lacks.
+/// Returns whether every majority of `left` shares a voter with every majority of `right`.
 fn majorities_overlap(left: &[NodeId], right: &[NodeId]) -> bool {
-    let common = left.iter().filter(|id| right.contains(id)).count();
-    let needs_common = |voters: &[NodeId]| {
+    let shared = left.iter().filter(|id| right.contains(id)).count();
+
+    // In the worst case, a majority uses all the voters that the other set doesn't have, and takes
+    // only the remainder from the shared ones.
+    let shared_needed = |voters: &[NodeId]| {
         let majority = voters.len() / 2 + 1;
-        majority.saturating_sub(voters.len() - common)
+        let exclusive = voters.len() - shared;
+        majority.saturating_sub(exclusive)
     };
-    needs_common(left) + needs_common(right) > common
+
+    // If there aren't enough shared voters for both majorities, one voter must be in both.
+    shared_needed(left) + shared_needed(right) > shared
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! Counts events of a run, for expectations such as `count terms-without-leader at least 3`.
+//! Keeps the counters behind expectations such as `count terms-without-leader at least 3`.
 //!
-//! [`Metric`] lists the counters. The tally observes a run as the judges do, but reports no
-//! violations.
+//! [`Metric`] lists the counters. The tally observes a run in the same way as the checkers, but it
+//! never reports a violation.
 
 mod requests;
 
@@ -40,11 +40,11 @@ pub enum Metric {
     StaleReads,
 }
 
-/// A write is slow if it has no answer after this long.
+/// A write counts as slow once it has waited this long for a response.
 pub const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(500);
 
 impl Metric {
-    /// All of them in the order of the enum, with their names in the script language.
+    /// Every metric and its name in the script language. The order must match the enum's.
     pub const TABLE: [(&'static str, Self); 9] = [
         ("leaders", Self::Leaders),
         ("terms-with-leader", Self::TermsWithLeader),
@@ -57,7 +57,7 @@ impl Metric {
         ("stale-reads", Self::StaleReads),
     ];
 
-    /// Its name in the script language.
+    /// Returns the metric's name in the script language.
     pub const fn name(self) -> &'static str {
         Self::TABLE[self as usize].0
     }
@@ -68,84 +68,106 @@ impl Metric {
 pub struct Tally {
     terms: Terms,
     requests: Requests,
-    /// The writes that were acknowledged before the last election was won.
-    before_election: u64,
+    /// How many writes had been acknowledged when the latest leader was elected.
+    writes_before_election: u64,
 }
 
-/// The terms that servers were in.
+/// The terms that nodes have been in.
 #[derive(Clone, Debug, Default)]
 struct Terms {
-    /// Each of them, and whether it had a leader.
-    all: SortedMap<Term, bool>,
-    /// The highest of them.
-    latest: (Term, bool),
+    /// Whether each term has had a leader.
+    has_leader: SortedMap<Term, bool>,
+    latest: Term,
+    latest_has_leader: bool,
     with_leader: u64,
 }
 
 impl Tally {
-    /// Observes a server after an event.
-    pub fn observe(&mut self, saw: &Observation<'_>) {
-        let (latest, had_leader) = self.terms.latest;
-        // After nearly every event there is nothing new.
-        if saw.current_term != latest || (saw.is_leader && !had_leader) {
-            self.terms.observe(saw.current_term, saw.is_leader);
-            if self.terms.latest != (latest, had_leader) && self.terms.latest.1 {
-                self.before_election = self.requests.acknowledged;
-            }
+    /// Observes a node after an event, and counts any new term or leader.
+    pub fn observe(&mut self, observation: &Observation<'_>) {
+        let term = observation.current_term;
+
+        // After almost every event, the node is still in the latest term and nothing has changed.
+        let is_new_leader = observation.is_leader && !self.terms.latest_has_leader;
+        if term == self.terms.latest && !is_new_leader {
+            return;
+        }
+
+        self.terms.observe(term, observation.is_leader);
+
+        let won_latest_election = term == self.terms.latest && self.terms.latest_has_leader;
+        if won_latest_election {
+            self.writes_before_election = self.requests.acknowledged_writes;
         }
     }
 
-    /// A client has begun an operation.
+    /// Records that a client has started an operation.
     pub fn began(&mut self, now: Time, id: RequestId, operation: &Operation) {
         self.requests.began(now, id, operation);
     }
 
-    /// A client's operation has ended. `wrote` is the write's place in its session, if it was one.
+    /// Records that a client's operation has ended. If it was a write, `write_id` is its session
+    /// and sequence number, which `clients` uses to look up its log index.
     pub fn ended(
         &mut self,
         now: Time,
         id: RequestId,
-        (answer, wrote): (&Answer, Option<(SessionId, Seq)>),
+        (answer, write_id): (&Answer, Option<(SessionId, Seq)>),
         clients: &Clients,
     ) {
-        self.requests.ended(now, id, (answer, wrote), clients);
+        self.requests.ended(now, id, answer, write_id, clients);
     }
 
-    /// The number of terms that nodes were in.
-    pub(super) fn terms(&self) -> u64 {
-        self.terms.all.len() as u64
+    /// Returns how many different terms the nodes have been in, not counting term 0.
+    pub(super) fn term_count(&self) -> u64 {
+        self.terms.has_leader.len() as u64
     }
 
-    /// A counter's value; 0 for the counters that `Run::count` computes itself.
-    pub(super) fn count(&self, counted: Metric, now: Time) -> u64 {
-        match counted {
+    /// Returns the current value of a counter.
+    pub(super) fn count(&self, metric: Metric, now: Time) -> u64 {
+        match metric {
+            // These depend on state that the tally doesn't have, so `Run::count` computes them.
             Metric::Leaders | Metric::OverwrittenEntries => 0,
             Metric::TermsWithLeader => self.terms.with_leader,
             Metric::TermsWithoutLeader => self.terms.without_leader(),
-            Metric::AcknowledgedWrites => self.requests.acknowledged,
-            Metric::WritesSinceElection => self.requests.acknowledged - self.before_election,
-            Metric::SlowWrites => self.requests.slow(now),
-            Metric::FailedWrites => self.requests.failed,
-            Metric::StaleReads => self.requests.stale,
+            Metric::AcknowledgedWrites => self.requests.acknowledged_writes,
+            Metric::WritesSinceElection => {
+                self.requests.acknowledged_writes - self.writes_before_election
+            }
+            Metric::SlowWrites => self.requests.slow_writes(now),
+            Metric::FailedWrites => self.requests.failed_writes,
+            Metric::StaleReads => self.requests.stale_reads,
         }
     }
 }
 
 impl Terms {
-    fn observe(&mut self, term: Term, leads: bool) {
-        // Every server begins in term 0, in which nobody leads.
+    /// Records that a node is in `term`, and whether it's the leader of that term.
+    fn observe(&mut self, term: Term, is_leader: bool) {
+        // Nodes start in term 0, which never has an election.
         if term == Term::default() {
             return;
         }
-        let had_leader = self.all.or_default(term);
-        self.with_leader += u64::from(leads && !*had_leader);
-        *had_leader |= leads;
-        self.latest = self.latest.max((term, *had_leader));
+
+        let has_leader = self.has_leader.or_default(term);
+        if is_leader && !*has_leader {
+            *has_leader = true;
+            self.with_leader += 1;
+        }
+
+        if term >= self.latest {
+            self.latest = term;
+            self.latest_has_leader = *has_leader;
+        }
     }
 
+    /// Returns how many terms have ended without a leader.
     fn without_leader(&self) -> u64 {
-        let is_open = !self.all.is_empty() && !self.latest.1;
-        self.all.len() as u64 - self.with_leader - u64::from(is_open)
+        let leaderless = self.has_leader.len() as u64 - self.with_leader;
+
+        // The latest term doesn't count, because its election can still succeed.
+        let is_election_open = !self.has_leader.is_empty() && !self.latest_has_leader;
+        if is_election_open { leaderless - 1 } else { leaderless }
     }
 }
 

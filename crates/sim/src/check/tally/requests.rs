@@ -1,4 +1,4 @@
-//! Counts the results of the clients' reads and writes.
+//! Counts acknowledged, failed, and slow writes, as well as stale reads.
 
 use std::collections::BTreeMap;
 
@@ -8,150 +8,188 @@ use kvorum_raft::Index;
 use kvorum_raft::store::{Command, Outcome, Seq, SessionId, Value};
 
 use super::SLOW_WRITE_THRESHOLD;
-use crate::check::clients::Clients;
+use crate::check::clients::{Clients, WriteId};
 use crate::cluster::{Answer, Operation, RequestId};
 
 /// How many writes with an unknown outcome to remember per key. Any of them may still be executed.
 const MAX_UNKNOWN_WRITES: usize = 32;
 
+/// The counters for clients' reads and writes. Keys and values are represented by their digests.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
-    /// Unordered; usually at most one per client.
-    under_way: Vec<PendingOperation>,
-    keys: BTreeMap<Digest, KeyWrites>,
-    pub(super) acknowledged: u64,
-    pub(super) failed: u64,
-    pub(super) stale: u64,
-    /// The slow writes that have ended.
-    slow: u64,
+    /// The operations in progress, in no particular order. There's usually at most one per client.
+    pending: Vec<PendingOperation>,
+    writes_by_key: BTreeMap<Digest, KeyWrites>,
+    pub(super) acknowledged_writes: u64,
+    pub(super) failed_writes: u64,
+    pub(super) stale_reads: u64,
+    finished_slow_writes: u64,
 }
 
-/// A read or a write without an answer. Keys and values are known by their digests.
+/// A read or write that's waiting for a response.
 #[derive(Clone, Copy, Debug)]
 struct PendingOperation {
     id: RequestId,
-    began: Time,
+    began_at: Time,
     key: Digest,
-    asked: OperationKind,
+    kind: OperationKind,
 }
 
 #[derive(Clone, Copy, Debug)]
 enum OperationKind {
-    /// The digest of the value to write. A delete has a digest too.
-    Write(Digest),
-    /// The index of the key's last acknowledged write when the read began.
-    Read(Option<Index>),
+    /// A delete counts as a write of a special value.
+    Write { value: Digest },
+    /// `min_index` is the log index of the key's latest acknowledged write when the read began. The
+    /// read is stale if it returns anything older.
+    Read { min_index: Option<Index> },
 }
 
-/// The writes to a key whose values a current read may return without being stale.
+/// The writes to one key whose values a read may still return without being stale.
 #[derive(Clone, Debug, Default)]
 struct KeyWrites {
-    acknowledged: Option<Index>,
-    /// Acknowledged values and their indexes in the log.
-    values: Vec<(Index, Digest)>,
-    /// The values of writes with an unknown outcome.
-    doubtful: Vec<(SessionId, Seq, Digest)>,
+    latest_acked_index: Option<Index>,
+    /// The log index and value of each acknowledged write.
+    acked: Vec<(Index, Digest)>,
+    /// The session, sequence number, and value of each write whose outcome is unknown.
+    unknown: Vec<(SessionId, Seq, Digest)>,
 }
 
-fn digest(value: Option<&Value>) -> Digest {
-    value.map_or(Digest::default(), |value| Digest(1).then(value.as_str().as_bytes()))
+/// Hashes a value. A missing value gets a different digest than an empty one.
+fn value_digest(value: Option<&Value>) -> Digest {
+    match value {
+        Some(value) => Digest(1).then(value.as_str().as_bytes()),
+        None => Digest::default(),
+    }
 }
 
 impl Requests {
+    /// Starts tracking a read or write. Membership changes have no key and are ignored.
     pub(super) fn began(&mut self, now: Time, id: RequestId, operation: &Operation) {
         let Some(key) = operation.key() else { return };
         let key = Digest::of(key.as_str().as_bytes());
-        let asked = match operation {
+
+        let kind = match operation {
             Operation::Write(Command::Set { value, .. } | Command::Cas { new: value, .. }) => {
-                OperationKind::Write(digest(Some(value)))
+                OperationKind::Write { value: value_digest(Some(value)) }
             }
-            Operation::Write(Command::Delete { .. }) => OperationKind::Write(digest(None)),
+            Operation::Write(Command::Delete { .. }) => {
+                OperationKind::Write { value: value_digest(None) }
+            }
             Operation::Read { .. } | Operation::Change(_) => {
-                OperationKind::Read(self.keys.get(&key).and_then(|written| written.acknowledged))
+                let writes = self.writes_by_key.get(&key);
+                let min_index = writes.and_then(|writes| writes.latest_acked_index);
+                OperationKind::Read { min_index }
             }
         };
-        self.under_way.push(PendingOperation { id, began: now, key, asked });
+        self.pending.push(PendingOperation { id, began_at: now, key, kind });
     }
 
+    /// Updates the counters when a read or write gets a response or times out.
     pub(super) fn ended(
         &mut self,
         now: Time,
         id: RequestId,
-        (answer, wrote): (&Answer, Option<(SessionId, Seq)>),
+        answer: &Answer,
+        write_id: Option<WriteId>,
         clients: &Clients,
     ) {
-        let Some(at) = self.under_way.iter().position(|other| other.id == id) else { return };
-        let PendingOperation { began, key, asked, .. } = self.under_way.swap_remove(at);
-        match (asked, answer) {
-            (OperationKind::Read(Some(since)), Answer::Value(value)) => {
-                let is_fresh = self.is_fresh(key, digest(value.as_ref()), since, clients);
-                self.stale += u64::from(!is_fresh);
+        let Some(position) = self.pending.iter().position(|op| op.id == id) else { return };
+        let PendingOperation { began_at, key, kind, .. } = self.pending.swap_remove(position);
+
+        match kind {
+            OperationKind::Read { min_index } => {
+                // A read can't be stale unless a write was acknowledged before it began.
+                if let Some(min_index) = min_index
+                    && let Answer::Value(value) = answer
+                    && !self.is_fresh(key, value_digest(value.as_ref()), min_index, clients)
+                {
+                    self.stale_reads += 1;
+                }
             }
-            (OperationKind::Read(_), _) => {}
-            (OperationKind::Write(value), _) => {
-                let is_known = matches!(answer, Answer::Outcome(outcome) if outcome.tells());
-                self.acknowledged += u64::from(is_known);
-                self.failed += u64::from(!is_known);
-                self.slow += u64::from(now.since(began) >= SLOW_WRITE_THRESHOLD);
-                if let Some(wrote) = wrote {
-                    self.wrote((key, value), answer, wrote, clients);
+            OperationKind::Write { value } => {
+                let is_acked = matches!(answer, Answer::Outcome(outcome) if outcome.tells());
+                if is_acked {
+                    self.acknowledged_writes += 1;
+                } else {
+                    self.failed_writes += 1;
+                }
+                if now.since(began_at) >= SLOW_WRITE_THRESHOLD {
+                    self.finished_slow_writes += 1;
+                }
+
+                if let Some(write_id) = write_id {
+                    self.record_write(key, value, answer, write_id, clients);
                 }
             }
         }
     }
 
-    /// Records a write's effect on its key.
-    fn wrote(
+    /// Remembers the value of a finished write, so that we can tell whether later reads are stale.
+    fn record_write(
         &mut self,
-        (key, value): (Digest, Digest),
+        key: Digest,
+        value: Digest,
         answer: &Answer,
-        (session, seq): (SessionId, Seq),
+        (session, seq): WriteId,
         clients: &Clients,
     ) {
-        let written = self.keys.entry(key).or_default();
+        let writes = self.writes_by_key.entry(key).or_default();
         match answer {
+            // A failed compare-and-swap doesn't change the value.
             Answer::Outcome(Outcome::Mismatch(_)) => {}
+
             Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound) => {
                 let Some(index) = clients.place(session, seq) else { return };
-                written.acknowledged = written.acknowledged.max(Some(index));
-                written.values.push((index, value));
-                // A pending read may still return the value from when it began.
-                let reads = self.under_way.iter().filter(|other| other.key == key);
-                let since = reads.filter_map(|read| match read.asked {
-                    OperationKind::Read(since) => since,
-                    OperationKind::Write(_) => None,
-                });
-                let oldest = since.min().min(written.acknowledged).or(written.acknowledged);
-                written.values.retain(|(index, _)| Some(*index) >= oldest);
+                writes.latest_acked_index = writes.latest_acked_index.max(Some(index));
+                writes.acked.push((index, value));
+
+                // Forget overwritten values, except for those that a pending read may still return.
+                let mut oldest_needed = writes.latest_acked_index;
+                for operation in &self.pending {
+                    if operation.key == key
+                        && let OperationKind::Read { min_index: Some(min_index) } = operation.kind
+                    {
+                        oldest_needed = oldest_needed.min(Some(min_index));
+                    }
+                }
+                writes.acked.retain(|(index, _)| Some(*index) >= oldest_needed);
             }
+
+            // The client didn't learn the outcome, so the write may or may not take effect.
             _ => {
-                written.doubtful.push((session, seq, value));
-                if written.doubtful.len() > MAX_UNKNOWN_WRITES {
-                    written.doubtful.remove(0);
+                writes.unknown.push((session, seq, value));
+                if writes.unknown.len() > MAX_UNKNOWN_WRITES {
+                    writes.unknown.remove(0);
                 }
             }
         }
     }
 
-    /// Whether the key may have had this value at or after the index `since`.
-    fn is_fresh(&self, key: Digest, value: Digest, since: Index, clients: &Clients) -> bool {
-        let Some(written) = self.keys.get(&key) else { return true };
-        written.values.iter().any(|(index, other)| *other == value && *index >= since)
-            || self.under_way.iter().any(|other| {
-                other.key == key
-                    && matches!(other.asked, OperationKind::Write(other) if other == value)
-            })
-            || written.doubtful.iter().any(|(session, seq, other)| {
-                *other == value && clients.place(*session, *seq) >= Some(since)
-            })
+    /// Returns whether a value that was read could have been written at or after the log index
+    /// `min_index`. The write may be acknowledged, still pending, or one with an unknown outcome.
+    fn is_fresh(&self, key: Digest, read: Digest, min_index: Index, clients: &Clients) -> bool {
+        let Some(writes) = self.writes_by_key.get(&key) else { return true };
+
+        let matches_acked = |&(index, value): &(Index, Digest)| value == read && index >= min_index;
+        let matches_pending = |operation: &PendingOperation| {
+            operation.key == key
+                && matches!(operation.kind, OperationKind::Write { value } if value == read)
+        };
+        let matches_unknown = |&(session, seq, value): &(SessionId, Seq, Digest)| {
+            value == read && clients.place(session, seq) >= Some(min_index)
+        };
+
+        writes.acked.iter().any(matches_acked)
+            || self.pending.iter().any(matches_pending)
+            || writes.unknown.iter().any(matches_unknown)
     }
 
-    /// The slow writes, with those that are still under way.
-    pub(super) fn slow(&self, now: Time) -> u64 {
-        let is_slow = |other: &&PendingOperation| {
-            matches!(other.asked, OperationKind::Write(_))
-                && now.since(other.began) >= SLOW_WRITE_THRESHOLD
-        };
-        self.slow + self.under_way.iter().filter(is_slow).count() as u64
+    /// Returns the number of slow writes, including those that are still waiting for a response.
+    pub(super) fn slow_writes(&self, now: Time) -> u64 {
+        let pending_slow_writes = self.pending.iter().filter(|operation| {
+            matches!(operation.kind, OperationKind::Write { .. })
+                && now.since(operation.began_at) >= SLOW_WRITE_THRESHOLD
+        });
+        self.finished_slow_writes + pending_slow_writes.count() as u64
     }
 }
