@@ -1,54 +1,65 @@
 //! Checks the five safety properties from Figure 3 of the Raft paper after every event.
 //!
-//! To compare logs quickly, this checker mirrors each one as a chain of digests. Two logs are
-//! identical up to an index if and only if their digests match at that index. As long as a node's
-//! log hasn't changed, the checker only needs to look at its length and last entry. Call
-//! [`Invariants::audit`] for a full comparison.
+//! To compare logs quickly, this checker mirrors each one as a chain of digests (see `mirror.rs`).
+//! As long as a node's log hasn't changed, the checker only needs to look at its length and last
+//! entry. Call [`Invariants::audit`] for a full comparison.
+//!
+//! An entry's *offset* is its index minus one, so offsets start at 0.
 //!
 //! The checker discards an entry once every node has compacted it on disk. Properties that aren't
 //! in Figure 3 have their own checkers in the neighboring modules.
 
 mod inherited;
+mod mirror;
 
 use std::sync::Arc;
 
-use kvorum_determinism::digest::{Digest, Digester};
+use kvorum_determinism::digest::Digest;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
-use kvorum_raft::{ByNode, Config, Entry, Index, NodeId, Payload, Position, Term, Transfer, count};
+use kvorum_raft::{ByNode, Config, Entry, Index, NodeId, Position, Term, Transfer, count};
 
+use self::mirror::{EMPTY_LOG_DIGEST, Link, Mirror, SeenEntries};
 use super::property::{Evidence, Property, Violation, broken};
 use super::window::Window;
 
-/// The state of a server as judges see it.
+/// A node's state, as the checkers see it.
 #[derive(Clone, Copy, Debug)]
 pub struct Observation<'a> {
     pub node: NodeId,
-    /// The number of its starts; memory does not survive a restart.
+    /// How many times the node has started. When this changes, its volatile state has been reset.
     pub incarnation: u32,
     pub is_leader: bool,
     pub current_term: Term,
-    /// The configuration in force on this server.
+    /// The configuration that the node is currently using.
     pub config: &'a Config,
-    /// When its lease ends, in true time.
+    /// When the node's lease expires, in true time rather than by the node's clock.
     pub lease_end: Option<Time>,
-    /// Its leadership transfer, if it is a leader with one in progress.
+    /// The leadership transfer in progress, if the node is a leader and has started one.
     pub transfer: Option<Transfer>,
-    /// The time of its own clock, if it is free to act at once.
+    /// The time on the node's own clock, if the node is able to act right now.
     pub free_at: Option<Time>,
-    /// The last entry that its log has compacted.
+    /// The last entry that the node has compacted.
     pub base: Option<Position>,
+    /// The index of the last entry that is also compacted on disk.
     pub compacted_on_disk: Option<Index>,
-    /// The entries that its log still has.
+    /// The entries that follow `base`.
     pub log: &'a [Entry],
     pub commit_index: Option<Index>,
     pub last_applied: Option<Index>,
     pub store_digest: Digest,
 }
 
+impl Observation<'_> {
+    /// The number of entries that the node has compacted.
+    fn compacted(&self) -> u64 {
+        count(self.base.map(|base| base.index))
+    }
+}
+
 #[cfg(test)]
 impl<'a> Observation<'a> {
-    /// A follower with an empty log and store, for histories in tests.
+    /// Creates a follower with an empty log and store, as a starting point for tests.
     pub(super) fn blank(node: NodeId, current_term: Term, config: &'a Config) -> Self {
         Self {
             node,
@@ -69,423 +80,393 @@ impl<'a> Observation<'a> {
     }
 }
 
-/// The judge of the five properties of Figure 3.
+/// The checker for the five safety properties in Figure 3 of the paper.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants {
     mirrors: ByNode<Mirror>,
+    /// The first leader that we saw in each term.
     leaders: SortedMap<Term, NodeId>,
-    entries: Entries,
+    seen_entries: SeenEntries,
+    /// The entries that any node has committed, by offset.
     committed: Window<Option<CommittedEntry>>,
-    /// By index, the store's digest after applying it.
-    stores: Window<Option<Digest>>,
-    /// How many entries nodes have replaced with a leader's.
-    overwritten: u64,
-    /// The chains of the entries that the run has inherited, up to its latest snapshot.
-    inherited: Arc<SortedMap<Position, Digest>>,
-}
-
-/// The chain digest of each entry seen, by index and term.
-#[derive(Clone, Debug, Default)]
-struct Entries {
-    /// The entry of the term that was seen first.
-    first: Window<Option<(Term, Digest)>>,
-    /// The entries of other terms, if any.
-    others: SortedMap<(u64, Term), Digest>,
-}
-
-impl Entries {
-    fn get(&self, at: u64, term: Term) -> Option<Digest> {
-        match *self.first.get(at)? {
-            Some((first, chain)) if first == term => Some(chain),
-            _ => self.others.get(&(at, term)).copied(),
-        }
-    }
-
-    /// Stores the chain if none is stored yet. Returns the stored one, or `None` if the index was
-    /// forgotten.
-    fn get_or_insert(&mut self, at: u64, term: Term, chain: Digest) -> Option<Digest> {
-        let (first, known) = *self.first.slot(at)?.get_or_insert((term, chain));
-        let known =
-            if first == term { known } else { *self.others.or_insert_with((at, term), || chain) };
-        Some(known)
-    }
-
-    fn forget_before(&mut self, at: u64) {
-        self.first.forget_before(at);
-        self.others.retain(|(place, _), _| *place >= at);
-    }
+    /// The digest of the store after applying the entry at each offset.
+    store_digests: Window<Option<Digest>>,
+    overwritten_entries: u64,
+    /// If this run continues an earlier one, the digests of the entries that it inherited, up to
+    /// the latest snapshot.
+    inherited_digests: Arc<SortedMap<Position, Digest>>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct CommittedEntry {
-    chain: Digest,
-    /// The term of the server that first knew of the commit: at least the term in which it was
-    /// committed.
+    /// The digest of the log up to and including this entry.
+    digest: Digest,
+    /// The current term of the first node that we saw commit the entry. The entry was committed in
+    /// this term or earlier, so the leaders of all later terms must have it.
     term: Term,
 }
 
-/// A server as it was last observed.
-#[derive(Clone, Debug, Default)]
-struct Mirror {
-    incarnation: u32,
-    led: Option<Term>,
-    /// The number of entries that its log has compacted, and the chain up to there.
-    base: u64,
-    base_chain: Digest,
-    /// Shared with equal ones after [`Invariants::share`].
-    chain: Arc<Vec<(Term, Digest)>>,
-    /// The last entry of its log, used to detect that the log is unchanged.
-    last: Option<Entry>,
-    compacted_on_disk: u64,
-    commit_index: Option<Index>,
-    last_applied: Option<Index>,
-}
-
-impl Mirror {
-    /// Whether the node seems unchanged since the last observation. Of the log, compares only the
-    /// length and last entry.
-    fn fits(&self, seen: &Observation<'_>) -> bool {
-        self.incarnation == seen.incarnation
-            && self.commit_index == seen.commit_index
-            && self.last_applied == seen.last_applied
-            && self.led == seen.is_leader.then_some(seen.current_term)
-            && self.base == count(seen.base.map(|base| base.index))
-            && self.has_log(seen.log)
-    }
-
-    /// Whether this is the log after the base, by its length and last entry.
-    fn has_log(&self, log: &[Entry]) -> bool {
-        self.chain.len() == log.len() && self.last.as_ref() == log.last()
-    }
-
-    /// The chain up to this place; `None` if its log does not reach it or has compacted it.
-    fn at(&self, place: u64) -> Option<Digest> {
-        match (place + 1).checked_sub(self.base)? {
-            0 => Some(self.base_chain),
-            kept => self.chain.get(usize::try_from(kept - 1).ok()?).map(|(_, chain)| *chain),
-        }
-    }
-}
-
 impl Invariants {
-    /// Observes a node after an event, and reports the property of Figure 3 that it breaks, if any.
-    pub fn observe(&mut self, seen: &Observation<'_>) -> Result<(), Violation> {
-        // Most events change none of the observed state.
-        if self.mirrors.get(&seen.node).is_some_and(|mirror| mirror.fits(seen)) {
+    /// Checks a node's state after an event. Fails if it violates a property from Figure 3.
+    pub fn observe(&mut self, observed: &Observation<'_>) -> Result<(), Violation> {
+        // Most events don't change anything that we look at.
+        if self.mirrors.get(&observed.node).is_some_and(|mirror| mirror.seems_up_to_date(observed))
+        {
             return Ok(());
         }
-        let mirror = self.mirrors.or_default(seen.node);
-        if mirror.incarnation != seen.incarnation {
-            mirror.incarnation = seen.incarnation;
-            (mirror.commit_index, mirror.last_applied, mirror.led) = (None, None, None);
+
+        // A restart resets the node's volatile state.
+        let mirror = self.mirrors.or_default(observed.node);
+        if mirror.incarnation != observed.incarnation {
+            mirror.incarnation = observed.incarnation;
+            mirror.commit_index = None;
+            mirror.last_applied = None;
+            mirror.leader_term = None;
         }
-        let base = count(seen.base.map(|base| base.index));
-        if mirror.base != base {
-            self.rebase(seen, base)?;
+
+        // Update the start of the mirrored log, and then its end.
+        if mirror.compacted != observed.compacted() {
+            self.update_log_start(observed)?;
         }
-        let Some(mirror) = self.mirrors.get(&seen.node) else { return Ok(()) };
-        if !mirror.has_log(seen.log) {
-            let common = common_prefix(mirror.base_chain, &mirror.chain, seen.log);
-            self.compare_log(seen, common)?;
+        if let Some(mirror) = self.mirrors.get(&observed.node)
+            && !mirror.has_same_end(observed.log)
+        {
+            let unchanged_len = mirror.estimate_unchanged_len(observed.log);
+            self.update_log_end(observed, unchanged_len)?;
         }
-        self.check_leader(seen)?;
-        self.check_commit(seen, u64::MAX)?;
-        self.check_applied(seen)
+
+        self.check_new_leader(observed)?;
+        self.check_new_commits(observed, u64::MAX)?;
+        self.check_applied(observed)
     }
 
-    /// Shares the memory of the mirrors of equal logs.
+    /// Saves memory by letting nodes with identical logs share one chain of digests.
     pub fn share(&mut self) {
-        let mut known: Vec<Arc<Vec<(Term, Digest)>>> = Vec::new();
+        let mut distinct_chains: Vec<Arc<Vec<Link>>> = Vec::new();
         for mirror in self.mirrors.values_mut() {
-            match known.iter().find(|chain| **chain == mirror.chain) {
-                Some(same) => mirror.chain = Arc::clone(same),
-                None => known.push(Arc::clone(&mirror.chain)),
+            match distinct_chains.iter().find(|chain| **chain == mirror.chain) {
+                Some(equal_chain) => mirror.chain = Arc::clone(equal_chain),
+                None => distinct_chains.push(Arc::clone(&mirror.chain)),
             }
         }
     }
 
-    /// Like [`Invariants::observe`], but compares the whole log, not only its end.
-    pub fn audit(&mut self, seen: &Observation<'_>) -> Result<(), Violation> {
-        let mirror = self.mirrors.or_default(seen.node);
-        let mut common = 0;
-        let mut chain = mirror.base_chain;
-        let is_moved = mirror.base != count(seen.base.map(|base| base.index));
-        if is_moved || mirror.incarnation != seen.incarnation {
-            return self.observe(seen);
-        }
-        for (entry, mirrored) in seen.log.iter().zip(mirror.chain.iter()) {
-            chain = extend(chain, entry);
-            if *mirrored != (entry.term, chain) {
-                break;
+    /// Like [`Invariants::observe`], but compares the whole log instead of just its end, so it also
+    /// notices a change in the middle.
+    pub fn audit(&mut self, observed: &Observation<'_>) -> Result<(), Violation> {
+        let mirror = self.mirrors.or_default(observed.node);
+
+        // After a compaction or a restart, the mirror may not line up with the log.
+        let is_comparable =
+            mirror.compacted == observed.compacted() && mirror.incarnation == observed.incarnation;
+        if is_comparable {
+            let unchanged_len = mirror.exact_unchanged_len(observed.log);
+            if unchanged_len < observed.log.len().max(mirror.chain.len()) {
+                self.update_log_end(observed, unchanged_len)?;
             }
-            common += 1;
         }
-        if common < seen.log.len().max(mirror.chain.len()) {
-            self.compare_log(seen, common)?;
-        }
-        self.observe(seen)
+
+        self.observe(observed)
     }
 
-    /// Handles a new beginning of the log: it was compacted, a snapshot was installed, or the
-    /// server was restarted from a disk that was behind.
-    fn rebase(&mut self, seen: &Observation<'_>, base: u64) -> Result<(), Violation> {
-        let Some(mirror) = self.mirrors.get_mut(&seen.node) else { return Ok(()) };
-        let gone = base.checked_sub(mirror.base).and_then(|gone| usize::try_from(gone).ok());
-        let gone = gone.filter(|gone| *gone <= mirror.chain.len());
-        let held = gone.and_then(|gone| mirror.chain.get(gone.checked_sub(1)?));
-        let held = held.filter(|(term, _)| Some(*term) == seen.base.map(|base| base.term));
-        let mut found = Ok(());
-        if let (Some((_, chain)), Some(gone)) = (held.copied(), gone) {
-            // Check entries that were committed and compacted in the same step.
-            self.check_commit(seen, base)?;
-            let Some(mirror) = self.mirrors.get_mut(&seen.node) else { return Ok(()) };
-            Arc::make_mut(&mut mirror.chain).drain(..gone);
-            mirror.base_chain = chain;
-        } else {
-            if base > mirror.base {
-                // A snapshot replaces the log; count the entries that conflict with committed ones
-                // as overwritten.
-                let is_other = |place: u64, chain: Digest| {
-                    let committed = self.committed.get(place).copied().flatten();
-                    committed.is_some_and(|committed| committed.chain != chain)
-                };
-                let first = (mirror.base..).zip(mirror.chain.iter());
-                let first = first.take_while(|(place, (_, chain))| !is_other(*place, *chain));
-                self.overwritten += (mirror.chain.len() - first.count()) as u64;
-            }
-            mirror.chain = Arc::default();
-            mirror.base_chain = ROOT;
-            if let Some(chain) = seen.base.and_then(|base| self.inherited.get(&base)) {
-                mirror.base_chain = *chain;
-            } else if let Some(Position { term, index }) = seen.base {
-                mirror.base_chain = self.entries.get(base - 1, term).unwrap_or(ROOT);
-                let committed = self.committed.get(base - 1).copied().flatten();
-                if committed.is_none_or(|committed| committed.chain != mirror.base_chain) {
-                    // The snapshot contains entries that were never committed.
-                    let evidence = Evidence::Different { node: seen.node, index };
-                    found = broken(Property::StateMachineSafety, evidence);
-                }
-            }
-        }
-        let Some(mirror) = self.mirrors.get_mut(&seen.node) else { return found };
-        mirror.base = base;
-        mirror.compacted_on_disk = count(seen.compacted_on_disk);
-        self.forget_what_all_have_compacted();
-        found
-    }
-
-    /// How many entries nodes have replaced with a leader's.
+    /// The number of entries that nodes have replaced with entries from a leader.
     pub fn overwritten_entries(&self) -> u64 {
-        self.overwritten
+        self.overwritten_entries
     }
 
-    /// The highest index at which an entry was seen, and the highest that was seen committed.
+    /// Returns the highest index that we've seen in any log, followed by the highest commit index.
     pub(super) fn highest_indexes(&self) -> (u64, u64) {
-        (self.entries.first.end(), self.committed.end())
+        (self.seen_entries.first_seen.end(), self.committed.end())
     }
 
-    /// Drops servers that don't exist any more.
+    /// Forgets the nodes that no longer exist.
     pub fn keep_only(&mut self, exists: impl Fn(NodeId) -> bool) {
         self.mirrors.retain(|node, _| exists(*node));
     }
 
-    fn forget_what_all_have_compacted(&mut self) {
-        let lowest = self.mirrors.values().map(|mirror| mirror.compacted_on_disk.min(mirror.base));
-        if let Some(last) = lowest.min().and_then(|lowest| lowest.checked_sub(1)) {
-            self.entries.forget_before(last);
-            self.committed.forget_before(last);
-            self.stores.forget_before(last);
+    /// Updates the mirror of a log that now starts at a different index. This happens when a node
+    /// compacts its log, installs a snapshot, or restarts from a disk that was behind its memory.
+    fn update_log_start(&mut self, observed: &Observation<'_>) -> Result<(), Violation> {
+        let Some(mirror) = self.mirrors.get(&observed.node) else { return Ok(()) };
+
+        // If we have the last compacted entry, the node just dropped a prefix of its log.
+        let mut result = Ok(());
+        if let Some(dropped_count) = observed.base.and_then(|base| mirror.links_through(base)) {
+            // Check any entries that were committed and compacted in one step while we still can.
+            self.check_new_commits(observed, observed.compacted())?;
+            self.drop_mirrored_prefix(observed.node, dropped_count);
+        } else {
+            result = self.reset_mirrored_log(observed);
         }
+
+        if let Some(mirror) = self.mirrors.get_mut(&observed.node) {
+            mirror.compacted = observed.compacted();
+            mirror.compacted_on_disk = count(observed.compacted_on_disk);
+        }
+        self.forget_entries_compacted_everywhere();
+        result
     }
 
-    /// Compares and stores the log after its first `common` entries, which are known to be
-    /// unchanged.
-    fn compare_log(&mut self, seen: &Observation<'_>, common: usize) -> Result<(), Violation> {
-        let Some(mirror) = self.mirrors.get_mut(&seen.node) else {
+    /// Removes the first `dropped_count` links from a node's mirror, keeping only the digest of the
+    /// last one. The count must be between 1 and the length of the chain.
+    fn drop_mirrored_prefix(&mut self, node: NodeId, dropped_count: usize) {
+        let Some(mirror) = self.mirrors.get_mut(&node) else { return };
+        mirror.compacted_digest = mirror.chain[dropped_count - 1].digest;
+        Arc::make_mut(&mut mirror.chain).drain(..dropped_count);
+    }
+
+    /// Empties the mirror of a log that now starts with a snapshot whose last entry we don't have
+    /// in that mirror. Fails if the snapshot contains entries that were never committed.
+    fn reset_mirrored_log(&mut self, observed: &Observation<'_>) -> Result<(), Violation> {
+        let Some(mirror) = self.mirrors.get_mut(&observed.node) else { return Ok(()) };
+
+        // A newer snapshot replaces the whole log, including any entries that conflict with it.
+        if observed.compacted() > mirror.compacted {
+            self.overwritten_entries += count_conflicting_entries(mirror, &self.committed);
+        }
+        mirror.chain = Arc::default();
+
+        let Some(base) = observed.base else {
+            mirror.compacted_digest = EMPTY_LOG_DIGEST;
             return Ok(());
         };
-        let shortened = mirror.chain.len() > common;
-        // A log that only became shorter was cut off by a crash.
-        if shortened && seen.log.len() > common {
-            self.overwritten += (mirror.chain.len() - common) as u64;
+
+        // An earlier run has already checked the entries that this one inherited.
+        if let Some(digest) = self.inherited_digests.get(&base) {
+            mirror.compacted_digest = *digest;
+            return Ok(());
         }
-        let mirrored = Arc::make_mut(&mut mirror.chain);
-        mirrored.truncate(common);
-        mirror.last = seen.log.last().cloned();
-        let mut chain = mirrored.last().map_or(mirror.base_chain, |(_, chain)| *chain);
-        let mut mismatch = None;
-        let base = mirror.base;
-        for (at, entry) in seen.log.iter().enumerate().skip(common) {
-            chain = extend(chain, entry);
-            mirrored.push((entry.term, chain));
-            let at = base + at as u64;
-            let known = self.entries.get_or_insert(at, entry.term, chain);
-            if known.is_some_and(|known| known != chain) {
-                mismatch = mismatch.or(Some((index_at(at), entry.term)));
+
+        let offset = base.index.get() - 1;
+        let digest = self.seen_entries.get(offset, base.term).unwrap_or(EMPTY_LOG_DIGEST);
+        mirror.compacted_digest = digest;
+        if committed_digest(&self.committed, offset) != Some(digest) {
+            let evidence = Evidence::Different { node: observed.node, index: base.index };
+            return broken(Property::StateMachineSafety, evidence);
+        }
+        Ok(())
+    }
+
+    /// Frees our records of the entries that every node has compacted, both in memory and on disk.
+    fn forget_entries_compacted_everywhere(&mut self) {
+        let compacted_counts =
+            self.mirrors.values().map(|mirror| mirror.compacted_on_disk.min(mirror.compacted));
+        let compacted_everywhere = compacted_counts.min().unwrap_or(0);
+
+        // Keep the last compacted entry, because we need it to check a snapshot that ends there.
+        let Some(first_kept) = compacted_everywhere.checked_sub(1) else { return };
+        self.seen_entries.forget_before(first_kept);
+        self.committed.forget_before(first_kept);
+        self.store_digests.forget_before(first_kept);
+    }
+
+    /// Updates the mirror of a log whose first `unchanged_len` entries are the same as before, and
+    /// checks the rest for Leader Append-Only and Log Matching.
+    fn update_log_end(
+        &mut self,
+        observed: &Observation<'_>,
+        unchanged_len: usize,
+    ) -> Result<(), Violation> {
+        let node = observed.node;
+        let Some(mirror) = self.mirrors.get_mut(&node) else { return Ok(()) };
+        let first_changed_offset = mirror.compacted + unchanged_len as u64;
+
+        // Entries that disappeared without a replacement were lost in a crash, not overwritten.
+        let removed_count = mirror.chain.len().saturating_sub(unchanged_len);
+        if observed.log.len() > unchanged_len {
+            self.overwritten_entries += removed_count as u64;
+        }
+
+        // Rebuild the rest of the chain, comparing each entry with what we've seen in other logs.
+        mirror.last_entry = observed.log.last().cloned();
+        let chain = Arc::make_mut(&mut mirror.chain);
+        chain.truncate(unchanged_len);
+        let mut first_mismatch = None;
+        for (offset, entry) in (first_changed_offset..).zip(observed.log.iter().skip(unchanged_len))
+        {
+            let previous = chain.last().map_or(mirror.compacted_digest, |link| link.digest);
+            let link = Link::new(previous, entry);
+            chain.push(link);
+
+            let expected = self.seen_entries.get_or_insert(offset, link);
+            if first_mismatch.is_none() && expected.is_some_and(|digest| digest != link.digest) {
+                first_mismatch =
+                    Some(Evidence::Mismatch { node, index: index_at(offset), term: entry.term });
             }
         }
-        if shortened && seen.is_leader && mirror.led == Some(seen.current_term) {
-            let (leader, term, index) =
-                (seen.node, seen.current_term, index_at(base + common as u64));
-            let evidence = Evidence::Overwritten { leader, term, index };
+
+        let term = observed.current_term;
+        let is_still_leader = observed.is_leader && mirror.leader_term == Some(term);
+        if removed_count > 0 && is_still_leader {
+            let index = index_at(first_changed_offset);
+            let evidence = Evidence::Overwritten { leader: node, term, index };
             return broken(Property::LeaderAppendOnly, evidence);
         }
-        match mismatch {
-            Some((index, term)) => {
-                broken(Property::LogMatching, Evidence::Mismatch { node: seen.node, index, term })
-            }
+        match first_mismatch {
+            Some(evidence) => broken(Property::LogMatching, evidence),
             None => Ok(()),
         }
     }
 
-    fn check_leader(&mut self, seen: &Observation<'_>) -> Result<(), Violation> {
-        let Some(mirror) = self.mirrors.get_mut(&seen.node) else {
-            return Ok(());
-        };
-        let term = seen.current_term;
-        if !seen.is_leader {
-            mirror.led = None;
+    /// Records whether the node is a leader. If it has just become one, checks Election Safety and
+    /// Leader Completeness.
+    fn check_new_leader(&mut self, observed: &Observation<'_>) -> Result<(), Violation> {
+        let node = observed.node;
+        let term = observed.current_term;
+        let Some(mirror) = self.mirrors.get_mut(&node) else { return Ok(()) };
+
+        if !observed.is_leader {
+            mirror.leader_term = None;
             return Ok(());
         }
-        if mirror.led == Some(term) {
+        if mirror.leader_term == Some(term) {
             return Ok(());
         }
-        mirror.led = Some(term);
-        let first = *self.leaders.or_insert_with(term, || seen.node);
-        if first != seen.node {
-            let evidence = Evidence::TwoLeaders { term, first, second: seen.node };
+        mirror.leader_term = Some(term);
+
+        let first_leader = *self.leaders.or_insert_with(term, || node);
+        if first_leader != node {
+            let evidence = Evidence::TwoLeaders { term, first: first_leader, second: node };
             return broken(Property::ElectionSafety, evidence);
         }
-        let owed = self.committed.last_where(|known| known.is_some_and(|known| known.term < term));
-        self.check_completeness(seen.node, term, owed)
+
+        // The leader must have every entry that was committed in an earlier term.
+        let last_required =
+            self.committed.last_where(|entry| entry.is_some_and(|entry| entry.term < term));
+        self.check_leader_completeness(node, term, last_required)
     }
 
-    /// Checks that the leader of `term` has everything committed up to the place `owed`.
-    fn check_completeness(
+    /// Checks that the leader of `term` has every committed entry up to the offset `last_required`.
+    fn check_leader_completeness(
         &self,
         leader: NodeId,
         term: Term,
-        owed: Option<u64>,
+        last_required: Option<u64>,
     ) -> Result<(), Violation> {
-        let (Some(owed), Some(mirror)) = (owed, self.mirrors.get(&leader)) else {
-            return Ok(());
+        let Some(last_required) = last_required else { return Ok(()) };
+        let Some(mirror) = self.mirrors.get(&leader) else { return Ok(()) };
+
+        let is_missing = |offset: u64| {
+            // We checked these entries before the leader compacted them.
+            if offset + 1 < mirror.compacted {
+                return false;
+            }
+            committed_digest(&self.committed, offset)
+                .is_some_and(|digest| mirror.digest_at(offset) != Some(digest))
         };
-        // Compacted entries were checked before they were compacted.
-        let has = |at: u64| {
-            at + 1 < mirror.base
-                || self.committed.get(at).is_none_or(|known| {
-                    known.is_none_or(|known| mirror.at(at) == Some(known.chain))
-                })
-        };
-        if has(owed) {
+
+        // A digest covers all earlier entries, so checking the last one is enough.
+        if !is_missing(last_required) {
             return Ok(());
         }
-        let missing = (mirror.base..=owed).find(|at| !has(*at)).unwrap_or(owed);
-        let evidence = Evidence::Missing { leader, term, index: index_at(missing) };
-        broken(Property::LeaderCompleteness, evidence)
+
+        let first_missing = (mirror.compacted..=last_required).find(|offset| is_missing(*offset));
+        let index = index_at(first_missing.unwrap_or(last_required));
+        broken(Property::LeaderCompleteness, Evidence::Missing { leader, term, index })
     }
 
-    /// Checks the entries that the node newly considers committed, up to the index `limit`.
-    fn check_commit(&mut self, seen: &Observation<'_>, limit: u64) -> Result<(), Violation> {
-        let Some(mirror) = self.mirrors.get_mut(&seen.node) else {
-            return Ok(());
-        };
-        if seen.commit_index == mirror.commit_index {
+    /// Records the entries that the node has committed since we last observed it, up to
+    /// `max_index`, and checks that no other node committed different entries at those indexes.
+    fn check_new_commits(
+        &mut self,
+        observed: &Observation<'_>,
+        max_index: u64,
+    ) -> Result<(), Violation> {
+        let node = observed.node;
+        let Some(mirror) = self.mirrors.get_mut(&node) else { return Ok(()) };
+        if observed.commit_index == mirror.commit_index {
             return Ok(());
         }
-        let (from, to) = (count(mirror.commit_index), count(seen.commit_index).min(limit));
-        mirror.commit_index = seen.commit_index.min(Index::new(to));
-        let unsafe_commit = |evidence| broken(Property::StateMachineSafety, evidence);
-        let mut new = false;
-        for at in from.max(mirror.base.saturating_sub(1))..to {
-            let index = index_at(at);
-            let Some(chain) = mirror.at(at) else {
-                return unsafe_commit(Evidence::Beyond { node: seen.node, index });
+
+        // Of the compacted entries, we only have a digest for the last one.
+        let start_offset = count(mirror.commit_index).max(mirror.compacted.saturating_sub(1));
+        let end_offset = count(observed.commit_index).min(max_index);
+        mirror.commit_index = Index::new(end_offset);
+
+        let mut is_first_to_commit = false;
+        for offset in start_offset..end_offset {
+            let index = index_at(offset);
+            let Some(digest) = mirror.digest_at(offset) else {
+                return broken(Property::StateMachineSafety, Evidence::Beyond { node, index });
             };
-            let Some(slot) = self.committed.slot(at) else { continue };
+
+            let Some(slot) = self.committed.slot(offset) else { continue };
             match slot {
-                Some(known) if known.chain != chain => {
-                    return unsafe_commit(Evidence::Different { node: seen.node, index });
+                Some(committed) if committed.digest != digest => {
+                    let evidence = Evidence::Different { node, index };
+                    return broken(Property::StateMachineSafety, evidence);
                 }
                 Some(_) => {}
                 None => {
-                    *slot = Some(CommittedEntry { chain, term: seen.current_term });
-                    new = true;
+                    *slot = Some(CommittedEntry { digest, term: observed.current_term });
+                    is_first_to_commit = true;
                 }
             }
         }
-        if !new {
-            return Ok(());
+
+        if is_first_to_commit {
+            self.check_later_leaders(observed.current_term, end_offset - 1)?;
         }
-        // There may already be a leader of a higher term.
+        Ok(())
+    }
+
+    /// Checks that the leaders of terms after `commit_term` have the entries up to `last_offset`,
+    /// which were just committed. We couldn't require those entries when the leaders were elected.
+    fn check_later_leaders(&self, commit_term: Term, last_offset: u64) -> Result<(), Violation> {
         for (node, mirror) in &self.mirrors {
-            if let Some(term) = mirror.led.filter(|term| *term > seen.current_term) {
-                self.check_completeness(*node, term, to.checked_sub(1))?;
+            if let Some(leader_term) = mirror.leader_term
+                && leader_term > commit_term
+            {
+                self.check_leader_completeness(*node, leader_term, Some(last_offset))?;
             }
         }
         Ok(())
     }
 
-    fn check_applied(&mut self, seen: &Observation<'_>) -> Result<(), Violation> {
-        let Some(mirror) = self.mirrors.get_mut(&seen.node) else {
-            return Ok(());
-        };
-        if seen.last_applied == mirror.last_applied {
+    /// Checks that the node only applies committed entries, and that its store matches the other
+    /// nodes' stores at the same index.
+    fn check_applied(&mut self, observed: &Observation<'_>) -> Result<(), Violation> {
+        let node = observed.node;
+        let Some(mirror) = self.mirrors.get_mut(&node) else { return Ok(()) };
+        if observed.last_applied == mirror.last_applied {
             return Ok(());
         }
-        mirror.last_applied = seen.last_applied;
-        let Some(index) = seen.last_applied else {
-            return Ok(());
-        };
-        let property = Property::StateMachineSafety;
-        if seen.last_applied > seen.commit_index {
-            let evidence = Evidence::Beyond { node: seen.node, index };
-            return broken(property, evidence);
+        mirror.last_applied = observed.last_applied;
+
+        let Some(index) = observed.last_applied else { return Ok(()) };
+        if Some(index) > observed.commit_index {
+            return broken(Property::StateMachineSafety, Evidence::Beyond { node, index });
         }
-        let Some(slot) = self.stores.slot(count(seen.last_applied) - 1) else {
-            return Ok(());
-        };
-        if *slot.get_or_insert(seen.store_digest) != seen.store_digest {
-            let evidence = Evidence::Diverged { node: seen.node, index };
-            return broken(property, evidence);
+
+        // The first node to reach this index determines what the others must match.
+        let Some(slot) = self.store_digests.slot(index.get() - 1) else { return Ok(()) };
+        let expected_digest = *slot.get_or_insert(observed.store_digest);
+        if observed.store_digest != expected_digest {
+            return broken(Property::StateMachineSafety, Evidence::Diverged { node, index });
         }
         Ok(())
     }
 }
 
-const ROOT: Digest = Digest(0);
-
-/// The chain `chain` extended by `entry`.
-fn extend(chain: Digest, entry: &Entry) -> Digest {
-    let head = entry.term.0.to_le_bytes();
-    match &entry.payload {
-        Payload::Noop => chain.then(&head).then(&[0]),
-        Payload::Command(data) => chain.then(&head).then(data.as_bytes()),
-        Payload::Config(config) => {
-            let mut digester = Digester::new(chain.then(&head).0);
-            config.digest_into(&mut digester);
-            digester.finish()
-        }
-    }
+/// The digest of the committed entry at `offset`, if there is one and we still remember it.
+fn committed_digest(committed: &Window<Option<CommittedEntry>>, offset: u64) -> Option<Digest> {
+    let entry = committed.get(offset)?.as_ref()?;
+    Some(entry.digest)
 }
 
-/// The number of leading entries that the log shares with the chain. It is searched for from the
-/// end: any change shows in the chain at all later entries.
-fn common_prefix(base: Digest, chain: &[(Term, Digest)], log: &[Entry]) -> usize {
-    let mut common = chain.len().min(log.len());
-    while common > 0 {
-        let before = if common > 1 { chain[common - 2].1 } else { base };
-        let entry = &log[common - 1];
-        if chain[common - 1] == (entry.term, extend(before, entry)) {
-            break;
-        }
-        common -= 1;
-    }
-    common
+/// Counts the entries in a mirrored log from the first one that conflicts with a committed entry to
+/// the end.
+fn count_conflicting_entries(mirror: &Mirror, committed: &Window<Option<CommittedEntry>>) -> u64 {
+    let first_conflict =
+        (mirror.compacted..).zip(mirror.chain.iter()).position(|(offset, link)| {
+            committed_digest(committed, offset).is_some_and(|digest| digest != link.digest)
+        });
+    first_conflict.map_or(0, |position| mirror.chain.len() - position) as u64
 }
 
-pub(super) fn index_at(place: u64) -> Index {
-    Index::after(Index::new(place))
+/// Converts a zero-based offset to a log index, which starts at 1.
+fn index_at(offset: u64) -> Index {
+    Index::after(Index::new(offset))
 }
 
 #[cfg(test)]

@@ -1,4 +1,6 @@
-//! For each property a history that must be rejected, and a sound one.
+//! Tests each property with a history that violates it and one that doesn't.
+
+use kvorum_raft::Payload;
 
 use super::*;
 use crate::check::test_support::{index, property};
@@ -16,7 +18,7 @@ fn config() -> &'static Config {
     &CONFIG
 }
 
-/// A follower in `term`.
+/// An observation of a follower that is in `term` and has this `log`.
 fn sees(node: u32, term: u64, log: &[Entry]) -> Observation<'_> {
     Observation { log, ..Observation::blank(NodeId(node), Term(term), config()) }
 }
@@ -34,7 +36,7 @@ fn applied(observation: Observation<'_>, index: u64, store: u64) -> Observation<
     Observation { last_applied: Index::new(index), store_digest: Digest(store), ..at }
 }
 
-/// A judge that has seen these observations, which must be sound.
+/// Returns a checker that has seen these observations, and asserts that it accepted them all.
 fn after(history: &[Observation<'_>]) -> Invariants {
     let mut invariants = Invariants::default();
     for observation in history {
@@ -43,7 +45,7 @@ fn after(history: &[Observation<'_>]) -> Invariants {
     invariants
 }
 
-/// The property that the last of these observations breaks; all earlier ones must be sound.
+/// Returns the property that the last observation violates. The earlier ones must be valid.
 fn judge(history: &[Observation<'_>]) -> Option<Property> {
     let (last, before) = history.split_last().unwrap();
     property(after(before).observe(last))

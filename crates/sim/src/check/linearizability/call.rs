@@ -1,13 +1,14 @@
-//! An operation and its answer, reduced to what they say about the value of a key.
+//! Reduces an operation and its response to what they tell us about the value of one key.
 
 use kvorum_raft::store::{Command, Outcome, Value};
 
 use crate::cluster::{Answer, Operation, RequestId};
 
-/// The value of a key; `None` if the store has no such key.
-pub(super) type Content = Option<Value>;
+/// The value of a key, or `None` if the key doesn't exist.
+pub(super) type KeyState = Option<Value>;
 
-/// The end of a call that may take effect at any later time, or never.
+/// The end time of an *open* call, which is a write that has no response. It may take effect at any
+/// time after it began, or not at all.
 pub(super) const OPEN: u64 = u64::MAX;
 
 /// An operation on a single key.
@@ -19,20 +20,21 @@ pub(super) enum KeyOperation {
     Cas { old: Value, new: Value },
 }
 
-/// The result that an answer reports.
+/// What a response says about how its operation went.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Effect {
-    Wrote,
+pub(super) enum CallResult {
+    Written,
     Deleted,
-    FoundNothing,
-    Found(Content),
-    /// It found a value that the answer does not name.
-    FoundAny,
-    /// It never takes effect.
-    Never,
+    NotFound,
+    /// A read or an unsuccessful compare-and-set found the key in this state.
+    Found(KeyState),
+    /// Like `Found`, but the response doesn't include the value.
+    FoundUnknown,
+    /// The operation didn't take effect and never will.
+    Failed,
 }
 
-/// The value that a key must have for a call to take effect.
+/// A condition on the value of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Condition<V> {
     Any,
@@ -40,20 +42,25 @@ pub(super) enum Condition<V> {
     IsNot(V),
 }
 
-/// An operation as a step of the store. Its times count the events of its key.
+/// An operation, described by the value that it requires and the value that it writes. Times are
+/// logical: they count the invocations and responses for the key.
 #[derive(Clone, Debug)]
 pub(super) struct Call {
     pub(super) id: RequestId,
     pub(super) began: u64,
+    /// When the response arrived, or [`OPEN`].
     pub(super) ended: u64,
-    pub(super) needs: Condition<Content>,
-    pub(super) writes: Option<Content>,
-    /// Whether it may take effect any number of times, like the writes that a conflict leaves out.
-    pub(super) repeats: bool,
+    /// What must be true of the key at the moment the call takes effect.
+    pub(super) precondition: Condition<KeyState>,
+    pub(super) writes: Option<KeyState>,
+    /// Whether the call may take effect any number of times. This is only true of writes that were
+    /// excluded while narrowing down a conflict.
+    pub(super) is_repeatable: bool,
 }
 
 impl KeyOperation {
-    pub(super) fn of(operation: &Operation) -> Self {
+    /// Strips the key from a client's operation. Anything that isn't a write counts as a read.
+    pub(super) fn from_operation(operation: &Operation) -> Self {
         match operation {
             Operation::Write(Command::Set { value, .. }) => Self::Set(value.clone()),
             Operation::Write(Command::Delete { .. }) => Self::Delete,
@@ -64,54 +71,69 @@ impl KeyOperation {
         }
     }
 
-    /// The call while it has no answer; `None` for a read, which then says nothing.
-    pub(super) fn unanswered(&self, id: RequestId, began: u64) -> Option<Call> {
-        let (needs, value) = match self {
+    pub(super) fn is_write(&self) -> bool {
+        !matches!(self, Self::Read)
+    }
+
+    /// Builds the call that stands for this operation while it has no response. Returns `None` for
+    /// a read, which tells us nothing until it has one.
+    pub(super) fn to_open_call(&self, id: RequestId, began: u64) -> Option<Call> {
+        let (precondition, new_state) = match self {
             Self::Read => return None,
             Self::Set(value) => (Condition::Any, Some(value.clone())),
             Self::Delete => (Condition::Any, None),
             Self::Cas { old, new } => (Condition::Is(Some(old.clone())), Some(new.clone())),
         };
-        Some(Call { id, began, ended: OPEN, needs, writes: Some(value), repeats: false })
+
+        let writes = Some(new_state);
+        Some(Call { id, began, ended: OPEN, precondition, writes, is_repeatable: false })
     }
 
-    /// The call with this result; `None` if no store gives it.
-    pub(super) fn answered(
+    /// Builds the call for this operation now that we know its result. Returns `None` if the
+    /// operation failed, or if a correct store could never give it this result.
+    pub(super) fn into_completed_call(
         self,
         id: RequestId,
         began: u64,
         ended: u64,
-        effect: &Effect,
+        result: &CallResult,
     ) -> Option<Call> {
-        let (needs, writes) = match (self, effect) {
-            (Self::Read, Effect::Found(found)) => (Condition::Is(found.clone()), None),
-            (Self::Read, Effect::FoundAny) => (Condition::Any, None),
-            (Self::Set(value), Effect::Wrote) => (Condition::Any, Some(Some(value))),
-            (Self::Delete, Effect::Deleted) => (Condition::IsNot(None), Some(None)),
-            (Self::Delete, Effect::FoundNothing) => (Condition::Is(None), None),
-            (Self::Cas { old, new }, Effect::Wrote) => (Condition::Is(Some(old)), Some(Some(new))),
-            (Self::Cas { old, .. }, Effect::Found(found)) if found.as_ref() != Some(&old) => {
-                (Condition::Is(found.clone()), None)
+        use Condition::{Any, Is, IsNot};
+
+        // For `writes`, `None` leaves the key unchanged, and `Some(None)` deletes it.
+        let (precondition, writes) = match (self, result) {
+            (Self::Read, CallResult::Found(found)) => (Is(found.clone()), None),
+            (Self::Read, CallResult::FoundUnknown) => (Any, None),
+
+            (Self::Set(value), CallResult::Written) => (Any, Some(Some(value))),
+
+            (Self::Delete, CallResult::Deleted) => (IsNot(None), Some(None)),
+            (Self::Delete, CallResult::NotFound) => (Is(None), None),
+
+            (Self::Cas { old, new }, CallResult::Written) => (Is(Some(old)), Some(Some(new))),
+            (Self::Cas { old, .. }, CallResult::Found(found)) if found.as_ref() != Some(&old) => {
+                (Is(found.clone()), None)
             }
-            (Self::Cas { old, .. }, Effect::FoundAny) => (Condition::IsNot(Some(old)), None),
+            (Self::Cas { old, .. }, CallResult::FoundUnknown) => (IsNot(Some(old)), None),
+
             _ => return None,
         };
-        Some(Call { id, began, ended, needs, writes, repeats: false })
+        Some(Call { id, began, ended, precondition, writes, is_repeatable: false })
     }
 }
 
-impl Effect {
-    /// `None` if the answer reports nothing about the store.
-    pub(super) fn of(answer: &Answer) -> Option<Self> {
+impl CallResult {
+    /// Interprets a response. Returns `None` if it doesn't reveal what happened in the store.
+    pub(super) fn from_answer(answer: &Answer) -> Option<Self> {
         match answer {
-            Answer::Outcome(Outcome::Written) => Some(Self::Wrote),
+            Answer::Outcome(Outcome::Written) => Some(Self::Written),
             Answer::Outcome(Outcome::Deleted) => Some(Self::Deleted),
-            Answer::Outcome(Outcome::NotFound) => Some(Self::FoundNothing),
+            Answer::Outcome(Outcome::NotFound) => Some(Self::NotFound),
             Answer::Outcome(Outcome::Mismatch(found)) | Answer::Value(found) => {
                 Some(Self::Found(found.clone()))
             }
-            Answer::Differed => Some(Self::FoundAny),
-            Answer::Failed(_) => Some(Self::Never),
+            Answer::Differed => Some(Self::FoundUnknown),
+            Answer::Failed(_) => Some(Self::Failed),
             Answer::Outcome(Outcome::Forgotten | Outcome::Expired(_))
             | Answer::Changed
             | Answer::Ended { .. }
@@ -126,13 +148,13 @@ impl<V: PartialEq> Condition<V> {
     pub(super) fn accepts(&self, value: &V) -> bool {
         match self {
             Self::Any => true,
-            Self::Is(wanted) => wanted == value,
-            Self::IsNot(unwanted) => unwanted != value,
+            Self::Is(required) => required == value,
+            Self::IsNot(forbidden) => forbidden != value,
         }
     }
 
-    /// The value that it names.
-    pub(super) fn value(&self) -> Option<&V> {
+    /// The value that this condition compares against, if any.
+    pub(super) fn operand(&self) -> Option<&V> {
         match self {
             Self::Any => None,
             Self::Is(value) | Self::IsNot(value) => Some(value),
@@ -141,15 +163,15 @@ impl<V: PartialEq> Condition<V> {
 }
 
 impl Call {
-    /// Whether an order may leave it out.
+    /// Whether this is a write without a response, which an order is free to leave out.
     pub(super) fn is_open(&self) -> bool {
         self.ended == OPEN
     }
 
-    /// The value of the key after it, if it tells.
-    pub(super) fn leaves(&self) -> Option<&Content> {
-        match (&self.writes, &self.needs) {
-            (Some(value), _) | (None, Condition::Is(value)) => Some(value),
+    /// The state of the key right after this call, if the call either wrote it or observed it.
+    pub(super) fn state_after(&self) -> Option<&KeyState> {
+        match (&self.writes, &self.precondition) {
+            (Some(state), _) | (None, Condition::Is(state)) => Some(state),
             (None, Condition::Any | Condition::IsNot(_)) => None,
         }
     }

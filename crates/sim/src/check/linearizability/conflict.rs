@@ -1,9 +1,10 @@
-//! Explains a history that is not linearizable, by finding a small subset of operations that has no
-//! valid order.
+//! Explains why a history isn't linearizable by finding a small set of operations that contradict
+//! each other.
 //!
-//! Operations are removed as long as the rest still has no order. A removed operation may have had
-//! any answer, and its write may appear at any time after its invocation, or never. So the
-//! remaining operations contradict each other, whatever the others did.
+//! We keep excluding operations as long as the rest still has no valid order. An excluded operation
+//! could have had any response, and if it's a write, its value may appear at any time after it was
+//! invoked, or not at all. The remaining operations therefore conflict no matter what the excluded
+//! ones did.
 
 use std::collections::BTreeSet;
 
@@ -12,92 +13,112 @@ use kvorum_raft::store::Key;
 use super::{History, Linearizability};
 use crate::cluster::{CallEvent, Operation, RequestId};
 
-/// A minimal subset of the operations on `key` that has no order.
+/// Finds a minimal set of operations on `key` that can't be linearized.
 ///
-/// `before` is the judge's state before the first of `calls`; the last of the calls is the answer
-/// for which there is no order. Operations that ended before all of them are fixed.
+/// `before` is the checker's state before the first of `calls`, and the last of `calls` must be the
+/// response that the checker rejected. Operations that ended before `calls` are taken as given.
 pub fn conflict(before: &Linearizability, calls: &[CallEvent], key: &Key) -> BTreeSet<RequestId> {
-    let before = before.only(key);
-    let begun = calls.iter().filter_map(|call| match call {
-        CallEvent::Began { id, operation, .. } if operation.ordered_key() == Some(key) => {
-            Some((matches!(operation, Operation::Write(_)), *id))
-        }
-        CallEvent::Began { .. } | CallEvent::Ended { .. } => None,
-    });
-    let mut kept: Vec<_> = before.pending(key).chain(begun).collect();
-    // Try to remove reads first: a write explains more than a read of its value.
-    kept.sort_unstable();
-    let mut kept: Vec<RequestId> = kept.into_iter().map(|(_, id)| id).collect();
-    let mut left_out = BTreeSet::new();
-    // Remove many at once first, then fewer: most of a long history is not involved.
-    let mut many = kept.len();
-    while many > 0 {
-        let mut at = 0;
-        while at < kept.len() {
-            let part = at..(at + many).min(kept.len());
-            let mut without = left_out.clone();
-            without.extend(&kept[part.clone()]);
-            if has_order(&before, calls, key, &without) {
-                at = part.end;
+    let before = before.restricted_to(key);
+    let mut remaining = exclusion_candidates(&before, calls, key);
+    let mut excluded = BTreeSet::new();
+
+    // Most of a long history is irrelevant, so start by excluding large chunks and then halve them.
+    let mut chunk_size = remaining.len();
+    while chunk_size > 0 {
+        let mut start = 0;
+        while start < remaining.len() {
+            let chunk = start..(start + chunk_size).min(remaining.len());
+            let mut trial = excluded.clone();
+            trial.extend(&remaining[chunk.clone()]);
+
+            if is_linearizable_without(&before, calls, key, &trial) {
+                // The conflict needs something in this chunk, so keep it.
+                start = chunk.end;
             } else {
-                kept.drain(part);
-                left_out = without;
+                remaining.drain(chunk);
+                excluded = trial;
             }
         }
-        many /= 2;
+        chunk_size /= 2;
     }
-    kept.into_iter().collect()
+    remaining.into_iter().collect()
 }
 
-/// Whether the operations of a key have an order without those that are left out.
-fn has_order(
+/// Lists the operations on `key` that are pending in `before` or begin in `calls`, in the order in
+/// which we try to exclude them. Reads come first, because a write makes for a clearer explanation
+/// than a read of its value.
+fn exclusion_candidates(
     before: &Linearizability,
     calls: &[CallEvent],
     key: &Key,
-    left_out: &BTreeSet<RequestId>,
-) -> bool {
-    let mut judge = before.clone();
-    for id in left_out {
-        judge.leave_out(key, *id);
+) -> Vec<RequestId> {
+    let pending = before.keys.get(key).into_iter().flat_map(History::pending_operations);
+    let mut candidates: Vec<(bool, RequestId)> = pending.collect();
+    for call in calls {
+        if let CallEvent::Began { id, operation, .. } = call
+            && operation.ordered_key() == Some(key)
+        {
+            let is_write = matches!(operation, Operation::Write(_));
+            candidates.push((is_write, *id));
+        }
     }
-    calls.iter().all(|call| match call {
-        CallEvent::Began { id, operation, .. } => {
-            if operation.ordered_key() == Some(key) {
-                judge.began(*id, operation);
-                if left_out.contains(id) {
-                    judge.leave_out(key, *id);
+
+    candidates.sort_unstable();
+    candidates.into_iter().map(|(_, id)| id).collect()
+}
+
+/// Replays `calls` from the state `before`, and returns whether the history of `key` is
+/// linearizable once the `excluded` operations no longer constrain it.
+fn is_linearizable_without(
+    before: &Linearizability,
+    calls: &[CallEvent],
+    key: &Key,
+    excluded: &BTreeSet<RequestId>,
+) -> bool {
+    // This only affects operations that are already pending. We exclude the others as they begin.
+    let mut checker = before.clone();
+    for id in excluded {
+        checker.exclude(key, *id);
+    }
+
+    for call in calls {
+        match call {
+            CallEvent::Began { id, operation, .. } if operation.ordered_key() == Some(key) => {
+                checker.began(*id, operation);
+                if excluded.contains(id) {
+                    checker.exclude(key, *id);
                 }
             }
-            true
+            CallEvent::Began { .. } => {}
+            CallEvent::Ended { id, answer, .. } => {
+                if checker.ended(*id, answer).is_err() {
+                    return false;
+                }
+            }
         }
-        CallEvent::Ended { id, answer, .. } => judge.ended(*id, answer).is_ok(),
-    })
+    }
+    true
 }
 
 impl Linearizability {
-    /// The judge's state for one key.
-    fn only(&self, key: &Key) -> Self {
+    /// Returns a copy of this checker that only knows about `key`.
+    fn restricted_to(&self, key: &Key) -> Self {
         let history = self.keys.get(key).map(|history| (key.clone(), history.clone()));
-        let of_key = self.key_of.iter().filter(|(_, of)| *of == key);
+        let pending = self.pending_keys.iter().filter(|(_, pending_key)| *pending_key == key);
         Self {
             keys: history.into_iter().collect(),
-            key_of: of_key.map(|(id, key)| (*id, key.clone())).collect(),
+            pending_keys: pending.map(|(id, key)| (*id, key.clone())).collect(),
             inherited: self.inherited.clone(),
-            undecided: 0,
-            answers: 0,
+            undecided_keys: 0,
+            checked_responses: 0,
             trail: (),
         }
     }
 
-    /// The pending operations of a key, and whether each is a write.
-    fn pending(&self, key: &Key) -> impl Iterator<Item = (bool, RequestId)> {
-        self.keys.get(key).into_iter().flat_map(History::pending)
-    }
-
-    /// Removes a pending operation from the history.
-    fn leave_out(&mut self, key: &Key, id: RequestId) {
+    /// Stops a pending operation from constraining the history. Its response will be ignored.
+    fn exclude(&mut self, key: &Key, id: RequestId) {
         let Some(history) = self.keys.get_mut(key) else { return };
-        self.key_of.remove(&id);
-        history.leave_out(id);
+        self.pending_keys.remove(&id);
+        history.exclude(id);
     }
 }

@@ -14,8 +14,8 @@
 //! it reports the key as undecided and continues with the operations that start afterward.
 //!
 //! Two more modules help explain the result. [`order`] can record the orderings that were found,
-//! and [`conflict`] narrows down a violation by removing operations that aren't needed to reproduce
-//! it.
+//! and [`mod@conflict`] narrows down a violation by removing operations that aren't needed to
+//! reproduce it.
 
 mod call;
 mod conflict;
@@ -25,7 +25,7 @@ mod search;
 
 use std::sync::Arc;
 
-use call::{Effect, KeyOperation};
+use call::{CallResult, KeyOperation};
 pub use conflict::conflict;
 use history::History;
 use kvorum_determinism::sorted::SortedMap;
@@ -36,67 +36,81 @@ use rpds::RedBlackTreeMapSync;
 
 use crate::cluster::{Answer, InheritedData, Operation, RequestId};
 
-/// The judge's state. `T` records the orders, if that is wanted.
+/// The linearizability checker. By default, it forgets the orderings that it finds. With
+/// [`Linearization`] as `T`, it records them.
 #[derive(Clone, Debug, Default)]
 pub struct Linearizability<T = ()> {
-    /// A playground copies the judge every few operations, and the copies share this map.
+    /// This is a persistent map because the playground clones the checker every few operations.
     keys: RedBlackTreeMapSync<Key, History>,
-    /// `None` if the run begins with an empty store.
+    /// The data left by an earlier run, or `None` if this run starts with an empty store.
     inherited: Option<Arc<InheritedData>>,
-    /// The keys of the pending operations.
-    key_of: SortedMap<RequestId, Key>,
-    answers: u64,
-    undecided: u64,
+    /// The key of each pending operation.
+    pending_keys: SortedMap<RequestId, Key>,
+    checked_responses: u64,
+    undecided_keys: u64,
     trail: T,
 }
 
 impl<T: Trail> Linearizability<T> {
+    /// Creates a checker for a run that starts with data from an earlier run.
     pub(super) fn inheriting(data: InheritedData) -> Self {
         Self { inherited: Some(Arc::new(data)), ..Self::default() }
     }
 
-    /// A client has invoked an operation.
+    /// Records that a client has invoked an operation. Operations that don't have to be
+    /// linearizable are ignored.
     pub fn began(&mut self, id: RequestId, operation: &Operation) {
         let Some(key) = operation.ordered_key() else { return };
+        let operation = KeyOperation::from_operation(operation);
+
         if let Some(history) = self.keys.get_mut(key) {
-            history.begin(id, KeyOperation::of(operation));
+            history.begin(id, operation);
         } else {
-            let inherited = self.inherited.as_ref().map(|data| History::inheriting(data, key));
-            let mut history = inherited.unwrap_or_default();
-            history.begin(id, KeyOperation::of(operation));
+            let mut history = match &self.inherited {
+                Some(data) => History::inheriting(data, key),
+                None => History::default(),
+            };
+            history.begin(id, operation);
             self.keys.insert_mut(key.clone(), history);
         }
-        self.key_of.insert(id, key.clone());
+        self.pending_keys.insert(id, key.clone());
     }
 
-    /// Records that an operation was answered or given up.
+    /// Records that an operation got a response or that its client gave up.
     ///
-    /// Fails with the key if its history is no longer linearizable. The judge then continues as if
-    /// this client had given up.
+    /// If the response makes a key's history non-linearizable, this returns that key as the error.
+    /// The checker then continues as if the client had given up.
     pub fn ended(&mut self, id: RequestId, answer: &Answer) -> Result<(), Key> {
-        let Some(key) = self.key_of.remove(&id) else { return Ok(()) };
+        let Some(key) = self.pending_keys.remove(&id) else { return Ok(()) };
         let Some(history) = self.keys.get_mut(&key) else { return Ok(()) };
-        let Some(effect) = Effect::of(answer) else {
-            history.give_up(id);
+        let Some(result) = CallResult::from_answer(answer) else {
+            history.abandon(id);
             return Ok(());
         };
-        self.answers += u64::from(effect != Effect::Never);
+
+        if result != CallResult::Failed {
+            self.checked_responses += 1;
+        }
+
         let was_undecided = history.is_undecided();
-        let has_order = history.end(id, &effect);
-        self.undecided += u64::from(history.is_undecided() && !was_undecided);
-        history.trim(&mut |id| self.trail.record(&key, id));
-        if has_order { Ok(()) } else { Err(key) }
+        let is_linearizable = history.end(id, &result);
+        if history.is_undecided() && !was_undecided {
+            self.undecided_keys += 1;
+        }
+
+        history.trim(&mut |dropped_id| self.trail.record(&key, dropped_id));
+        if is_linearizable { Ok(()) } else { Err(key) }
     }
 
-    /// The number of answers that were checked. Errors don't count, since they say nothing about a
-    /// value.
+    /// The number of responses that were checked. Errors don't count, since they say nothing about
+    /// a key's value.
     pub fn answers(&self) -> u64 {
-        self.answers
+        self.checked_responses
     }
 
-    /// The number of keys with a stretch that was left undecided.
+    /// The number of keys for which the checker had to give up on part of the history.
     pub fn undecided(&self) -> u64 {
-        self.undecided
+        self.undecided_keys
     }
 }
 

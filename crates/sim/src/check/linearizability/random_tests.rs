@@ -1,14 +1,14 @@
-//! Random histories of clients that share one key of a correct store, and the same histories with a
-//! wrong answer.
+//! Tests the checker on random histories in which clients share one key of a correct store, and on
+//! the same histories with one response corrupted.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::store::{Command, Outcome, Value};
 
 use super::Linearizability;
-use super::tests::{began, key, show, value};
+use super::tests::{began, feed_decided, key, value};
 use crate::cluster::{Answer, CallEvent, Consistency, Operation, RequestId};
 
-/// How histories are drawn.
+/// The parameters for generating a random history.
 #[derive(Clone, Copy, Debug)]
 struct Shape {
     clients: u64,
@@ -25,17 +25,19 @@ struct Shape {
 type Request = (RequestId, Operation, Option<Answer>);
 
 impl Shape {
+    /// Generates a linearizable history. In each round, a random client takes its next step: it
+    /// invokes an operation, has it executed, receives the response, or gives up.
     fn history(self, rng: &mut Rng) -> Vec<CallEvent> {
         let mut clients: Vec<Option<Request>> = vec![None; self.clients as usize];
-        let mut late: Vec<Operation> = Vec::new();
-        let mut held = None;
+        let mut delayed_operations: Vec<Operation> = Vec::new();
+        let mut stored = None;
         let mut begun = 0;
         let mut events = Vec::new();
         while begun < self.operations || clients.iter().any(Option::is_some) {
             if rng.range(0..=60) == 0
-                && let Some(operation) = late.pop()
+                && let Some(operation) = delayed_operations.pop()
             {
-                execute(&mut held, &operation);
+                execute(&mut stored, &operation);
             }
             let client = &mut clients[rng.range(0..=self.clients - 1) as usize];
             let is_lost = rng.range(1..=200) <= self.lost;
@@ -43,7 +45,7 @@ impl Shape {
             match client.take() {
                 None if begun < self.operations => {
                     begun += 1;
-                    let operation = self.operation(begun, held.as_ref(), rng);
+                    let operation = self.operation(begun, stored.as_ref(), rng);
                     events.push(began(RequestId(begun), operation.clone()));
                     *client = Some((RequestId(begun), operation, None));
                 }
@@ -52,11 +54,11 @@ impl Shape {
                     end(id, Answer::Failed("no leader".into()));
                 }
                 Some((id, operation, answer)) if is_lost => {
-                    late.extend(answer.is_none().then_some(operation));
+                    delayed_operations.extend(answer.is_none().then_some(operation));
                     end(id, Answer::Unknown);
                 }
                 Some((id, operation, None)) => {
-                    let answer = match execute(&mut held, &operation) {
+                    let answer = match execute(&mut stored, &operation) {
                         Answer::Outcome(Outcome::Mismatch(_)) if id.0 % 2 == 0 => Answer::Differed,
                         answer => answer,
                     };
@@ -68,9 +70,10 @@ impl Shape {
         events
     }
 
-    fn operation(self, number: u64, held: Option<&Value>, rng: &mut Rng) -> Operation {
+    /// Picks a random operation for request `number`. A compare-and-set expects the `stored` value.
+    fn operation(self, number: u64, stored: Option<&Value>, rng: &mut Rng) -> Operation {
         let new = numbered(self.values.map_or(number, |values| rng.range(1..=values)));
-        let old = held.cloned().unwrap_or_else(|| numbered(1));
+        let old = stored.cloned().unwrap_or_else(|| numbered(1));
         Operation::Write(match (rng.range(1..=100) <= self.conditional, rng.range(0..=1)) {
             (true, 0) => Command::Delete { key: key() },
             (true, _) => Command::Cas { key: key(), old, new },
@@ -86,26 +89,30 @@ fn numbered(number: u64) -> Value {
     value(&format!("v{number}"))
 }
 
-fn execute(held: &mut Option<Value>, operation: &Operation) -> Answer {
-    let Operation::Write(command) = operation else { return Answer::Value(held.clone()) };
+/// Executes an operation on a correct store whose only key has the `stored` value.
+fn execute(stored: &mut Option<Value>, operation: &Operation) -> Answer {
+    let Operation::Write(command) = operation else { return Answer::Value(stored.clone()) };
     Answer::Outcome(match command {
-        Command::Cas { old, .. } if held.as_ref() != Some(old) => Outcome::Mismatch(held.clone()),
+        Command::Cas { old, .. } if stored.as_ref() != Some(old) => {
+            Outcome::Mismatch(stored.clone())
+        }
         Command::Set { value, .. } | Command::Cas { new: value, .. } => {
-            *held = Some(value.clone());
+            *stored = Some(value.clone());
             Outcome::Written
         }
-        Command::Delete { .. } => held.take().map_or(Outcome::NotFound, |_| Outcome::Deleted),
+        Command::Delete { .. } => stored.take().map_or(Outcome::NotFound, |_| Outcome::Deleted),
     })
 }
 
-/// An operation as the plain search sees it. Without an end, it may take effect at any time, or
-/// never.
+/// An operation for the brute-force search. Without an end, it may take effect at any time or
+/// not at all.
 struct PlainCall<'a> {
     operation: &'a Operation,
     began: usize,
     end: Option<(usize, &'a Answer)>,
 }
 
+/// Pairs each invocation with its response, leaving out the operations that definitely failed.
 fn plain_calls(events: &[CallEvent]) -> Vec<PlainCall<'_>> {
     let mut calls = Vec::new();
     for (began, event) in events.iter().enumerate() {
@@ -121,29 +128,29 @@ fn plain_calls(events: &[CallEvent]) -> Vec<PlainCall<'_>> {
     calls
 }
 
-/// Tries all orders.
-fn has_order(left: &[&PlainCall<'_>], held: Option<&Value>) -> bool {
+/// Decides by brute force whether the calls that are `left` can be ordered, starting from `stored`.
+fn has_order(left: &[&PlainCall<'_>], stored: Option<&Value>) -> bool {
     let Some(deadline) = left.iter().filter_map(|call| Some(call.end?.0)).min() else {
         return true;
     };
     left.iter().enumerate().filter(|(_, call)| call.began < deadline).any(|(place, call)| {
-        let mut held = held.cloned();
-        let given = execute(&mut held, call.operation);
+        let mut stored = stored.cloned();
+        let given = execute(&mut stored, call.operation);
         let is_mismatch = matches!(given, Answer::Outcome(Outcome::Mismatch(_)));
         call.end.is_none_or(|(_, got)| *got == given || *got == Answer::Differed && is_mismatch)
-            && has_order(&[&left[..place], &left[place + 1..]].concat(), held.as_ref())
+            && has_order(&[&left[..place], &left[place + 1..]].concat(), stored.as_ref())
     })
 }
 
-/// Replaces one answer with another one that its operation can get.
-fn spoil(events: &mut [CallEvent], values: u64, rng: &mut Rng) {
+/// Replaces a random response with another one that is plausible for the same operation.
+fn corrupt_response(events: &mut [CallEvent], values: u64, rng: &mut Rng) {
     let id = RequestId(rng.range(1..=events.len() as u64 / 2));
-    let mut held = Some(rng.range(0..=values)).filter(|number| *number > 0).map(numbered);
+    let mut stored = Some(rng.range(0..=values)).filter(|number| *number > 0).map(numbered);
     let mut wrong = Answer::Failed("no leader".into());
     for event in events {
         match event {
             CallEvent::Began { id: of, operation, .. } if *of == id && rng.range(0..=4) > 0 => {
-                wrong = execute(&mut held, operation);
+                wrong = execute(&mut stored, operation);
             }
             CallEvent::Ended { id: of, answer, .. } if *of == id => *answer = wrong.clone(),
             _ => {}
@@ -164,11 +171,11 @@ fn the_judge_rejects_the_same_answer_as_a_search_of_all_orders() {
             lost: rng.range(0..=2) * 20,
         };
         let mut events = shape.history(&mut rng);
-        spoil(&mut events, shape.values.unwrap_or(shape.operations), &mut rng);
+        corrupt_response(&mut events, shape.values.unwrap_or(shape.operations), &mut rng);
         let is_linearizable = |length: usize| {
             has_order(&plain_calls(&events[..length]).iter().collect::<Vec<_>>(), None)
         };
-        let found = show(&mut <Linearizability>::default(), &events);
+        let found = feed_decided(&mut <Linearizability>::default(), &events);
         assert!(is_linearizable(found.unwrap_or(events.len())), "seed {seed}: {events:?}");
         assert!(found.is_none_or(|at| !is_linearizable(at + 1)), "seed {seed}: {events:?}");
         rejected += u32::from(found.is_some());
@@ -187,7 +194,11 @@ fn busy_keys_are_decided() {
     {
         for seed in 0..20 {
             let events = shape.history(&mut Rng::new(seed, 0));
-            assert_eq!(show(&mut <Linearizability>::default(), &events), None, "{seed} {shape:?}");
+            assert_eq!(
+                feed_decided(&mut <Linearizability>::default(), &events),
+                None,
+                "{seed} {shape:?}"
+            );
         }
     }
 }
@@ -210,7 +221,7 @@ fn a_stale_read_of_a_busy_key_is_rejected() {
             let (at, _) = read_after(1_400).unwrap();
             let CallEvent::Ended { answer, .. } = &mut events[at] else { unreachable!() };
             *answer = stale;
-            let found = show(&mut <Linearizability>::default(), &events);
+            let found = feed_decided(&mut <Linearizability>::default(), &events);
             assert_eq!(found, Some(at), "{seed} {shape:?}");
         }
     }

@@ -1,298 +1,429 @@
-//! The search for an order of calls: depth first, and no state twice (Wing and Gong, 1993; Lowe,
-//! 2017).
+//! Searches for a valid order of calls, using a depth-first search that never visits the same state
+//! twice (Wing and Gong, 1993; Lowe, 2017).
 //!
-//! A state is the key's value and the calls that are left. A call is *ready* if none of those ended
-//! before it began. These rules skip choices without losing an order:
+//! A state consists of the key's value and the set of calls that remain to be ordered. A call is
+//! *ready* if no remaining call ended before it began. The following rules prune the search without
+//! missing an order:
 //!
-//! - A ready read of the present value is taken at once.
-//! - A value stays while a call needs it, unless it can be written again.
-//! - An open write is taken only for a ready call that needs the change.
-//! - Of ready writes that do the same, only the one that ends first is tried.
-//! - A set and all reads of its value form a *block* if they are ready and no other call depends on
-//!   that value. Blocks can trade places, so only the one that ends first is tried.
-//! - A block can be moved before any set, unless some call needs just *another* value, which the
-//!   block might provide.
+//! - A ready read of the current value is taken immediately.
+//! - A value isn't overwritten while a call still needs it, unless it can be written again.
+//! - An open write is only taken if a ready call is waiting for its value.
+//! - If several ready writes do the same thing, we only try the one that ends first.
+//! - A set and all the reads of its value form a *block* if they're all ready and no other call
+//!   depends on that value. Blocks are interchangeable, so we only try the one that ends first.
+//! - A block can be moved ahead of any other set, unless some call merely needs the value to be
+//!   *different* from a given one, since the block might be what provides that.
 //!
-//! So sets of distinct values and their reads need hardly any backtracking, however many of them
-//! overlap.
+//! As a result, sets of distinct values and their reads need almost no backtracking, no matter how
+//! many of them overlap.
 
-use super::call::{Call, Condition, Content, OPEN};
+use super::call::{Call, Condition, KeyState, OPEN};
 
-/// The limit of a search, in looks at a call or at a visited state.
+/// The search gives up after this much work. Looking at a call or a visited state counts as one
+/// unit.
 const MAX_WORK: usize = 3_000_000;
+
+const BITS_PER_WORD: usize = u64::BITS as usize;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum SearchResult {
-    /// Indexes of the calls, the earliest first.
+    /// A valid order, given as indexes into the list of calls.
     Found(Vec<usize>),
     NoOrder,
     GaveUp,
 }
 
-/// A [`Call`] whose values are numbered.
+/// A small number that stands for a [`KeyState`], so that it's cheap to compare and can be used as
+/// an array index.
+type ValueId = usize;
+
+/// A [`Call`] whose values have been replaced with IDs.
 #[derive(Clone, Copy)]
 struct Step {
-    /// The index of the call.
-    call: usize,
+    /// The call's index in the input to the search.
+    call_index: usize,
     began: u64,
     ended: u64,
-    needs: Condition<usize>,
-    writes: Option<usize>,
-    repeats: bool,
+    precondition: Condition<ValueId>,
+    writes: Option<ValueId>,
+    is_repeatable: bool,
 }
 
-/// The numbers of the steps that are left and concern one value.
+impl Step {
+    /// Converts the call at `call_index`, using `id_of` to look up the IDs of its values.
+    fn new(call_index: usize, call: &Call, id_of: impl Fn(&KeyState) -> ValueId) -> Self {
+        Self {
+            call_index,
+            began: call.began,
+            ended: call.ended,
+            precondition: match &call.precondition {
+                Condition::Any => Condition::Any,
+                Condition::Is(value) => Condition::Is(id_of(value)),
+                Condition::IsNot(value) => Condition::IsNot(id_of(value)),
+            },
+            writes: call.writes.as_ref().map(id_of),
+            is_repeatable: call.is_repeatable,
+        }
+    }
+
+    /// Whether this is a write without a response, which an order is free to leave out.
+    fn is_open(&self) -> bool {
+        self.ended == OPEN
+    }
+}
+
+/// Counts how the remaining steps use one value.
 #[derive(Clone, Copy, Default)]
-struct Uses {
+struct ValueUses {
+    /// The steps that write the value.
     writers: i32,
-    /// The answered steps that need the value.
+    /// The completed steps that require the value.
     readers: i32,
-    /// The steps whose condition names the value.
-    conditions: i32,
+    /// The steps whose precondition mentions the value in any way.
+    preconditions: i32,
 }
 
-/// A write to try next.
+/// A write that the search could take next.
 struct Choice {
-    step: usize,
-    /// Its end, or that of its block.
+    step_index: usize,
+    /// When the write ended. For a block, this is the earliest end of any step in it.
     deadline: u64,
     is_block: bool,
 }
 
+/// An alternative that the search can backtrack to.
+struct Branch {
+    /// The length of the order at the point where the alternative was available.
+    order_len: usize,
+    /// The write to take at that point.
+    step_index: usize,
+}
+
 struct Search {
-    /// Sorted by their beginnings.
+    /// All steps, sorted by when they began.
     steps: Vec<Step>,
-    /// A bit for each step that is left.
-    left: Vec<u64>,
-    uses: Vec<Uses>,
-    /// The number of answered steps that are left.
-    answered: i32,
-    /// The number of steps that are left and have a [`Condition::IsNot`].
-    inequalities: i32,
+    /// A bit set of the steps that haven't been ordered yet.
+    remaining: Vec<u64>,
+    /// How the remaining steps use each value, indexed by [`ValueId`].
+    uses: Vec<ValueUses>,
+    /// The number of remaining steps that aren't open. The search succeeds when this reaches zero.
+    remaining_completed: i32,
+    /// The number of remaining steps with a [`Condition::IsNot`].
+    remaining_inequalities: i32,
+    /// The indexes of the steps taken so far.
     order: Vec<usize>,
-    /// The ready steps of the present state.
+    /// The indexes of the steps that are ready in the current state.
     ready: Vec<usize>,
-    /// The visited states by `answered`, each as its value and the words of `left`.
+    /// The visited states, grouped by `remaining_completed`. Each group is a flat list in which a
+    /// state is stored as its value followed by the words of `remaining`.
     visited: Vec<Vec<u64>>,
     work: usize,
 }
 
-/// Searches for an order of all answered calls and any open ones. The key has the value `start` at
-/// first, or any if that is `None`.
-pub(super) fn find_order(calls: &[&Call], start: Option<&Content>) -> SearchResult {
-    let mut values: Vec<&Content> = Vec::with_capacity(2 * calls.len());
+/// Searches for a valid order that includes all the completed calls and any of the open ones. If
+/// `initial_state` is `None`, the key may start with any value.
+pub(super) fn find_order(calls: &[&Call], initial_state: Option<&KeyState>) -> SearchResult {
+    // Values that no call mentions are indistinguishable, so they all share one extra ID.
+    let values = distinct_values(calls);
+    let unmentioned_id = values.len();
+    let id_of = |value: &KeyState| values.binary_search(&value).unwrap_or(unmentioned_id);
+
+    let steps = calls.iter().enumerate().map(|(index, call)| Step::new(index, call, id_of));
+    let mut search = Search::new(steps.collect(), unmentioned_id + 1);
+
+    // A value that is read but never written must have been there from the start.
+    let required_at_start: Vec<ValueId> =
+        (0..values.len()).filter(|value| search.is_irreplaceable(*value)).collect();
+    let possible_starts = match initial_state.map(id_of) {
+        Some(start) => start..=start,
+        None => 0..=unmentioned_id,
+    };
+
+    for start in possible_starts {
+        if required_at_start.iter().all(|required| *required == start)
+            && let Some(result) = search.run(start)
+        {
+            return result;
+        }
+    }
+    SearchResult::NoOrder
+}
+
+/// Returns a sorted list of the distinct values that the calls read or write.
+fn distinct_values<'c>(calls: &[&'c Call]) -> Vec<&'c KeyState> {
+    let mut values = Vec::with_capacity(2 * calls.len());
     for call in calls {
-        values.extend(call.needs.value());
+        values.extend(call.precondition.operand());
         values.extend(&call.writes);
     }
+
     tiny_sort::unstable::sort(&mut values);
     values.dedup();
-    // All values that no call names share the last number.
-    let number = |value: &Content| values.binary_search(&value).unwrap_or(values.len());
-    let step = |(index, call): (usize, &&Call)| Step {
-        call: index,
-        began: call.began,
-        ended: call.ended,
-        needs: match &call.needs {
-            Condition::Any => Condition::Any,
-            Condition::Is(value) => Condition::Is(number(value)),
-            Condition::IsNot(value) => Condition::IsNot(number(value)),
-        },
-        writes: call.writes.as_ref().map(number),
-        repeats: call.repeats,
-    };
-    let mut search = Search::new(calls.iter().enumerate().map(step).collect(), values.len() + 1);
-    let unwritten: Vec<usize> =
-        (0..values.len()).filter(|value| search.is_last_chance(*value)).collect();
-    let starts = start.map(number).map_or(0..=values.len(), |start| start..=start);
-    let mut starts = starts.filter(|start| unwritten.iter().all(|value| value == start));
-    starts.find_map(|start| search.run(start)).unwrap_or(SearchResult::NoOrder)
+    values
 }
 
 impl Search {
-    fn new(mut steps: Vec<Step>, values: usize) -> Self {
+    /// Prepares a search in which all `steps` remain to be ordered. Their value IDs must be less
+    /// than `value_count`.
+    fn new(mut steps: Vec<Step>, value_count: usize) -> Self {
         tiny_sort::unstable::sort_by_key(&mut steps, |step| step.began);
-        let count = steps.len();
+        let step_count = steps.len();
+
         let mut search = Self {
             steps,
-            left: vec![0; count.div_ceil(64)],
-            uses: vec![Uses::default(); values],
-            answered: 0,
-            inequalities: 0,
-            order: Vec::with_capacity(count),
-            ready: Vec::with_capacity(count),
-            visited: vec![Vec::new(); count + 1],
+            remaining: vec![0; step_count.div_ceil(BITS_PER_WORD)],
+            uses: vec![ValueUses::default(); value_count],
+            remaining_completed: 0,
+            remaining_inequalities: 0,
+            order: Vec::with_capacity(step_count),
+            ready: Vec::with_capacity(step_count),
+            visited: vec![Vec::new(); step_count + 1],
             work: 0,
         };
-        for index in 0..count {
-            search.count(index, 1);
+        for index in 0..step_count {
+            search.set_remaining(index, true);
         }
         search
     }
 
-    /// Searches from this value. Returns `None` if no order begins with it.
-    fn run(&mut self, mut value: usize) -> Option<SearchResult> {
-        // The writes that are still to be tried, each with the length of the order before it.
-        let mut untried: Vec<(usize, usize)> = Vec::new();
+    /// Runs the depth-first search with the key initially set to `value`. If no order starts with
+    /// that value, undoes all its steps and returns `None`, so that you can try another one.
+    fn run(&mut self, mut value: ValueId) -> Option<SearchResult> {
+        let mut untried: Vec<Branch> = Vec::new();
         loop {
-            self.take_reads(value);
-            if self.answered == 0 {
-                let calls = self.order.iter().map(|index| self.steps[*index].call);
-                return Some(SearchResult::Found(calls.collect()));
+            self.take_ready_reads(value);
+            if self.remaining_completed == 0 {
+                let call_indexes = self.order.iter().map(|index| self.steps[*index].call_index);
+                return Some(SearchResult::Found(call_indexes.collect()));
             }
             if self.work > MAX_WORK {
                 return Some(SearchResult::GaveUp);
             }
-            let choices = self.choices(value);
-            if !choices.is_empty() && self.visit(value) {
-                untried.extend(choices.iter().map(|choice| (self.order.len(), choice.step)));
+
+            // Queue the writes that could come next, unless we've been in this state before.
+            let choices = self.next_writes(value);
+            if !choices.is_empty() && self.mark_visited(value) {
+                let order_len = self.order.len();
+                for Choice { step_index, .. } in choices {
+                    untried.push(Branch { order_len, step_index });
+                }
             }
-            let next = untried.pop();
-            self.go_back(next.map_or(0, |(length, _)| length));
-            let (_, index) = next?;
-            self.take(index);
-            value = self.steps[index].writes.unwrap_or(value);
+
+            // Take the write that was queued last. At a dead end, that means backtracking first.
+            let Some(branch) = untried.pop() else {
+                self.backtrack_to(0);
+                return None;
+            };
+            self.backtrack_to(branch.order_len);
+            self.take_step(branch.step_index);
+            value = self.steps[branch.step_index].writes.unwrap_or(value);
         }
     }
 
-    /// Adds a step to those that are left (1), or removes it (-1).
-    fn count(&mut self, index: usize, change: i32) {
+    /// Adds a step to the set of remaining steps or removes it, and updates the counts that
+    /// summarize that set. The step must currently be in the opposite state.
+    fn set_remaining(&mut self, index: usize, is_remaining: bool) {
+        self.remaining[index / BITS_PER_WORD] ^= 1 << (index % BITS_PER_WORD);
+
         let step = self.steps[index];
-        let answered = if step.ended == OPEN { 0 } else { change };
-        self.left[index / 64] ^= 1 << (index % 64);
-        self.answered += answered;
+        let delta = if is_remaining { 1 } else { -1 };
+        if !step.is_open() {
+            self.remaining_completed += delta;
+        }
         if let Some(value) = step.writes {
-            self.uses[value].writers += change;
+            self.uses[value].writers += delta;
         }
-        if let Some(value) = step.needs.value() {
-            self.uses[*value].conditions += change;
+        if let Some(value) = step.precondition.operand() {
+            self.uses[*value].preconditions += delta;
         }
-        match step.needs {
-            Condition::Any => {}
-            Condition::Is(value) => self.uses[value].readers += answered,
-            Condition::IsNot(_) => self.inequalities += change,
+        match step.precondition {
+            Condition::Is(value) if !step.is_open() => self.uses[value].readers += delta,
+            Condition::IsNot(_) => self.remaining_inequalities += delta,
+            Condition::Is(_) | Condition::Any => {}
         }
     }
 
-    fn take(&mut self, index: usize) {
+    /// Appends a step to the order. A repeatable step remains available afterward.
+    fn take_step(&mut self, index: usize) {
         self.order.push(index);
-        if !self.steps[index].repeats {
-            self.count(index, -1);
+        if !self.steps[index].is_repeatable {
+            self.set_remaining(index, false);
         }
     }
 
-    fn go_back(&mut self, length: usize) {
-        while self.order.len() > length
+    /// Undoes the most recent steps until only `order_len` are left in the order.
+    fn backtrack_to(&mut self, order_len: usize) {
+        while self.order.len() > order_len
             && let Some(index) = self.order.pop()
         {
-            if !self.steps[index].repeats {
-                self.count(index, 1);
+            if !self.steps[index].is_repeatable {
+                self.set_remaining(index, true);
             }
         }
     }
 
-    /// Takes the reads of this value as they become ready, and lists the other ready steps.
-    fn take_reads(&mut self, value: usize) {
+    /// Takes every ready read that accepts the current `value`, including reads that only become
+    /// ready along the way. Collects the other ready steps in `self.ready`.
+    fn take_ready_reads(&mut self, value: ValueId) {
         self.ready.clear();
-        let mut deadline = OPEN;
-        for word in 0..self.left.len() {
-            let mut bits = self.left[word];
+        let mut earliest_end = u64::MAX;
+
+        // Visit the remaining steps in the order in which they began, lowest set bit first.
+        for word_index in 0..self.remaining.len() {
+            let mut bits = self.remaining[word_index];
             while bits != 0 {
-                let index = word * 64 + bits.trailing_zeros() as usize;
+                let index = word_index * BITS_PER_WORD + bits.trailing_zeros() as usize;
                 bits &= bits - 1;
+
+                // This step and all later ones have to wait for a step that we haven't taken.
                 let step = self.steps[index];
-                if step.began > deadline {
+                if step.began > earliest_end {
                     return;
                 }
+
                 self.work += 1;
-                if step.writes.is_none() && step.needs.accepts(&value) {
-                    self.take(index);
+                if step.writes.is_none() && step.precondition.accepts(&value) {
+                    self.take_step(index);
                 } else {
-                    deadline = deadline.min(step.ended);
+                    earliest_end = earliest_end.min(step.ended);
                     self.ready.push(index);
                 }
             }
         }
     }
 
-    /// Whether a step needs this value, and none can write it.
-    fn is_last_chance(&self, value: usize) -> bool {
+    /// Whether some remaining step needs this value, but none can write it.
+    fn is_irreplaceable(&self, value: ValueId) -> bool {
         self.uses[value].readers > 0 && self.uses[value].writers == 0
     }
 
-    /// The writes that are worth trying next, the most urgent last.
-    fn choices(&mut self, value: usize) -> Vec<Choice> {
-        let ready = self.ready.iter().map(|index| &self.steps[*index]);
-        let waiting: Vec<&Step> = ready.filter(|step| !step.needs.accepts(&value)).collect();
+    /// Whether letting `write` replace the current `value` would make it impossible to ever take
+    /// some other step that needs that value.
+    fn would_strand_reader(&self, write: &Step, value: ValueId) -> bool {
+        let mut other_readers = self.uses[value].readers;
+        // A completed compare-and-set is one of the readers itself.
+        if write.precondition == Condition::Is(value) && !write.is_open() {
+            other_readers -= 1;
+        }
+        self.is_irreplaceable(value) && other_readers > 0
+    }
+
+    /// Lists the ready writes that are worth trying while the key has this `value`. The one with
+    /// the earliest deadline comes last, so that it's tried first.
+    fn next_writes(&mut self, value: ValueId) -> Vec<Choice> {
+        // These steps are ready, but they're waiting for a different value.
+        let ready_steps = self.ready.iter().map(|index| &self.steps[*index]);
+        let waiting: Vec<&Step> =
+            ready_steps.filter(|step| !step.precondition.accepts(&value)).collect();
+
         let mut choices: Vec<Choice> = Vec::new();
-        for &index in &self.ready {
-            let step = &self.steps[index];
-            let Some(written) = step.writes.filter(|_| step.needs.accepts(&value)) else {
-                continue;
-            };
-            let is_reader = step.needs == Condition::Is(value) && step.ended != OPEN;
-            if self.is_last_chance(value) && self.uses[value].readers > i32::from(is_reader) {
+        for &step_index in &self.ready {
+            let step = &self.steps[step_index];
+            let Some(new_value) = step.writes else { continue };
+            if !step.precondition.accepts(&value) || self.would_strand_reader(step, value) {
                 continue;
             }
             self.work += waiting.len() + choices.len();
-            if step.ended == OPEN && !waiting.iter().any(|other| other.needs.accepts(&written)) {
+
+            // An open write is optional, so only take it if it unblocks another step.
+            if step.is_open() && !waiting.iter().any(|other| other.precondition.accepts(&new_value))
+            {
                 continue;
             }
-            let block = self.block_deadline(step, written, &waiting);
-            let deadline = block.unwrap_or(step.ended);
-            let choice = Choice { step: index, deadline, is_block: block.is_some() };
-            let is_alike = |other: &&mut Choice| {
-                let other_step = &self.steps[other.step];
-                choice.is_block && other.is_block
-                    || (other_step.needs, other_step.writes) == (step.needs, step.writes)
+
+            let block_deadline = self.block_deadline(step, new_value, &waiting);
+            let choice = Choice {
+                step_index,
+                deadline: block_deadline.unwrap_or(step.ended),
+                is_block: block_deadline.is_some(),
             };
-            match choices.iter_mut().find(is_alike) {
-                Some(other) if deadline < other.deadline => *other = choice,
-                Some(_) => {}
-                None => choices.push(choice),
-            }
+            self.add_choice(&mut choices, choice);
         }
-        if self.inequalities == 0
-            && choices.iter().any(|choice| choice.is_block && choice.deadline != OPEN)
-        {
-            choices.retain(|choice| {
-                choice.is_block || self.steps[choice.step].needs != Condition::Any
-            });
-        }
-        tiny_sort::unstable::sort_by_key(&mut choices, |choice| OPEN - choice.deadline);
+
+        self.prefer_blocks(&mut choices);
+        tiny_sort::unstable::sort_by_key(&mut choices, |choice| u64::MAX - choice.deadline);
         choices
     }
 
-    /// The earliest end in the block of this write, if it forms one.
-    fn block_deadline(&self, write: &Step, value: usize, waiting: &[&Step]) -> Option<u64> {
-        let mut reads = 0;
+    /// Adds `new` to `choices`. If an interchangeable choice is already there, keeps only the one
+    /// with the earlier deadline.
+    fn add_choice(&self, choices: &mut Vec<Choice>, new: Choice) {
+        let new_step = &self.steps[new.step_index];
+        let interchangeable = choices.iter_mut().find(|choice| {
+            let step = &self.steps[choice.step_index];
+            let are_both_blocks = new.is_block && choice.is_block;
+            are_both_blocks
+                || (step.precondition == new_step.precondition && step.writes == new_step.writes)
+        });
+
+        match interchangeable {
+            Some(existing) if new.deadline < existing.deadline => *existing = new,
+            Some(_) => {}
+            None => choices.push(new),
+        }
+    }
+
+    /// If one of the choices is a block that every order must include, removes the other
+    /// unconditional writes. The block can always be moved ahead of them, so they can wait.
+    fn prefer_blocks(&self, choices: &mut Vec<Choice>) {
+        // A step that merely needs a different value may depend on the block coming later.
+        if self.remaining_inequalities != 0 {
+            return;
+        }
+
+        let has_required_block =
+            choices.iter().any(|choice| choice.is_block && choice.deadline != OPEN);
+        if has_required_block {
+            choices.retain(|choice| {
+                choice.is_block || self.steps[choice.step_index].precondition != Condition::Any
+            });
+        }
+    }
+
+    /// If `write` and the `waiting` reads of its `value` form a block, returns the earliest time at
+    /// which any of them ended. They form a block if the write is unconditional and no other step
+    /// depends on its value.
+    fn block_deadline(&self, write: &Step, value: ValueId, waiting: &[&Step]) -> Option<u64> {
+        if write.precondition != Condition::Any {
+            return None;
+        }
+
+        let mut read_count = 0;
         let mut deadline = write.ended;
         for step in waiting {
-            if step.writes.is_none() && step.needs == Condition::Is(value) {
-                reads += 1;
+            if step.writes.is_none() && step.precondition == Condition::Is(value) {
+                read_count += 1;
                 deadline = deadline.min(step.ended);
             }
         }
+
         let uses = self.uses[value];
-        let is_block = uses.conditions == reads && (reads == 0 || uses.writers == 1);
-        (is_block && write.needs == Condition::Any).then_some(deadline)
+        let has_other_dependents = uses.preconditions != read_count;
+        let reads_have_other_source = read_count > 0 && uses.writers != 1;
+        if has_other_dependents || reads_have_other_source {
+            return None;
+        }
+        Some(deadline)
     }
 
-    /// Records the present state. Returns `false` if it was visited before, maybe with more open
-    /// writes left.
-    fn visit(&mut self, value: usize) -> bool {
-        let visited = &mut self.visited[self.answered as usize];
-        let covers = |state: &[u64]| {
-            state[0] == value as u64
-                && state[1..].iter().zip(&self.left).all(|(then, now)| now & !then == 0)
+    /// Records the current state as visited. Returns `false` if there's no need to explore it,
+    /// because we've already visited the same state or one that had extra open writes available.
+    fn mark_visited(&mut self, value: ValueId) -> bool {
+        let visited = &mut self.visited[self.remaining_completed as usize];
+        let states = visited.chunks_exact(1 + self.remaining.len());
+        self.work += states.len() + self.remaining.len();
+
+        // Each state is stored as its value followed by its bit set of remaining steps.
+        let covers_current_state = |state: &[u64]| {
+            let mut word_pairs = state[1..].iter().zip(&self.remaining);
+            state[0] == value as u64 && word_pairs.all(|(earlier, current)| current & !earlier == 0)
         };
-        let states = visited.chunks_exact(1 + self.left.len());
-        self.work += states.len() + self.left.len();
-        if states.rev().any(covers) {
+        if states.rev().any(covers_current_state) {
             return false;
         }
+
         visited.push(value as u64);
-        visited.extend(&self.left);
+        visited.extend(&self.remaining);
         true
     }
 }

@@ -1,4 +1,4 @@
-//! Histories with and without an order.
+//! Tests the checker on handwritten histories.
 
 use kvorum_raft::store::{Command, Outcome, Value};
 
@@ -17,7 +17,9 @@ pub(super) fn began(id: RequestId, operation: Operation) -> CallEvent {
     CallEvent::Began { id, client: YOU, operation }
 }
 
-/// `1 set a`, `1 ok`, `2 get`, `2 a`, `2 -` (no such key), `1 ?` (gave up), `3 cas a b`, `3 not a`.
+/// Parses a comma-separated history in which each event starts with a request ID. Invocations look
+/// like `1 set a`, `2 get`, and `3 cas a b`. Responses look like `1 ok`, `2 a`, `2 -` (no such
+/// key), `3 not a`, and `1 ?` (the client gave up).
 fn calls(history: &str) -> Vec<CallEvent> {
     let read = || Operation::Read { key: key(), consistency: Consistency::Linearizable };
     let call = |event: &str| {
@@ -46,15 +48,18 @@ fn calls(history: &str) -> Vec<CallEvent> {
     history.split(", ").map(call).collect()
 }
 
-/// Feeds the judge a history, up to the first answer without an order; returns the place of that
-/// answer.
-pub(super) fn show<T: Trail>(judge: &mut Linearizability<T>, calls: &[CallEvent]) -> Option<usize> {
+/// Feeds a history to the checker and returns the index of the first response that it rejects.
+/// Asserts that the checker didn't give up.
+pub(super) fn feed_decided<T: Trail>(
+    judge: &mut Linearizability<T>,
+    calls: &[CallEvent],
+) -> Option<usize> {
     let found = feed(judge, calls);
     assert_eq!(judge.undecided(), 0);
     found
 }
 
-/// Like [`show`], but the judge may give up.
+/// Feeds a history to the checker and returns the index of the first response that it rejects.
 fn feed<T: Trail>(judge: &mut Linearizability<T>, calls: &[CallEvent]) -> Option<usize> {
     calls.iter().position(|call| match call {
         CallEvent::Began { id, operation, .. } => {
@@ -66,26 +71,25 @@ fn feed<T: Trail>(judge: &mut Linearizability<T>, calls: &[CallEvent]) -> Option
 }
 
 fn judge(history: &str) -> bool {
-    show(&mut Linearizability::<()>::default(), &calls(history)).is_none()
+    feed_decided(&mut Linearizability::<()>::default(), &calls(history)).is_none()
 }
 
-/// The order found for a history, if orders are recorded only after its first `passed` events.
+/// The order that the checker finds for a history if it starts recording after `passed` events.
 fn order(history: &str, passed: usize) -> Vec<u64> {
     let (calls, mut before) = (calls(history), Linearizability::default());
-    assert_eq!(show(&mut before, &calls[..passed]), None);
+    assert_eq!(feed_decided(&mut before, &calls[..passed]), None);
     let mut judge = before.with_orders();
-    assert_eq!(show(&mut judge, &calls[passed..]), None);
+    assert_eq!(feed_decided(&mut judge, &calls[passed..]), None);
     let found = judge.orders().next().unwrap().1.unwrap();
     found.into_iter().map(|id| id.0).collect()
 }
 
-/// The conflicting operations of a history, if only events after its first `passed` ones may be
-/// removed.
-fn without_order(history: &str, passed: usize) -> Vec<u64> {
+/// The conflicting operations in a history, treating its first `passed` events as fixed.
+fn conflicting_ids(history: &str, passed: usize) -> Vec<u64> {
     let (calls, mut before) = (calls(history), Linearizability::default());
-    assert_eq!(show(&mut before, &calls[..passed]), None);
+    assert_eq!(feed_decided(&mut before, &calls[..passed]), None);
     let calls = &calls[passed..];
-    let last = show(&mut before.clone(), calls).expect("a history without an order");
+    let last = feed_decided(&mut before.clone(), calls).expect("a history without an order");
     conflict(&before, &calls[..=last], &key()).into_iter().map(|id| id.0).collect()
 }
 
@@ -189,8 +193,8 @@ fn after_an_undecided_stretch_the_judge_goes_on() {
     assert!(!judges("102 set last, 102 ok, 103 get, 103 garbage"));
 }
 
-/// Sets that follow each other, each with a read that overlaps the next one, so that the key is
-/// never at rest.
+/// Builds a history of consecutive sets, each with a read that overlaps the next set, so that the
+/// key always has an operation in progress.
 fn never_at_rest(sets: u64) -> String {
     let step = |id| format!("{id} set v{id}, {} get, {id} ok, {} v{id}, ", id + 1, id - 1);
     let steps: String = (0..sets).map(|number| step(1_000 + 2 * number)).collect();
@@ -201,7 +205,7 @@ fn never_at_rest(sets: u64) -> String {
 fn a_long_history_needs_little_memory() {
     let kept = |history: &str| {
         let mut judge = <Linearizability>::default();
-        assert_eq!(show(&mut judge, &calls(history)), None);
+        assert_eq!(feed_decided(&mut judge, &calls(history)), None);
         judge.keys[&key()].order().count()
     };
     assert_eq!(kept("1 set a, 2 set b, 1 ok, 2 ok, 3 get, 3 a"), 0);
@@ -236,7 +240,7 @@ fn a_wrong_guess_about_dropped_operations_accuses_nobody() {
 fn the_judge_does_not_wait_forever_for_an_answer() {
     let mut judge = <Linearizability>::default();
     let busy = never_at_rest(history::MAX_CALLS as u64 / 2 + 10);
-    assert_eq!(show(&mut judge, &calls(&format!("1 get, {busy}2 get"))), None);
+    assert_eq!(feed_decided(&mut judge, &calls(&format!("1 get, {busy}2 get"))), None);
     assert!(judge.keys[&key()].order().count() < 300);
     assert_eq!(feed(&mut judge, &calls("1 -")), None);
     assert_eq!(judge.undecided(), 1);
@@ -263,31 +267,35 @@ fn an_order_begins_where_recording_begins() {
 
 #[test]
 fn a_conflict_has_only_the_operations_involved() {
-    assert_eq!(without_order("1 get, 1 a", 0), [1], "a value from nowhere");
-    assert_eq!(without_order("1 set a, 1 ok, 2 get, 2 -", 0), [1, 2], "a lost write");
+    assert_eq!(conflicting_ids("1 get, 1 a", 0), [1], "a value from nowhere");
+    assert_eq!(conflicting_ids("1 set a, 1 ok, 2 get, 2 -", 0), [1, 2], "a lost write");
     let stale = "1 set x, 1 ok, 2 get, 2 x, 3 set a, 3 ok, 4 set b, 4 ok, 5 get, 5 b, 6 get, 6 a";
-    assert_eq!(without_order(stale, 0), [3, 4, 6], "a stale read, and no need for what 5 has read");
+    assert_eq!(
+        conflicting_ids(stale, 0),
+        [3, 4, 6],
+        "a stale read, and no need for what 5 has read"
+    );
     let twice = "1 set a, 1 ok, 2 set b, 2 ?, 3 get, 3 b, 4 set a, 4 ok, 5 get, 5 b";
-    assert_eq!(without_order(twice, 0), [2, 3, 4, 5], "a retry that wrote twice");
+    assert_eq!(conflicting_ids(twice, 0), [2, 3, 4, 5], "a retry that wrote twice");
     let both = "1 set a, 1 ok, 2 cas a b, 3 cas a c, 2 ok, 3 ok, 4 get, 4 c";
-    assert_eq!(without_order(both, 0), [1, 2, 3], "both can't have won");
+    assert_eq!(conflicting_ids(both, 0), [1, 2, 3], "both can't have won");
 }
 
 #[test]
 fn a_conflict_takes_the_state_before_into_account() {
     let stale = "1 set a, 1 ok, 2 set b, 2 ok, 3 get, 3 b, 4 get, 4 a";
-    assert_eq!(without_order(stale, 4), [4], "there was b, and nothing else could be");
+    assert_eq!(conflicting_ids(stale, 4), [4], "there was b, and nothing else could be");
     let under_way = "1 set a, 2 set b, 2 ok, 1 ok, 3 get, 3 a, 4 get, 4 b";
-    assert_eq!(without_order(under_way, 3), [3, 4], "one of them is too much");
+    assert_eq!(conflicting_ids(under_way, 3), [3, 4], "one of them is too much");
 }
 
-/// After an answer without an order the judge goes on without it.
+/// After rejecting a response, the checker ignores it and keeps going.
 #[test]
 fn after_an_answer_without_an_order_the_others_are_still_ordered() {
     let history = calls("1 set a, 1 ok, 2 get, 2 -, 3 set b, 3 ok, 4 get, 4 b, 5 get, 5 a");
     let mut judge = Linearizability::default().with_orders();
-    assert_eq!(show(&mut judge, &history), Some(3));
-    assert_eq!(show(&mut judge, &history[4..]), Some(5), "that 5 is wrong is found, too");
+    assert_eq!(feed_decided(&mut judge, &history), Some(3));
+    assert_eq!(feed_decided(&mut judge, &history[4..]), Some(5), "that 5 is wrong is found, too");
     let ids = judge.orders().next().unwrap().1.unwrap().into_iter().map(|id| id.0);
     assert_eq!(ids.collect::<Vec<_>>(), [1, 3, 4]);
 }

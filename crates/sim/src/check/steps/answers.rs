@@ -1,98 +1,127 @@
-//! Tracks which step of a program gave each answer, and checks that acknowledged writes stay in the
-//! log.
+//! Tracks which step of a program sent each response, and checks that acknowledged writes stay in
+//! the log.
 
 use std::sync::Arc;
 
 use kvorum_determinism::sorted::SortedMap;
-use kvorum_determinism::time::Time;
 use kvorum_program::EffectKind;
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, Term, count};
 
 use super::super::property::{Evidence, Property, Violation, broken};
+use super::Timestamp;
 use super::entries::term_at;
 use crate::cluster::{ProgramStep, RequestId};
 
-/// The maximum number of open requests, and of acknowledged writes, to remember.
+/// The maximum number of pending requests to remember. The same limit applies to acknowledged
+/// writes.
 const MAX_REMEMBERED: usize = 1_024;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Answers {
-    /// The requests that have not ended, each with the last answer to it.
-    open: SortedMap<RequestId, Option<AnswerOrigin>>,
-    /// The entries of the writes whose clients have an answer.
-    acknowledged: SortedMap<Index, (Term, SessionId, Seq)>,
+    /// The requests that haven't ended, each with the origin of its latest response, if any.
+    pending: SortedMap<RequestId, Option<AnswerOrigin>>,
+    /// The writes that were acknowledged to their clients, by log index.
+    acked_writes: SortedMap<Index, AckedWrite>,
+}
+
+/// The step that sent a response to a client.
+#[derive(Clone, Debug)]
+pub(super) struct AnswerOrigin {
+    pub(super) when: Timestamp,
+    pub(super) step: Arc<ProgramStep>,
+    /// The response's index among the step's effects.
+    pub(super) effect_index: usize,
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct AnswerOrigin {
-    pub(super) when: (Time, u64),
-    pub(super) step: Arc<ProgramStep>,
-    /// The answer's index in the step's effects.
-    pub(super) place: usize,
+struct AckedWrite {
+    /// The term of the write's log entry.
+    term: Term,
+    session: SessionId,
+    seq: Seq,
 }
 
 impl Answers {
-    /// A program gets a request for the first time.
-    pub(super) fn open(&mut self, id: RequestId) {
-        self.open.insert(id, None);
-        if self.open.len() > MAX_REMEMBERED {
-            self.open.pop_first();
+    /// Starts tracking a request that has reached a program for the first time.
+    pub(super) fn begin_request(&mut self, id: RequestId) {
+        self.pending.insert(id, None);
+        if self.pending.len() > MAX_REMEMBERED {
+            self.pending.pop_first();
         }
     }
 
-    pub(super) fn of(&self, id: RequestId) -> Option<&AnswerOrigin> {
-        self.open.get(&id)?.as_ref()
+    /// The step that most recently responded to a pending request.
+    pub(super) fn origin_of(&self, id: RequestId) -> Option<&AnswerOrigin> {
+        self.pending.get(&id)?.as_ref()
     }
 
-    /// Records a step's answers, and checks that it commits no other entry at the index of an
-    /// acknowledged write.
-    pub(super) fn observe(
-        &mut self,
-        when: (Time, u64),
-        step: &ProgramStep,
-    ) -> Result<(), Violation> {
-        let mut shared = None;
-        for (place, effect) in step.effects.iter().enumerate() {
+    /// Records the responses that a step sends, and checks that it doesn't lose a write.
+    pub(super) fn observe(&mut self, when: Timestamp, step: &ProgramStep) -> Result<(), Violation> {
+        // Copy the step at most once, however many requests it responds to.
+        let mut shared_step = None;
+        for (effect_index, effect) in step.effects.iter().enumerate() {
             if let EffectKind::Reply { id, .. } = effect.does
-                && let Some(answer) = self.open.get_mut(&RequestId(id))
+                && let Some(origin) = self.pending.get_mut(&RequestId(id))
             {
-                let step = Arc::clone(shared.get_or_insert_with(|| Arc::new(step.clone())));
-                *answer = Some(AnswerOrigin { when, step, place });
+                let step = Arc::clone(shared_step.get_or_insert_with(|| Arc::new(step.clone())));
+                *origin = Some(AnswerOrigin { when, step, effect_index });
             }
         }
-        let lost = (self.acknowledged.range(Index::after(step.before.commit_index)..))
-            .take_while(|(index, _)| Some(**index) <= step.after.commit_index)
-            .find(|(index, (term, ..))| term_at(&step.after.log, index.get()) != Some(*term));
-        lost.map_or(Ok(()), |(&index, &(_, SessionId { client, .. }, seq))| {
-            let evidence = Evidence::LostWrite { node: step.node(), client, seq, index };
-            broken(Property::AcknowledgedWrites, evidence)
-        })
+
+        self.check_new_commits(step)
     }
 
-    /// Records the end of a request. `wrote` is set for an acknowledged write.
-    pub(super) fn ended(&mut self, id: RequestId, wrote: Option<(SessionId, Seq)>) {
-        if let Some((answered, (session, seq))) = self.open.remove(&id).flatten().zip(wrote)
-            && let Some((index, term)) = entry_of(id, &answered.step)
-        {
-            self.acknowledged.or_insert_with(index, || (term, session, seq));
-            if self.acknowledged.len() > MAX_REMEMBERED {
-                self.acknowledged.pop_first();
+    /// Checks that the step doesn't commit a different entry at the index of an acknowledged write.
+    fn check_new_commits(&self, step: &ProgramStep) -> Result<(), Violation> {
+        let first_new_commit = Index::after(step.before.commit_index);
+        for (&index, write) in self.acked_writes.range(first_new_commit..) {
+            if Some(index) > step.after.commit_index {
+                break;
             }
+
+            if term_at(&step.after.log, index.get()) != Some(write.term) {
+                let evidence = Evidence::LostWrite {
+                    node: step.node(),
+                    client: write.session.client,
+                    seq: write.seq,
+                    index,
+                };
+                return broken(Property::AcknowledgedWrites, evidence);
+            }
+        }
+        Ok(())
+    }
+
+    /// Stops tracking a request. If it was an acknowledged write, remembers its log entry so that
+    /// we notice if another entry is committed in its place.
+    pub(super) fn end_request(&mut self, id: RequestId, acked_write: Option<(SessionId, Seq)>) {
+        let Some(origin) = self.pending.remove(&id).flatten() else { return };
+        let Some((session, seq)) = acked_write else { return };
+        let Some((index, term)) = find_log_entry(id, &origin.step) else { return };
+
+        self.acked_writes.or_insert_with(index, || AckedWrite { term, session, seq });
+        if self.acked_writes.len() > MAX_REMEMBERED {
+            self.acked_writes.pop_first();
         }
     }
 }
 
-/// The entry with the `id` of a request; a committed one, if the log has the request twice.
-fn entry_of(id: RequestId, step: &ProgramStep) -> Option<(Index, Term)> {
+/// Finds the index and term of a request's entry in the node's log after `step`.
+fn find_log_entry(id: RequestId, step: &ProgramStep) -> Option<(Index, Term)> {
     if step.after.reported.is_stale {
         return None;
     }
-    let items = step.after.log_items();
-    let committed = usize::try_from(count(step.after.commit_index)).unwrap_or(usize::MAX);
-    let committed = committed.min(items.len());
-    let mut places = (0..committed).rev().chain(committed..items.len());
+
+    let entries = step.after.log_items();
+    let commit_index = usize::try_from(count(step.after.commit_index)).unwrap_or(usize::MAX);
+    let committed_len = commit_index.min(entries.len());
+
+    // A retried request can be in the log twice. Prefer a committed copy, starting with the newest.
+    let mut search_order = (0..committed_len).rev().chain(committed_len..entries.len());
     let layout = &step.layout().memory;
-    let place = places.find(|place| layout.request_of(&items[*place]) == Some(id.0))?;
-    Some((Index::new(place as u64 + 1)?, step.after.log.get(place)?.term))
+    let offset = search_order.find(|offset| layout.request_of(&entries[*offset]) == Some(id.0))?;
+
+    let index = Index::new(offset as u64 + 1)?;
+    Some((index, step.after.log.get(offset)?.term))
 }

@@ -1,5 +1,5 @@
-//! Checks that the nodes of a module give the same commands to their services, whatever their logs
-//! look like.
+//! Checks that all nodes running a module pass the same commands to their services. This works no
+//! matter how the module represents its log.
 
 use kvorum_program::ProgramValue;
 use kvorum_raft::Index;
@@ -9,34 +9,39 @@ use crate::cluster::ProgramStep;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct AppliedEntries {
-    /// The longest list of commands that a node has applied.
+    /// The longest list of commands that any node has applied. Every node's list must be a prefix
+    /// of it.
     longest: ProgramValue,
-    /// The first difference from it.
-    pub(super) conflict: Option<Violation>,
+    pub(super) first_violation: Option<Violation>,
 }
 
 impl AppliedEntries {
+    /// Checks that the commands this node has applied match those that other nodes applied at the
+    /// same indexes.
     pub(super) fn observe(&mut self, step: &ProgramStep) -> Result<(), Violation> {
         let applied = &step.after.reported.applied;
         if *applied == step.before.reported.applied {
             return Ok(());
         }
-        let [own, longest] =
-            [applied, &self.longest].map(|list| list.as_list().unwrap_or_default());
-        let differing = own.iter().zip(longest).position(|(own, other)| own != other);
-        if let Some(index) = differing.and_then(|place| Index::new(place as u64 + 1)) {
+
+        let commands = applied.as_list().unwrap_or_default();
+        let longest = self.longest.as_list().unwrap_or_default();
+        let mismatch = commands.iter().zip(longest).position(|(ours, theirs)| ours != theirs);
+        if let Some(index) = mismatch.and_then(|offset| Index::new(offset as u64 + 1)) {
             let evidence = Evidence::Different { node: step.node(), index };
-            let found = broken(Property::StateMachineSafety, evidence);
-            self.conflict = self.conflict.or(found.err());
-            return found;
+            let result = broken(Property::StateMachineSafety, evidence);
+            self.first_violation = self.first_violation.or(result.err());
+            return result;
         }
-        if own.len() > longest.len() {
+
+        if commands.len() > longest.len() {
             self.longest = applied.clone();
         }
         Ok(())
     }
 
+    /// The largest number of commands that any node has applied.
     pub(super) fn count(&self) -> u64 {
-        self.longest.as_list().map_or(0, <[ProgramValue]>::len) as u64
+        self.longest.as_list().unwrap_or_default().len() as u64
     }
 }

@@ -1,18 +1,22 @@
-//! Checks that a program saves what it promises, and starts with what it has saved.
+//! Checks that a program saves its votes and entries before it promises them to other nodes, and
+//! that it restores them after a restart.
 //!
-//! A program may save in any form, so a promise that can't be seen in the saved data is no mistake
-//! yet. The node is restarted from that data aside from the run (`witness.rs`), and accused only if
-//! it then breaks the promise.
+//! A program can save its state in any format, so failing to find a promise in the saved data
+//! doesn't prove anything. We restart the node from that data outside the run (see `witness.rs`),
+//! and only report a mistake if it then breaks the promise.
 
 use kvorum_program::layout::{StateField, StateLayout};
 use kvorum_program::{Context, EffectKind, Event, ProgramValue, Source};
-use kvorum_raft::{Index, NodeId, Term};
+use kvorum_raft::{Index, Term};
 
+use super::entries::Acknowledgment;
 use super::misstep::Misstep;
+use super::votes::Vote;
+use super::witness::Rival;
 use super::{Blame, Mistake, NodeRecord, entries, snapshots, witness};
 use crate::cluster::{ProgramStep, RoleKind};
 
-/// The data that a node has saved last, and the program that would start with it.
+/// The data that a node saved most recently, and the program that would restart from it.
 #[derive(Clone, Debug)]
 pub(super) struct SavedData {
     pub(super) source: Source,
@@ -20,142 +24,228 @@ pub(super) struct SavedData {
 }
 
 impl SavedData {
-    /// Whether this entry can be seen in the data.
-    pub(super) fn shows_entry(&self, index: Index, term: Term) -> bool {
+    /// Whether we can find the entry just by reading the saved data.
+    pub(super) fn visibly_contains(&self, index: Index, term: Term) -> bool {
         let layout = &self.source.layout().saved;
-        self.data.as_ref().is_some_and(|data| contains(layout, data, index, term))
+        self.data.as_ref().is_some_and(|data| contains_entry(layout, data, index, term))
     }
 
-    /// Whether the node would have this entry after a crash.
-    pub(super) fn has_entry(&self, context: &Context, index: Index, term: Term) -> bool {
+    /// Whether the node would still have the entry after a crash. If we can't find out, the program
+    /// gets the benefit of the doubt.
+    pub(super) fn would_restore(&self, context: &Context, index: Index, term: Term) -> bool {
         let Some(data) = self.data.as_ref().filter(|data| **data != ProgramValue::Null) else {
             return false;
         };
+        if self.visibly_contains(index, term) {
+            return true;
+        }
+
+        // The entry may be saved in a format that we can't read, so try a restart.
         let layout = &self.source.layout().memory;
-        self.shows_entry(index, term)
-            || witness::restart(&self.source, context, Some(data))
-                .is_none_or(|memory| contains(layout, &memory, index, term))
+        witness::memory_after_restart(&self.source, context, Some(data))
+            .is_none_or(|memory| contains_entry(layout, &memory, index, term))
     }
 }
 
-/// Whether the log in a memory or in saved data has this entry, or a snapshot in its place.
-fn contains(layout: &StateLayout, data: &ProgramValue, index: Index, term: Term) -> bool {
+/// Whether `state` has the entry in its log or has a snapshot that covers its index. The state can
+/// be a node's memory or its saved data, depending on `layout`.
+fn contains_entry(layout: &StateLayout, state: &ProgramValue, index: Index, term: Term) -> bool {
     let index = usize::try_from(index.get()).unwrap_or(usize::MAX);
-    index <= layout.compacted(data) || layout.term_at(data, index) == Some(term)
+    index <= layout.compacted(state) || layout.term_at(state, index) == Some(term)
 }
 
-/// A vote or an entry that a node promises before it has saved it. Also records what the step
-/// saves.
-pub(super) fn unsaved(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mistake> {
+/// Checks that the step saves a vote or an entry before it sends the message that promises it. Also
+/// updates `record` with whatever the step saves.
+pub(super) fn check_promises_saved(step: &ProgramStep, record: &mut NodeRecord) -> Option<Mistake> {
     let saved =
-        known.saved.get_or_insert_with(|| SavedData { source: step.source.clone(), data: None });
-    let mut wrong = None;
-    let taken = entries::promised(step).or_else(|| snapshots::promised(step));
-    // A candidate promises the same to every node.
-    let vote = step.votes().next();
-    for (place, effect) in step.effects.iter().enumerate() {
+        record.saved.get_or_insert_with(|| SavedData { source: step.source.clone(), data: None });
+    let ack = entries::acknowledged_entry(step).or_else(|| snapshots::acknowledged_snapshot(step));
+    // A candidate announces the same vote to every node, so checking the first is enough.
+    let first_vote = step.votes().next();
+
+    // Go through the effects in order, so that each message is compared with what was on disk when
+    // it was sent. Don't stop at a mistake, or we'd miss the saves that follow it.
+    let mut mistake = None;
+    for (effect_index, effect) in step.effects.iter().enumerate() {
         if let EffectKind::Save(data) = &effect.does {
             saved.data = Some(data.clone());
         }
-        if let Some((at, term, candidate)) = vote
-            && at == place
+
+        if let Some((vote_index, term, candidate)) = first_vote
+            && vote_index == effect_index
         {
-            wrong =
-                wrong.or_else(|| lost_vote(step, saved.data.as_ref(), (place, term, candidate)));
+            let vote = Vote { term, candidate };
+            mistake = mistake.or_else(|| check_vote(step, saved.data.as_ref(), vote, effect_index));
         }
-        if let Some((at, index, term)) = taken
-            && at == place
-            // A node that lacks the entry altogether has made another mistake.
-            && entries::term_at(&step.after.log, index.get()) == Some(term)
-            && !saved.has_entry(&step.context, index, term)
+        if let Some(ack) = ack
+            && ack.effect_index == effect_index
         {
-            wrong = wrong.or(Some((Misstep::UnsavedEntry(index), Blame::Asked(place))));
+            mistake = mistake.or(check_entry_saved(step, saved, ack));
         }
     }
-    wrong
+    mistake
 }
 
-/// Whether the node would vote for another candidate in the same term: because it has not noted its
-/// vote, or after a crash.
-fn lost_vote(
+/// Checks that an entry that the step acknowledges would survive a crash, given what is `saved`.
+fn check_entry_saved(
+    step: &ProgramStep,
+    saved: &SavedData,
+    ack: Acknowledgment,
+) -> Option<Mistake> {
+    // Acknowledging an entry that isn't even in memory is a different mistake.
+    if !ack.is_in_log(step) || saved.would_restore(&step.context, ack.index, ack.term) {
+        return None;
+    }
+    Some(Mistake::new(Misstep::UnsavedEntry(ack.index), Blame::Effect(ack.effect_index)))
+}
+
+/// Checks that the node will stand by the vote that it sends in the effect at `effect_index`. We
+/// test this by having a rival candidate ask for a vote, both now and after a restart from `saved`.
+fn check_vote(
     step: &ProgramStep,
     saved: Option<&ProgramValue>,
-    (place, term, candidate): (usize, Term, NodeId),
+    vote: Vote,
+    effect_index: usize,
+) -> Option<Mistake> {
+    let Vote { term, candidate } = vote;
+    let unsaved_vote =
+        Mistake::new(Misstep::UnsavedVote { term, candidate }, Blame::Effect(effect_index));
+
+    // By saving `{}`, a program says that it doesn't use its disk yet, as in the third exercise.
+    let saved = saved.filter(|data| **data != ProgramValue::Null);
+    if let Some(saved) = saved
+        && (rules_out_other_votes(&step.layout().saved, saved, vote)
+            || *saved == ProgramValue::record([]))
+    {
+        return None;
+    }
+
+    // If we can't experiment with this program, only an empty disk proves that the vote is unsaved.
+    let Some(memory) = witness::memory_after(step, &step.event) else {
+        return saved.is_none().then_some(unsaved_vote);
+    };
+
+    let rival = Rival::new(step, effect_index, candidate)?;
+    if rival.gets_vote(&memory) {
+        return check_vote_recorded(step, &memory, vote, effect_index);
+    }
+
+    // If the program also loses its term, the vote isn't the real problem. The run will show that.
+    let restarted = witness::memory_after_restart(&step.source, &step.context, saved)?;
+    let loses_term = saved.is_some_and(|saved| !preserves_term(step, saved, &restarted));
+    if !rival.gets_vote(&restarted) || loses_term {
+        return None;
+    }
+
+    if rival.would_change_saved_data(effect_index) {
+        let misstep = Misstep::UnrestoredVote { term, candidate };
+        return Some(Mistake::new(misstep, Blame::StartHandler));
+    }
+    Some(unsaved_vote)
+}
+
+/// Whether the saved data keeps the node from voting for anyone else in the term of `vote`, because
+/// it contains either that vote or a later term.
+pub(super) fn rules_out_other_votes(
+    layout: &StateLayout,
+    saved: &ProgramValue,
+    vote: Vote,
+) -> bool {
+    let Some(saved_term) = layout.term(saved) else { return false };
+    saved_term > vote.term
+        || (saved_term == vote.term && layout.vote(saved) == Some(vote.candidate))
+}
+
+/// Whether `saved` includes the node's term. `restarted` is the memory after a restart from it.
+fn preserves_term(step: &ProgramStep, saved: &ProgramValue, restarted: &ProgramValue) -> bool {
+    let layout = step.layout();
+    if layout.saved.term(saved).is_some() {
+        return true;
+    }
+
+    // The term may be in a format that we can't read. If so, an empty disk gives a different term.
+    witness::memory_after_restart(&step.source, &step.context, None)
+        .is_some_and(|fresh| layout.memory.term(&fresh) != layout.memory.term(restarted))
+}
+
+/// Checks that a node stored the vote that it sent in the effect at `effect_index`. Call this once
+/// you know that the node would vote again without even restarting. `memory` is its memory after
+/// the step.
+fn check_vote_recorded(
+    step: &ProgramStep,
+    memory: &ProgramValue,
+    Vote { term, candidate }: Vote,
+    effect_index: usize,
 ) -> Option<Mistake> {
     let layout = step.layout();
-    let unsaved = Some((Misstep::UnsavedVote { term, candidate }, Blame::Asked(place)));
-    let saved = saved.filter(|data| **data != ProgramValue::Null);
-    if let Some(saved) = saved {
-        let own = layout.saved.term(saved);
-        let is_shown =
-            own > Some(term) || (own == Some(term) && layout.saved.vote(saved) == Some(candidate));
-        // By saving `{}`, a program says that it does not use its disk yet, as in the third
-        // exercise.
-        if is_shown || *saved == ProgramValue::record([]) {
-            return None;
-        }
+    let field = layout.name_of(StateField::Vote)?;
+    let old_value = layout.memory.get(StateField::Vote, step.memory.as_ref()?);
+    let new_value = layout.memory.get(StateField::Vote, memory);
+
+    // We can only read a vote that's stored as a node's name or number.
+    let is_readable = new_value.is_none() || layout.memory.has_vote(memory);
+    if !is_readable || step.after.voted_for == Some(candidate) {
+        return None;
     }
-    let Some(memory) = witness::memory_after(step, &step.event) else {
-        return unsaved.filter(|_| saved.is_none());
+
+    let missing = witness::guess_missing_field(step, candidate);
+    let blame = if old_value == new_value {
+        Blame::Effect(effect_index)
+    } else {
+        Blame::Changed(StateField::Vote)
     };
-    let rival = witness::Rival::of(step, place, candidate)?;
-    if rival.gets_vote(&memory) {
-        let field = layout.name_of(StateField::Vote)?;
-        let [was, is] = [step.memory.as_ref()?, &memory]
-            .map(|memory| layout.memory.get(StateField::Vote, memory));
-        // A vote that is noted in another way than by name or number can't be read.
-        let is_readable = is.is_none() || layout.memory.has_vote(&memory);
-        if !is_readable || step.after.voted_for == Some(candidate) {
-            return None;
-        }
-        let missing = witness::missing_field(step, candidate);
-        let blame = if was == is { Blame::Asked(place) } else { Blame::Changed(StateField::Vote) };
-        return Some((Misstep::UnnotedVote { term, candidate, field, missing }, blame));
-    }
-    let restarted = witness::restart(&step.source, &step.context, saved)?;
-    // If the term is lost too, the vote is not what is missing, and the run will show the harm.
-    let keeps_term = saved.is_none_or(|saved| layout.saved.term(saved).is_some())
-        || witness::restart(&step.source, &step.context, None)
-            .is_some_and(|new| layout.memory.term(&new) != layout.memory.term(&restarted));
-    if !rival.gets_vote(&restarted) {
-        return None;
-    }
-    if keeps_term && rival.would_change_save(place) {
-        return Some((Misstep::UnrestoredVote { term, candidate }, Blame::Start));
-    }
-    unsaved.filter(|_| keeps_term)
+    Some(Mistake::new(Misstep::UnnotedVote { term, candidate, field, missing }, blame))
 }
 
-/// A leader that steps down, but saves data with which it would lead the new term after a crash.
-pub(super) fn saved_leadership(step: &ProgramStep) -> Option<Mistake> {
-    let (before, after) = (&step.before, &step.after);
-    if !before.is_leader() || after.is_leader() {
+/// Detects a leader that steps down but saves the new term along with its old role. After a crash,
+/// it would come back as the leader of a term that it never won.
+pub(super) fn check_saved_role(step: &ProgramStep) -> Option<Mistake> {
+    let stepped_down = step.before.is_leader() && !step.after.is_leader();
+    if !stepped_down {
         return None;
     }
+
+    // Check every save, because the node could crash between two of them.
     let layout = &step.layout().memory;
-    // A crash can come between two saves of one step.
-    step.effects.iter().enumerate().find_map(|(place, effect)| {
-        let EffectKind::Save(saved) = &effect.does else { return None };
-        let memory = witness::restart(&step.source, &step.context, Some(saved))?;
-        let term = layout.term(&memory).filter(|term| Some(*term) > before.current_term)?;
-        (layout.role(&memory, step.node()) == Some(RoleKind::Leader))
-            .then_some((Misstep::SavedLeadership(term), Blame::Asked(place)))
-    })
+    for (effect_index, effect) in step.effects.iter().enumerate() {
+        let EffectKind::Save(saved) = &effect.does else { continue };
+        let restarted = witness::memory_after_restart(&step.source, &step.context, Some(saved));
+
+        if let Some(restarted) = restarted
+            && let Some(term) = layout.term(&restarted)
+            && Some(term) > step.before.current_term
+            && layout.role(&restarted, step.node()) == Some(RoleKind::Leader)
+        {
+            return Some(Mistake::new(Misstep::SavedLeadership(term), Blame::Effect(effect_index)));
+        }
+    }
+    None
 }
 
-/// A saved field that a restarted node has not restored.
-pub(super) fn forgotten(step: &ProgramStep) -> Option<Mistake> {
+/// Checks that a restarting node restores the term, vote, and log that are on its disk.
+pub(super) fn check_restart(step: &ProgramStep) -> Option<Mistake> {
     let Event::Start { saved: Some(saved) } = &step.event else { return None };
-    let (layout, after) = (step.layout(), &step.after);
-    let (term, is) = layout.saved.term(saved).zip(after.current_term)?;
-    let voted = layout.saved.vote(saved);
-    let entries = layout.saved.last_index(saved).unwrap_or(0);
-    let lacks = [
-        (StateField::Term, is < term),
-        (StateField::Vote, is == term && voted.is_some() && voted != after.voted_for),
-        (StateField::Log, after.log.len() < entries),
-    ];
-    let name =
-        lacks.into_iter().find_map(|(field, lacks)| layout.name_of(field).filter(|_| lacks))?;
-    Some((Misstep::Forgot(name), Blame::Began))
+    let layout = step.layout();
+    let restored = &step.after;
+
+    let saved_term = layout.saved.term(saved)?;
+    let restored_term = restored.current_term?;
+    let saved_vote = layout.saved.vote(saved);
+    let saved_last_index = layout.saved.last_index(saved).unwrap_or(0);
+
+    let lost_term = restored_term < saved_term;
+    let lost_vote =
+        restored_term == saved_term && saved_vote.is_some() && saved_vote != restored.voted_for;
+    let lost_entries = restored.log.len() < saved_last_index;
+
+    for (field, is_lost) in [
+        (StateField::Term, lost_term),
+        (StateField::Vote, lost_vote),
+        (StateField::Log, lost_entries),
+    ] {
+        if is_lost && let Some(name) = layout.name_of(field) {
+            return Some(Mistake::new(Misstep::Forgot(name), Blame::Handler));
+        }
+    }
+    None
 }

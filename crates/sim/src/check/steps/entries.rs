@@ -8,206 +8,326 @@ use kvorum_program::{Event, ProgramValue};
 use kvorum_raft::{Entry, Index, MessageKind, NodeId, Term, count};
 
 use super::misstep::Misstep;
-use super::{Blame, Mistake};
+use super::{Blame, Mistake, is_majority, runs_module};
 use crate::cluster::{ProgramStep, RoleKind};
 
-/// An AppendEntries that a program received.
+/// An AppendEntries message that a program received, with the field names from the paper.
 pub(super) struct ReceivedAppend<'s> {
     leader: NodeId,
     term: Term,
-    /// `prevLogIndex`.
-    before: u64,
-    before_term: Term,
+    prev_log_index: u64,
+    prev_log_term: Term,
     entries: &'s [ProgramValue],
-    /// `leaderCommit`.
-    committed: Option<u64>,
+    leader_commit: Option<u64>,
     layout: &'s StateLayout,
 }
 
+/// A response that tells the leader that a follower has the entry with this index and term.
+#[derive(Clone, Copy)]
+pub(super) struct Acknowledgment {
+    /// The response's index among the step's effects.
+    pub(super) effect_index: usize,
+    pub(super) index: Index,
+    pub(super) term: Term,
+}
+
+impl Acknowledgment {
+    /// Whether the acknowledged entry really is in the node's in-memory log after `step`.
+    pub(super) fn is_in_log(&self, step: &ProgramStep) -> bool {
+        term_at(&step.after.log, self.index.get()) == Some(self.term)
+    }
+}
+
 impl<'s> ReceivedAppend<'s> {
-    /// The AppendEntries that a step handled, if its fields and the node's log are understood.
-    pub(super) fn of(step: &'s ProgramStep) -> Option<Self> {
+    /// Parses the AppendEntries message that a step handled. Returns `None` if there isn't one, or
+    /// if we can't compare it with the node's log.
+    pub(super) fn from_step(step: &'s ProgramStep) -> Option<Self> {
         let (MessageKind::AppendEntries, leader, message) = step.received()? else { return None };
-        let layout = step.layout();
-        let number = |field| layout.messages.number(message, field);
-        let before = number(MessageField::PrevLogIndex).filter(|_| step.after.has_log())?;
-        // A follower can't compare the entries in its snapshot, and may confirm only those. A
-        // snapshot may also come with entries.
-        let [had, has] = [&step.before, &step.after].map(|fields| fields.compacted() as u64);
-        if before < had || (has > had && before == has) {
+        if !step.after.has_log() {
             return None;
         }
+
+        let layout = step.layout();
+        let read_number = |field| layout.messages.number(message, field);
+        let prev_log_index = read_number(MessageField::PrevLogIndex)?;
+
+        // A follower can't compare entries that its snapshot has replaced, and may respond by
+        // acknowledging only those.
+        let old_snapshot_index = step.before.compacted() as u64;
+        if prev_log_index < old_snapshot_index {
+            return None;
+        }
+
+        // Some programs send a snapshot and the entries that follow it in the same message.
+        let new_snapshot_index = step.after.compacted() as u64;
+        if new_snapshot_index > old_snapshot_index && prev_log_index == new_snapshot_index {
+            return None;
+        }
+
+        let prev_log_term = match read_number(MessageField::PrevLogTerm) {
+            Some(term) => Term(term),
+            None if prev_log_index == 0 => Term(0),
+            None => return None,
+        };
         Some(Self {
             leader,
             term: layout.messages.term(message)?,
-            before,
-            before_term: Term(number(MessageField::PrevLogTerm).or((before == 0).then_some(0))?),
+            prev_log_index,
+            prev_log_term,
             entries: layout.messages.entries(message)?,
-            committed: number(MessageField::LeaderCommit),
+            leader_commit: read_number(MessageField::LeaderCommit),
             layout: &layout.memory,
         })
     }
 
-    /// The index of its last entry.
-    pub(super) fn last(&self) -> u64 {
-        self.before + self.entries.len() as u64
+    /// The index of the last entry in the message, or `prevLogIndex` if there are no entries.
+    pub(super) fn last_index(&self) -> u64 {
+        self.prev_log_index + self.entries.len() as u64
     }
 
-    /// Whether the step that handled it has answered with success, or has changed the log.
+    /// Whether the step that handled this message either reported success or changed its log.
     pub(super) fn is_accepted(&self, step: &ProgramStep) -> bool {
-        accepted(step, self).is_some() || step.before.log != step.after.log
+        find_success_response(step, self).is_some() || step.before.log != step.after.log
     }
 
-    /// The index and term of each entry.
-    fn terms(&self) -> impl Iterator<Item = (u64, Term)> {
-        let term = |entry| self.layout.term_of(entry);
-        (self.before + 1..)
+    /// The index and term of each entry in the message, skipping any whose term we can't read.
+    fn indexes_and_terms(&self) -> impl Iterator<Item = (u64, Term)> {
+        (self.prev_log_index + 1..)
             .zip(self.entries)
-            .filter_map(move |(at, entry)| Some((at, term(entry)?)))
+            .filter_map(|(index, entry)| Some((index, self.layout.term_of(entry)?)))
     }
 
-    /// Whether the log conflicts with it.
+    /// Whether `log` passes the consistency check, which requires it to contain the entry that
+    /// precedes the new ones.
+    fn prev_entry_matches(&self, log: &[Entry]) -> bool {
+        self.prev_log_index == 0 || term_at(log, self.prev_log_index) == Some(self.prev_log_term)
+    }
+
+    /// Whether `log` has an entry with a different term at any index that this message mentions.
     fn conflicts_with(&self, log: &[Entry]) -> bool {
-        let is_other = |(at, term)| term_at(log, at).is_some_and(|own| own != term);
-        is_other((self.before, self.before_term)) || self.terms().any(is_other)
+        let is_conflict = |(index, term)| term_at(log, index).is_some_and(|ours| ours != term);
+        is_conflict((self.prev_log_index, self.prev_log_term))
+            || self.indexes_and_terms().any(is_conflict)
     }
 }
 
-/// The term of the entry at index `at`, counted from 1.
-pub(super) fn term_at(log: &[Entry], at: u64) -> Option<Term> {
-    let place = usize::try_from(at.checked_sub(1)?).ok()?;
-    log.get(place).map(|entry| entry.term)
+/// The term of the entry at `index`, where the first entry has index 1.
+pub(super) fn term_at(log: &[Entry], index: u64) -> Option<Term> {
+    let offset = usize::try_from(index.checked_sub(1)?).ok()?;
+    log.get(offset).map(|entry| entry.term)
 }
 
-/// The term and the index of a log's last entry, by which logs are compared in an election.
-pub(super) fn last_entry(log: &[Entry]) -> (u64, u64) {
-    (log.last().map_or(0, |last| last.term.0), log.len() as u64)
+/// The term and index of a log's last entry, or zeros if it's empty. The log with the greater pair
+/// is more up to date (paper, section 5.4.1).
+pub(super) fn last_term_and_index(log: &[Entry]) -> (u64, u64) {
+    let last_term = log.last().map_or(0, |entry| entry.term.0);
+    (last_term, log.len() as u64)
 }
 
-fn index(at: u64) -> Index {
-    Index::new(at).unwrap_or(Index::FIRST)
+/// Converts a number to an [`Index`], rounding 0 up to the first index.
+fn to_index(number: u64) -> Index {
+    Index::new(number).unwrap_or(Index::FIRST)
 }
 
-/// Checks how a follower handles a leader's entries.
-pub(super) fn check_follower(step: &ProgramStep, offer: &ReceivedAppend) -> Option<Mistake> {
-    let (before, after) = (&step.before, &step.after);
-    if Some(offer.term) < before.current_term {
+/// Checks how a follower handles an AppendEntries message (paper, Figure 2).
+pub(super) fn check_follower(step: &ProgramStep) -> Option<Mistake> {
+    let append = ReceivedAppend::from_step(step)?;
+
+    // Messages from earlier terms have their own check in `votes.rs`.
+    if Some(append.term) < step.before.current_term {
         return None;
     }
-    let is_new = before.log != after.log;
-    let fits = offer.before == 0 || term_at(&before.log, offer.before) == Some(offer.before_term);
-    if let Some(place) = accepted(step, offer) {
-        let blame = if is_new { Blame::Changed(StateField::Log) } else { Blame::Asked(place) };
-        if !fits {
-            return Some((Misstep::Mismatch(index(offer.before)), Blame::Asked(place)));
-        }
-        let missing = offer.terms().find(|(at, term)| term_at(&after.log, *at) != Some(*term));
-        if let Some((at, _)) = missing {
-            return Some((Misstep::NotTaken(index(at)), blame));
-        }
-        if after.log.len() as u64 > offer.last() && offer.conflicts_with(&before.log) {
-            return Some((Misstep::KeptAfterConflict(index(offer.last() + 1)), Blame::Cut));
-        }
-    }
-    // A follower may refuse the entries and delete its own from the conflict on. Then its log gets
-    // nothing new.
-    if !fits && is_new && !after.is_leader() && !before.log.starts_with(&after.log) {
-        return Some((Misstep::Mismatch(index(offer.before)), Blame::Changed(StateField::Log)));
-    }
-    if after.log.len() < before.log.len() && !offer.conflicts_with(&before.log) {
-        let removed = index(after.log.len() as u64 + 1);
-        return Some((Misstep::Removed(removed), Blame::Cut));
-    }
-    let committed = step.new_commit_index()?;
-    // An entry of the leader's own term is the leader's, whichever message has brought it. Some
-    // labs rely on that.
-    let is_leaders =
-        step.source.module().is_some() && term_at(&after.log, committed.get()) == Some(offer.term);
-    let matching = if is_leaders { committed.get() } else { offer.last() };
-    (committed.get() > matching.min(offer.committed.unwrap_or(u64::MAX)))
-        .then_some((Misstep::UnknownCommit(committed), Blame::Changed(StateField::Commit)))
+
+    check_success_response(step, &append)
+        .or_else(|| check_log_changes(step, &append))
+        .or_else(|| check_follower_commit(step, &append))
 }
 
-/// The index among the step's effects of a successful AppendEntriesResponse, if it sent one.
-fn accepted(step: &ProgramStep, offer: &ReceivedAppend) -> Option<usize> {
-    let mut answers = step.sent().filter(|(_, kind, to, message)| {
+/// If a follower reported success for an AppendEntries message, checks that it was entitled to.
+fn check_success_response(step: &ProgramStep, append: &ReceivedAppend) -> Option<Mistake> {
+    let old_log = &step.before.log;
+    let new_log = &step.after.log;
+    let response = Blame::Effect(find_success_response(step, append)?);
+
+    if !append.prev_entry_matches(old_log) {
+        return Some(Mistake::new(Misstep::Mismatch(to_index(append.prev_log_index)), response));
+    }
+
+    let missing_entry =
+        append.indexes_and_terms().find(|(index, term)| term_at(new_log, *index) != Some(*term));
+    if let Some((index, _)) = missing_entry {
+        let blame = if old_log != new_log { Blame::Changed(StateField::Log) } else { response };
+        return Some(Mistake::new(Misstep::NotTaken(to_index(index)), blame));
+    }
+
+    // After a conflict, the follower must delete everything that follows the new entries.
+    if new_log.len() as u64 > append.last_index() && append.conflicts_with(old_log) {
+        let misstep = Misstep::KeptAfterConflict(to_index(append.last_index() + 1));
+        return Some(Mistake::new(misstep, Blame::LogTruncation));
+    }
+    None
+}
+
+/// Checks that a follower only adds entries if the consistency check passes, and only deletes
+/// entries if they conflict with the leader's.
+fn check_log_changes(step: &ProgramStep, append: &ReceivedAppend) -> Option<Mistake> {
+    let old_log = &step.before.log;
+    let new_log = &step.after.log;
+
+    // A follower that rejects the message may still truncate its log at the conflict, so the new
+    // log only has to be a prefix of the old one.
+    if !append.prev_entry_matches(old_log)
+        && !step.after.is_leader()
+        && old_log != new_log
+        && !old_log.starts_with(new_log)
+    {
+        let misstep = Misstep::Mismatch(to_index(append.prev_log_index));
+        return Some(Mistake::new(misstep, Blame::Changed(StateField::Log)));
+    }
+
+    if new_log.len() < old_log.len() && !append.conflicts_with(old_log) {
+        let first_removed = to_index(new_log.len() as u64 + 1);
+        return Some(Mistake::new(Misstep::Removed(first_removed), Blame::LogTruncation));
+    }
+    None
+}
+
+/// Checks that a follower only commits entries that the leader has committed and that are known to
+/// match the leader's log.
+fn check_follower_commit(step: &ProgramStep, append: &ReceivedAppend) -> Option<Mistake> {
+    let commit_index = step.new_commit_index()?;
+
+    // An entry from the leader's own term must have come from that leader, even if it arrived in an
+    // earlier message. Some labs rely on this.
+    let is_from_this_leader =
+        runs_module(step) && term_at(&step.after.log, commit_index.get()) == Some(append.term);
+    let matches_leader = is_from_this_leader || commit_index.get() <= append.last_index();
+    let is_committed_by_leader =
+        append.leader_commit.is_none_or(|leader_commit| commit_index.get() <= leader_commit);
+    if matches_leader && is_committed_by_leader {
+        return None;
+    }
+
+    Some(Mistake::new(Misstep::UnknownCommit(commit_index), Blame::Changed(StateField::Commit)))
+}
+
+/// If the step told the leader that it accepted `append`, returns the index of that response among
+/// the step's effects.
+fn find_success_response(step: &ProgramStep, append: &ReceivedAppend) -> Option<usize> {
+    let (effect_index, ..) = step.sent().find(|(_, kind, to, response)| {
         *kind == MessageKind::AppendEntriesResponse
-            && *to == offer.leader
-            && step.layout().messages.consents(message) == Some(true)
-            && !confirms_only_committed(step, offer, message)
-    });
-    answers.next().map(|(place, ..)| place)
+            && *to == append.leader
+            && step.layout().messages.consents(response) == Some(true)
+            && !only_confirms_commit_index(step, append, response)
+    })?;
+    Some(effect_index)
 }
 
-/// A follower may ignore entries that begin among its committed ones, and answer with its commit
-/// index, as etcd does.
-fn confirms_only_committed(
+/// Whether a successful `response` only vouches for entries that were already committed. Like etcd,
+/// a follower may ignore a message that starts below its commit index and reply with that index.
+fn only_confirms_commit_index(
     step: &ProgramStep,
-    offer: &ReceivedAppend,
+    append: &ReceivedAppend,
     response: &ProgramValue,
 ) -> bool {
-    let committed = count(step.before.commit_index);
-    // The number may be that of the last entry or of the next one, counted from 0 or 1.
-    offer.before < committed
-        && step.before.log == step.after.log
-        && has_number(response, committed - 1..=committed + 1, offer.term)
+    let commit_index = count(step.before.commit_index);
+    if append.prev_log_index >= commit_index || step.before.log != step.after.log {
+        return false;
+    }
+
+    // The program may report the last entry or the next one, and may count from 0 or from 1.
+    has_number_besides_term(response, commit_index - 1..=commit_index + 1, append.term)
 }
 
-/// Whether a message has a number in this range, besides its term.
-fn has_number(message: &ProgramValue, range: RangeInclusive<u64>, term: Term) -> bool {
+/// Whether any field of `message`, other than the one that holds `term`, is a number in `range`.
+fn has_number_besides_term(message: &ProgramValue, range: RangeInclusive<u64>, term: Term) -> bool {
     let numbers = message.nested_fields().filter_map(|(_, value)| value.as_whole());
-    let matches = numbers.filter(|number| range.contains(number));
-    matches.count() > usize::from(range.contains(&term.0))
+    let match_count = numbers.filter(|number| range.contains(number)).count();
+
+    // If the term happens to be in the range, it accounts for one of the matches.
+    if range.contains(&term.0) { match_count > 1 } else { match_count > 0 }
 }
 
-/// The last entry that a step acknowledges, with the response's index among the effects.
-pub(super) fn promised(step: &ProgramStep) -> Option<(usize, Index, Term)> {
-    let offer = ReceivedAppend::of(step)?;
-    let (at, term) = offer.terms().last()?;
-    Some((accepted(step, &offer)?, index(at), term))
+/// If the step accepted entries from a leader, returns its acknowledgment of the last one.
+pub(super) fn acknowledged_entry(step: &ProgramStep) -> Option<Acknowledgment> {
+    let append = ReceivedAppend::from_step(step)?;
+    let (index, term) = append.indexes_and_terms().last()?;
+    let effect_index = find_success_response(step, &append)?;
+    Some(Acknowledgment { effect_index, index: to_index(index), term })
 }
 
-/// Checks that only a leader appends a client's request. A module's step can have several changes
-/// of its role.
-pub(super) fn check_request(step: &ProgramStep) -> Option<Mistake> {
-    let (before, after) = (&step.before, &step.after);
-    let follows = [before.stance?, after.stance?].iter().all(|role| *role != RoleKind::Leader);
-    let is_request = matches!(step.event, Event::Request { .. }) && step.source.module().is_none();
-    let has_grown = after.current_term.is_some() && after.log.len() > before.log.len();
-    (follows && is_request && has_grown).then(|| {
-        (Misstep::AppendedUnelected(index(after.log.len() as u64)), Blame::Changed(StateField::Log))
-    })
-}
+/// Checks that only a leader appends a client's request to its log.
+pub(super) fn check_client_request(step: &ProgramStep) -> Option<Mistake> {
+    let ProgramStep { before, after, .. } = step;
 
-/// Checks how a leader treats its own log and commit index. `copies` counts the nodes that have
-/// saved an entry.
-pub(super) fn check_leader(
-    step: &ProgramStep,
-    copies: impl Fn(Index, Term) -> Option<usize>,
-) -> Option<Mistake> {
-    let (before, after) = (&step.before, &step.after);
-    let is_same = before.current_term == after.current_term;
-    if after.stance != Some(RoleKind::Leader) {
+    // A module can change roles several times in one step, so it may have been the leader briefly.
+    if !matches!(step.event, Event::Request { .. }) || runs_module(step) {
         return None;
     }
-    if before.stance == Some(RoleKind::Leader) && is_same && !Arc::ptr_eq(&before.log, &after.log) {
-        let mut both = (1..).zip(before.log.iter());
-        let changed = both.find(|(at, entry)| term_at(&after.log, *at) != Some(entry.term));
-        if let Some((at, _)) = changed {
-            return Some((Misstep::Rewrote(index(at)), Blame::Cut));
+
+    let old_role = before.stance?;
+    let new_role = after.stance?;
+    if old_role == RoleKind::Leader || new_role == RoleKind::Leader {
+        return None;
+    }
+    if after.current_term.is_none() || after.log.len() <= before.log.len() {
+        return None;
+    }
+
+    let misstep = Misstep::AppendedUnelected(to_index(after.log.len() as u64));
+    Some(Mistake::new(misstep, Blame::Changed(StateField::Log)))
+}
+
+/// Checks how a leader changes its own log and commit index. `count_copies` returns the number of
+/// nodes that have saved an entry.
+pub(super) fn check_leader(
+    step: &ProgramStep,
+    count_copies: impl Fn(Index, Term) -> Option<usize>,
+) -> Option<Mistake> {
+    if step.after.stance != Some(RoleKind::Leader) {
+        return None;
+    }
+    check_append_only(step).or_else(|| check_leader_commit(step, count_copies))
+}
+
+/// Checks that a node that remains the leader doesn't overwrite or delete any of its entries.
+fn check_append_only(step: &ProgramStep) -> Option<Mistake> {
+    let ProgramStep { before, after, .. } = step;
+    let was_already_leader =
+        before.stance == Some(RoleKind::Leader) && before.current_term == after.current_term;
+    if !was_already_leader || Arc::ptr_eq(&before.log, &after.log) {
+        return None;
+    }
+
+    for (index, entry) in (1..).zip(before.log.iter()) {
+        if term_at(&after.log, index) != Some(entry.term) {
+            return Some(Mistake::new(Misstep::Rewrote(to_index(index)), Blame::LogTruncation));
         }
     }
-    let committed = step.new_commit_index()?;
-    let term = term_at(&after.log, committed.get())?;
-    let misstep = if Some(term) < after.current_term {
+    None
+}
+
+/// Checks that a leader only advances its commit index to an entry from its own term that a
+/// majority has saved. `count_copies` returns the number of nodes that have saved an entry.
+fn check_leader_commit(
+    step: &ProgramStep,
+    count_copies: impl Fn(Index, Term) -> Option<usize>,
+) -> Option<Mistake> {
+    let index = step.new_commit_index()?;
+    let term = term_at(&step.after.log, index.get())?;
+    let blame = Blame::Changed(StateField::Commit);
+
+    if Some(term) < step.after.current_term {
         // No leader can replace an entry that every node has (paper, end of section 5.4.2).
-        if copies(committed, term) == Some(step.nodes()) {
+        if count_copies(index, term) == Some(step.nodes()) {
             return None;
         }
-        Misstep::OlderTermCommit(committed)
-    } else {
-        let copies = copies(committed, term).filter(|copies| copies * 2 <= step.nodes())?;
-        Misstep::UnsafeCommit { index: committed, copies }
-    };
-    Some((misstep, Blame::Changed(StateField::Commit)))
+        return Some(Mistake::new(Misstep::OlderTermCommit(index), blame));
+    }
+
+    let copies = count_copies(index, term)?;
+    if is_majority(step, copies) {
+        return None;
+    }
+    Some(Mistake::new(Misstep::UnsafeCommit { index, copies }, blame))
 }

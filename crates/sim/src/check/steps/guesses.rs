@@ -1,13 +1,14 @@
-//! Separates the violations that a module's behavior shows from those that rest on a guess about
-//! its fields.
+//! Kvorum has to guess which of a module's fields hold the log and the commit index. These methods
+//! separate the violations that depend on that guess from the ones that show in the module's
+//! behavior.
 
 use super::super::Run;
 use super::super::property::{Evidence, Property, Violation};
 use super::{Misstep, snapshots};
 
 impl Violation {
-    /// Whether the judges may have seen this only in the fields that were taken for the log and the
-    /// commit index.
+    /// Whether the only evidence may come from the fields that Kvorum took to be the log and the
+    /// commit index. If it picked the wrong fields, the violation could be a false alarm.
     pub fn rests_on_fields(&self) -> bool {
         matches!(
             self.evidence,
@@ -23,23 +24,25 @@ impl Violation {
 }
 
 impl Run {
-    /// A violation of safety that a module's messages, applied entries or answers show, whatever
-    /// its fields mean.
+    /// Returns a safety violation that shows in a module's messages, applied entries, or responses,
+    /// and is therefore real no matter what the module's fields mean.
     pub fn observed_violation(&self) -> Option<Violation> {
-        let mut all = self.violations().iter().map(|(_, violation)| *violation);
-        let other = all.find(|violation| {
+        if let Some(violation) = self.steps.applied.first_violation {
+            return Some(violation);
+        }
+
+        let mut violations = self.violations().iter().map(|(_, violation)| *violation);
+        violations.find(|violation| {
             !violation.rests_on_fields() && violation.property != Property::Liveness
-        });
-        self.steps.applied.conflict.or(other)
+        })
     }
 
-    /// Whether the first wrong step of a module has kept or deleted the wrong entries for a
-    /// snapshot. The snapshot's entries are no guess, so that step is worth a warning even if it
-    /// has done no harm.
+    /// Whether a module's first wrong step kept or deleted the wrong log entries while handling a
+    /// snapshot. We don't have to guess which entries a snapshot covers, so such a step deserves a
+    /// warning even if it did no harm.
     pub fn has_wrong_cut(&self) -> bool {
-        self.steps.misstep().is_some_and(|(misstep, step)| {
-            matches!(misstep, Misstep::KeptAfterConflict(_) | Misstep::DroppedAfterSnapshot { .. })
-                && snapshots::module_snapshot(step).is_some()
-        })
+        let Some((misstep, step)) = self.steps.misstep() else { return false };
+        matches!(misstep, Misstep::KeptAfterConflict(_) | Misstep::DroppedAfterSnapshot { .. })
+            && snapshots::module_snapshot_index(step).is_some()
     }
 }

@@ -1,4 +1,4 @@
-//! The mistakes that a node can make in a single step, with their sentences.
+//! The mistakes that a node can make in a single step, and how each one is described to users.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,145 +9,115 @@ use kvorum_raft::{Index, NodeId, Rule, Term};
 use super::super::property::{Evidence, Property, Violation};
 use crate::counts::counted;
 
-/// A step that Raft forbids, or one that ends a program.
+/// A step that Raft forbids, or one in which the program fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Misstep {
-    /// The program failed with this error.
+    /// The program failed with this error message.
     Failed(Arc<str>),
-    /// A module has restarted without this field. Kvorum can't tell whether it was not written or
-    /// not read.
+    /// A module restarted without this field. Kvorum can't tell whether the module failed to save
+    /// it or to restore it.
     Unrestored(StateField),
-    /// Another mistake of a module with its disk, in these words.
+    /// A module made some other mistake with its disk, which this text describes.
     Reported(Arc<str>),
-    /// The step broke this property itself.
+    /// The step directly caused this violation.
     Broke(Violation),
-    /// The node has started without this field of its disk.
+    /// The node restarted without restoring this field from its disk.
     Forgot(String),
-    /// It stepped down, but would lead this term after a crash.
+    /// A leader stepped down, but saved state that would make it the leader of this term after a
+    /// crash.
     SavedLeadership(Term),
+    /// The node moved from this term back to an earlier one.
     TermWentBack(Term),
+    /// The node decreased its commit index.
     CommitWentBack,
-    /// It handled a message of a higher term without adopting that term.
+    /// The node handled a message from this higher term without adopting the term.
     IgnoredTerm(Term),
-    /// It adopted a higher term, but remained leader or candidate.
+    /// The node adopted this higher term but remained a leader or candidate.
     StayedInCharge(Term),
-    /// It accepted entries or granted a vote for a message of an earlier term.
+    /// The node accepted entries or granted a vote in response to a message from this earlier term.
     Outdated(Term),
-    SecondVote {
-        term: Term,
-        first: NodeId,
-        second: NodeId,
-    },
-    /// A module has cleared its vote although its term goes on.
-    DroppedVote {
-        term: Term,
-        candidate: NodeId,
-    },
-    UnsavedVote {
-        term: Term,
-        candidate: NodeId,
-    },
-    /// Its disk has the vote, but after a restart it would vote for another candidate.
-    UnrestoredVote {
-        term: Term,
-        candidate: NodeId,
-    },
-    /// Its memory's `field` does not hold the vote, perhaps because it reads a field that is
-    /// `missing` in the request.
-    UnnotedVote {
-        term: Term,
-        candidate: NodeId,
-        field: String,
-        missing: Option<String>,
-    },
+    /// The node voted for two different candidates in the same term.
+    SecondVote { term: Term, first: NodeId, second: NodeId },
+    /// A module cleared its vote without moving to a new term.
+    DroppedVote { term: Term, candidate: NodeId },
+    /// The node sent its vote before saving it.
+    UnsavedVote { term: Term, candidate: NodeId },
+    /// The node saved its vote, but would still vote for another candidate after a restart.
+    UnrestoredVote { term: Term, candidate: NodeId },
+    /// The node voted but didn't store the vote in `field`. If that's because it read the candidate
+    /// from a field that the request doesn't have, `missing` is that field's name.
+    UnnotedVote { term: Term, candidate: NodeId, field: String, missing: Option<String> },
+    /// The node voted for this candidate, whose log is less up to date than its own.
     OlderLog(NodeId),
-    /// It requested votes without incrementing its term.
+    /// The node requested votes without incrementing its term.
     SameTerm(Term),
-    NoMajority {
-        term: Term,
-        votes: usize,
-        nodes: usize,
-        miscounted: Option<MiscountedVote>,
-    },
-    /// It has no timer any more.
+    /// The node became the leader without votes from a majority.
+    NoMajority { term: Term, votes: usize, nodes: usize, miscounted: Option<MiscountedVote> },
+    /// The node has no timer running, so it could wait forever.
     NoTimer,
-    /// It did not reset its timer on a leader's message, and so started an election.
+    /// The node started an election because it didn't reset its timer when it heard from this
+    /// leader.
     Impatient(NodeId),
-    /// It accepted entries although the previous entry is missing or has another term.
+    /// The node accepted entries even though the preceding entry, at this index, is missing or has
+    /// a different term.
     Mismatch(Index),
-    /// It acknowledged an entry that it does not have.
+    /// The node acknowledged an entry that it doesn't have.
     NotTaken(Index),
+    /// The node acknowledged an entry before saving it.
     UnsavedEntry(Index),
-    /// It has removed entries that did not conflict with the leader's.
+    /// The node deleted entries that didn't conflict with the leader's.
     Removed(Index),
-    /// It has replaced a conflicting entry, but not deleted those after it.
+    /// The node replaced a conflicting entry but kept the entries after it.
     KeptAfterConflict(Index),
-    /// It has appended a client's request although it does not lead.
+    /// The node appended a client's request even though it isn't the leader.
     AppendedUnelected(Index),
-    /// As a leader, it has changed or removed its own entries.
+    /// A leader changed or deleted its own entries.
     Rewrote(Index),
-    /// As a leader, it has committed an entry of an earlier term by counting its copies.
+    /// A leader committed an entry from an earlier term by counting its copies.
     OlderTermCommit(Index),
-    UnsafeCommit {
-        index: Index,
-        copies: usize,
-    },
-    /// As a follower, it committed entries that the leader has not confirmed.
+    /// A leader committed an entry that isn't on a majority of the nodes.
+    UnsafeCommit { index: Index, copies: usize },
+    /// A follower committed entries that the leader hasn't confirmed.
     UnknownCommit(Index),
-    /// It has replaced entries up to this one with a snapshot, although they are not all committed.
+    /// The node took a snapshot up to this index, which isn't committed yet.
     UncommittedSnapshot(Index),
-    /// With a snapshot up to `last`, which agrees with its log, it has deleted the entries from
-    /// `first` on.
-    DroppedAfterSnapshot {
-        last: Index,
-        first: Index,
-    },
-    /// It has noted another term for its snapshot than that of the snapshot's last entry.
-    SnapshotTerm {
-        last: Index,
-        term: Term,
-        noted: Term,
-    },
-    /// It has answered a write that no other node has.
+    /// The node deleted the entries from `first` onward, even though its log matches the snapshot,
+    /// which ends at `last`.
+    DroppedAfterSnapshot { last: Index, first: Index },
+    /// The node recorded `noted` as its snapshot's term, but the snapshot's last entry is from
+    /// `term`.
+    SnapshotTerm { last: Index, term: Term, noted: Term },
+    /// The node acknowledged a write that no other node has.
     EarlyAnswer,
-    /// Its AppendEntries did not agree with its log, and left the follower with another entry at
-    /// `index`.
-    FalseEntries {
-        to: NodeId,
-        index: Index,
-    },
-    /// It sent a commit index above its own, and the follower committed an entry that no majority
-    /// has.
-    FalseCommit {
-        to: NodeId,
-        index: Index,
-    },
-    /// It described its log as newer than it is, and so got this node's vote.
+    /// A leader sent an AppendEntries message that didn't match its own log, which left the
+    /// follower with a different entry at `index`.
+    FalseEntries { to: NodeId, index: Index },
+    /// A leader sent a commit index higher than its own, which made the follower commit an entry
+    /// that isn't on a majority.
+    FalseCommit { to: NodeId, index: Index },
+    /// A candidate won this node's vote by claiming that its log is more up to date than it is.
     FalseLastEntry(NodeId),
-    /// It confirmed its whole log, of which `compared` entries were known to match, and the leader
-    /// committed `index`.
-    Overconfirmed {
-        compared: u64,
-        index: Index,
-    },
-    /// As a leader, it counted a response of an earlier term, and committed `index` without a
+    /// A follower acknowledged its whole log when only the first `compared` entries were known to
+    /// match, which made the leader commit `index`.
+    Overconfirmed { compared: u64, index: Index },
+    /// A leader counted a response from an earlier term, which made it commit `index` without a
     /// majority.
-    OutdatedResponse {
-        from: NodeId,
-        term: Term,
-        index: Index,
-    },
+    OutdatedResponse { from: NodeId, term: Term, index: Index },
 }
 
-/// An answer that a candidate may have counted as another vote.
+/// A response that a candidate may have wrongly counted as a vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MiscountedVote {
+    /// This node's vote arrived twice.
     Repeated(NodeId),
+    /// This node denied its vote.
     Refused(NodeId),
+    /// This node's vote was for an earlier term.
     Outdated(NodeId, Term),
 }
 
 impl fmt::Display for MiscountedVote {
+    /// Writes a clause that is appended to the description of [`Misstep::NoMajority`].
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Repeated(voter) => write!(f, "; {voter}'s vote has arrived twice"),
@@ -158,31 +128,31 @@ impl fmt::Display for MiscountedVote {
 }
 
 impl Misstep {
-    /// The section that forbids it.
+    /// The section of the paper that forbids this step, or `None` if the program simply failed.
     pub(super) fn section(&self) -> Option<&'static str> {
-        let rule = |rule: Rule| rule.about().section;
+        let section_of = |rule: Rule| rule.about().section;
         Some(match self {
             Self::Failed(_) => return None,
             Self::Broke(violation) => violation.property.section(),
             Self::Forgot(_) | Self::UnsavedVote { .. } | Self::UnrestoredVote { .. } => {
-                rule(Rule::VoteOnDisk)
+                section_of(Rule::VoteOnDisk)
             }
             Self::UnsavedEntry(_) | Self::Unrestored(_) | Self::Reported(_) => {
-                rule(Rule::LogOnDisk)
+                section_of(Rule::LogOnDisk)
             }
             Self::TermWentBack(_) | Self::CommitWentBack => Property::Monotonic.section(),
             Self::IgnoredTerm(_)
             | Self::StayedInCharge(_)
             | Self::Outdated(_)
-            | Self::OutdatedResponse { .. } => rule(Rule::StepDown),
+            | Self::OutdatedResponse { .. } => section_of(Rule::StepDown),
             Self::SecondVote { .. } | Self::DroppedVote { .. } | Self::UnnotedVote { .. } => {
                 Property::OneVote.section()
             }
             Self::SavedLeadership(_) => Property::ElectionSafety.section(),
-            Self::OlderLog(_) | Self::FalseLastEntry(_) => rule(Rule::ElectionRestriction),
-            Self::SameTerm(_) => rule(Rule::TermGrows),
-            Self::NoMajority { .. } | Self::UnsafeCommit { .. } => rule(Rule::MajorityQuorum),
-            Self::NoTimer | Self::Impatient(_) => rule(Rule::RandomTimeouts),
+            Self::OlderLog(_) | Self::FalseLastEntry(_) => section_of(Rule::ElectionRestriction),
+            Self::SameTerm(_) => section_of(Rule::TermGrows),
+            Self::NoMajority { .. } | Self::UnsafeCommit { .. } => section_of(Rule::MajorityQuorum),
+            Self::NoTimer | Self::Impatient(_) => section_of(Rule::RandomTimeouts),
             Self::Mismatch(_)
             | Self::NotTaken(_)
             | Self::Removed(_)
@@ -190,10 +160,10 @@ impl Misstep {
             | Self::FalseEntries { .. }
             | Self::FalseCommit { .. }
             | Self::Overconfirmed { .. }
-            | Self::UnknownCommit(_) => rule(Rule::ConsistencyCheck),
+            | Self::UnknownCommit(_) => section_of(Rule::ConsistencyCheck),
             Self::AppendedUnelected(_) => Property::LogMatching.section(),
             Self::Rewrote(_) => Property::LeaderAppendOnly.section(),
-            Self::OlderTermCommit(_) => rule(Rule::CurrentTermCommit),
+            Self::OlderTermCommit(_) => section_of(Rule::CurrentTermCommit),
             Self::UncommittedSnapshot(_)
             | Self::DroppedAfterSnapshot { .. }
             | Self::SnapshotTerm { .. } => "paper 7, Figure 13",
@@ -202,12 +172,14 @@ impl Misstep {
     }
 }
 
-/// The predicate that follows the node's name: `votes for n3 in term 4, but …`.
 impl fmt::Display for Misstep {
+    /// Describes the mistake in words that follow the node's name, as in
+    /// `votes for n3 in term 4, but …`. This handles general mistakes and those with terms and
+    /// elections, and passes the rest down a chain of methods, one for each topic.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Failed(why) => write!(f, "can't go on: {why}"),
-            Self::Reported(words) => f.write_str(words),
+            Self::Reported(description) => f.write_str(description),
             Self::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
                 write!(f, "gives an answer to request {} that contradicts other answers", request.0)
             }
@@ -249,14 +221,14 @@ impl fmt::Display for Misstep {
                 "starts an election because it does not reset its timer when it hears from the \
                  leader, {leader}"
             ),
-            _ => self.write_of_votes(f),
+            _ => self.fmt_vote_mistake(f),
         }
     }
 }
 
 impl Misstep {
-    /// Formats the mistakes of a voter, and passes the rest on.
-    fn write_of_votes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// Describes a mistake that a voter made. Other mistakes go to the next method in the chain.
+    fn fmt_vote_mistake(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::SecondVote { term, first, second } => {
                 write!(f, "votes for {second} in term {term}, but has already voted for {first}")
@@ -289,12 +261,13 @@ impl Misstep {
             Self::OlderLog(candidate) => {
                 write!(f, "votes for {candidate}, whose log is less up-to-date than its own")
             }
-            _ => self.write_of_entries(f),
+            _ => self.fmt_log_mistake(f),
         }
     }
 
-    /// Formats the mistakes with entries and commits, which are all that remain.
-    fn write_of_entries(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// Describes a mistake with log entries, commits, or restored state. Other mistakes go to the
+    /// next method in the chain.
+    fn fmt_log_mistake(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Mismatch(index) => {
                 write!(
@@ -352,12 +325,13 @@ impl Misstep {
                 "restarts without the {field} it had when it last saved its state, so the {field} \
                  is either not saved, not restored, or overwritten afterward"
             ),
-            _ => self.write_of_messages(f),
+            _ => self.fmt_message_mistake(f),
         }
     }
 
-    /// Formats the mistakes whose harm shows in a later step.
-    fn write_of_messages(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// Describes a mistake with a message that only did harm in a later step. Other mistakes go to
+    /// the next method in the chain.
+    fn fmt_message_mistake(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::FalseEntries { to, index } => write!(
                 f,
@@ -384,11 +358,13 @@ impl Misstep {
                 "counts a response that {from} sent back in term {term}, so it commits entry \
                  {index} without a majority"
             ),
-            _ => self.write_of_snapshots(f),
+            _ => self.fmt_snapshot_mistake(f),
         }
     }
 
-    fn write_of_snapshots(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// Describes a mistake with a snapshot. This is the last method in the chain that `fmt` starts,
+    /// so every other mistake has already been handled.
+    fn fmt_snapshot_mistake(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::UncommittedSnapshot(last) => {
                 write!(f, "takes a snapshot up to entry {last}, which is not committed")

@@ -1,16 +1,21 @@
-//! Finds the first wrong step of a program: the forbidden action, its time and its source line.
+//! Finds the first wrong step that a user's program takes: what it did, when, and on which line.
 //!
-//! A property often breaks long after the mistake that caused it. This judge checks each step by
-//! itself: the node's input, memory, saves and messages. It reports only steps that the paper
-//! forbids, never merely unusual ones. [`Run::wrong_step`](super::Run::wrong_step) returns the
-//! result.
+//! A property often breaks long after the mistake that caused it, so this checker looks at each
+//! step on its own: the event that the node handled, its memory, what it saved, and what it sent.
+//! It only reports steps that the paper forbids, never ones that are merely unusual. If a property
+//! breaks even though no step was forbidden, it blames the step that broke the property.
+//! [`Run::wrong_step`](super::Run::wrong_step) returns the result.
 //!
-//! It reads memories, messages and saved data through the program's layout, and assumes that what
-//! the layout lacks is correct. If no step was forbidden by itself, it blames the step that broke
-//! the property.
+//! The checker reads memory, messages, and saved data through the program's *layout*, which says
+//! where the program keeps each of Raft's fields. Anything that the layout can't find is assumed to
+//! be correct. A *module* is a compiled program, such as a Go lab, and needs some special handling
+//! (see `modules.rs`).
+//!
+//! Start with `Steps::observe`, and then read `detect.rs`, which runs the individual checks.
 
 mod answers;
 mod applied;
+mod detect;
 mod disk;
 mod entries;
 mod guesses;
@@ -27,47 +32,48 @@ use std::sync::Arc;
 
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::Time;
+use kvorum_program::Event;
 use kvorum_program::layout::StateField;
-use kvorum_program::{ClientOp, Context, EffectKind, Event};
-use kvorum_raft::store::Command;
-use kvorum_raft::{ByNode, Entry, MessageKind, NodeId, Term};
+use kvorum_raft::{ByNode, Entry, Index, NodeId, Term};
 
-use self::answers::{AnswerOrigin, Answers};
+use self::answers::Answers;
 use self::applied::AppliedEntries;
 use self::disk::SavedData;
-use self::entries::ReceivedAppend;
 pub use self::misstep::{MiscountedVote, Misstep};
 use self::senders::Suspects;
+use self::votes::{LeaderContact, Vote};
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
 
-/// After this many elections against a leader that was just heard, the cluster has no steady leader
-/// (paper, section 5.6).
-const NEEDLESS_ELECTIONS: u32 = 5;
+/// Once nodes have started this many elections right after hearing from a leader, we conclude that
+/// the cluster can't keep a steady leader (paper, section 5.6).
+const NEEDLESS_ELECTION_LIMIT: u32 = 5;
 
-/// The first step of a program that was wrong.
+/// A report of the first wrong step that a program took.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrongStep {
     pub at: Time,
-    /// The number of events up to and including it.
+    /// The number of events in the run, up to and including this step.
     pub events: u64,
     pub node: NodeId,
-    /// The mistake, as a predicate after the node's name:
+    /// The mistake, worded to follow the node's name:
     /// `votes for n3 in term 4, but has already voted for n1`.
     pub what: String,
-    /// The section that forbids it; `None` for a mistake that has nothing to do with Raft.
+    /// The section of the paper that forbids the step, or `None` if the mistake has nothing to do
+    /// with Raft.
     pub section: Option<&'static str>,
-    /// The call stack, innermost first: each line's number and text.
+    /// The call stack as pairs of line number and source text, innermost call first.
     pub lines: Vec<(u32, String)>,
-    /// The fields of the node's memory before the step, or of its disk at a start, each with a
-    /// short value.
+    /// The name and abbreviated value of each field in the node's memory before the step. If the
+    /// node was starting up, these are the fields on its disk.
     pub knew: Vec<(String, String)>,
-    /// The event that the step handled: `the timer "election"`.
+    /// The event that the step handled, such as `the timer "election"`.
     pub handled: String,
 }
 
-/// `n2 votes for n3 in term 4, but has already voted for n1 (paper 5.2, Figure 2)`.
 impl std::fmt::Display for WrongStep {
+    /// Writes a sentence such as
+    /// `n2 votes for n3 in term 4, but has already voted for n1 (paper 5.2, Figure 2)`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} {}", self.node, self.what)?;
         if let Some(section) = self.section {
@@ -77,337 +83,301 @@ impl std::fmt::Display for WrongStep {
     }
 }
 
-/// A mistake, and the part of the step to blame for it.
-type Mistake = (Misstep, Blame);
-
-/// The effect or field through which a step broke a rule.
-#[derive(Clone, Copy, Debug)]
-enum Blame {
-    /// It gave a new value to this field.
-    Changed(StateField),
-    /// It deleted or replaced entries of the log.
-    Cut,
-    /// It noted a term for its snapshot.
-    SnapshotTerm,
-    /// The first change of any field.
-    FirstChange,
-    /// The effect at this index.
-    Asked(usize),
-    /// An omission: only the handler's first line can be blamed.
-    Began,
-    /// An omission at a restart, which is reported at the first line of `start`.
-    Start,
-    /// This source line.
-    Line(u32),
-}
-
-/// Watches the steps of programs.
+/// The checker that watches every step a program takes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Steps {
     nodes: ByNode<NodeRecord>,
-    /// Whether the program's vote responses are understood.
-    knows_votes: bool,
-    requested: SortedSet<u64>,
+    /// Whether we've been able to read one of the program's vote responses. Until then, we can't
+    /// tell whether a new leader has a majority.
+    can_count_votes: bool,
+    /// The IDs of the client requests that have reached a program.
+    seen_requests: SortedSet<u64>,
     answers: Answers,
     applied: AppliedEntries,
     needless_elections: u32,
     suspects: Suspects,
-    /// The first step that has noted a wrong term for a snapshot.
-    wrong_snapshot: Option<Box<Finding>>,
-    first: Option<Box<Finding>>,
-    /// For a module, until a property breaks: the first wrong step about each other subject.
-    others: Vec<Arc<Finding>>,
-    is_blamed: bool,
-    /// For a module: the highest index that a node has committed.
-    committed: Option<kvorum_raft::Index>,
+    /// The first step that recorded the wrong term for a snapshot. It's only reported once it has
+    /// done some harm.
+    wrong_snapshot_term: Option<Box<Finding>>,
+    /// The wrong step to report.
+    first_finding: Option<Box<Finding>>,
+    /// A module's later wrong steps, one per subject. They're collected until a property breaks,
+    /// because one of them may explain the violation better than the first one does.
+    later_findings: Vec<Arc<Finding>>,
+    has_seen_violation: bool,
+    /// The highest commit index of any node that runs a module.
+    highest_commit_index: Option<Index>,
 }
 
-/// The judge's record of one node.
+/// What the checker remembers about a node from its earlier steps.
 #[derive(Clone, Debug, Default)]
 struct NodeRecord {
-    /// The data that it saved last.
+    /// The data that the node saved most recently.
     saved: Option<SavedData>,
-    /// The last vote that it has promised.
-    promised: Option<(Term, NodeId)>,
-    /// The votes that it has got.
-    votes: SortedSet<(Term, NodeId)>,
-    /// The last answer that it must not count as another vote, with its term.
-    miscounted: Option<(Term, MiscountedVote)>,
-    /// When it has set each timer, by its own clock.
-    timers: SortedMap<Arc<str>, Time>,
-    heard: Option<Box<LeaderContact>>,
-    /// For a module: its log after its last step, if that is known.
-    log: Option<Arc<Vec<Entry>>>,
+    /// The last vote that the node announced in a message.
+    promised_vote: Option<Vote>,
+    /// The term and voter of each vote that the node has received.
+    received_votes: SortedSet<(Term, NodeId)>,
+    /// The latest response that the node must not count as a new vote, and the term of the election
+    /// that it could affect.
+    invalid_vote: Option<(Term, MiscountedVote)>,
+    /// When each running timer was set, according to the node's own clock.
+    timer_starts: SortedMap<Arc<str>, Time>,
+    last_leader_contact: Option<Box<LeaderContact>>,
+    /// The node's log after its last step, if it runs a module and the log could be read.
+    module_log: Option<Arc<Vec<Entry>>>,
 }
 
-/// The last step in which a node has heard from the leader of its term.
+/// The point in a run at which a step happened.
+#[derive(Clone, Copy, Debug)]
+struct Timestamp {
+    time: Time,
+    /// The number of events up to and including the step.
+    event_count: u64,
+}
+
+/// A step together with the mistake that it made.
 #[derive(Clone, Debug)]
-struct LeaderContact {
-    when: (Time, u64),
+struct Finding {
+    when: Timestamp,
     step: ProgramStep,
-    leader: NodeId,
+    mistake: Mistake,
+}
+
+/// What a step did wrong, and which part of the step is responsible.
+#[derive(Clone, Debug)]
+struct Mistake {
+    misstep: Misstep,
     blame: Blame,
 }
 
-/// The first wrong step.
-#[derive(Clone, Debug)]
-struct Finding {
-    when: (Time, u64),
-    step: ProgramStep,
-    wrong: Mistake,
+/// The part of a step that broke a rule. It determines which source line the report points to.
+#[derive(Clone, Copy, Debug)]
+enum Blame {
+    /// The statement that changed this field.
+    Changed(StateField),
+    /// The statement that deleted or replaced log entries.
+    LogTruncation,
+    /// The statement that recorded the snapshot's term.
+    SnapshotTerm,
+    /// The first statement that changed any field.
+    FirstChange,
+    /// The statement that produced the effect at this index, such as sending a message.
+    Effect(usize),
+    /// The first line of the event's handler. We use this when the step left something out, because
+    /// there's no statement to point to.
+    Handler,
+    /// The first line of the `start` handler, for something that a restart would leave out.
+    StartHandler,
+    /// The source line with this number.
+    Line(u32),
 }
 
 impl Steps {
-    /// Looks at a step. `when` is its time, and the number of events up to it.
+    /// Checks a step that happened at `time`, as event number `event_count`. A wrong step is only
+    /// recorded, so this fails only if the step reveals that a property is violated.
     pub(super) fn observe(
         &mut self,
-        when: (Time, u64),
+        (time, event_count): (Time, u64),
         step: &ProgramStep,
     ) -> Result<(), Violation> {
-        let mut known = self.nodes.remove(&step.node()).unwrap_or_default();
-        if let Event::Start { saved } = &step.event {
-            // Messages that waited for the disk when the node crashed were never sent.
-            let saved = SavedData { source: step.source.clone(), data: saved.clone() };
-            (known.saved, known.promised, known.heard) = (Some(saved), None, None);
+        let when = Timestamp { time, event_count };
+        let is_module = runs_module(step);
+
+        // Take the record out of the map so that the checks can update it while they read the rest.
+        let mut record = self.nodes.remove(&step.node()).unwrap_or_default();
+        record.update_before_checks(step);
+        self.look_for_mistake(when, step, &mut record);
+
+        // A module has a single timer for all of its sleeping goroutines, so we can't tell how long
+        // its election timer has been running.
+        let is_needless_election =
+            !is_module && votes::ignored_leader_contact(step, &record).is_some();
+        if is_needless_election {
+            self.needless_elections += 1;
         }
-        let is_module = step.source.module().is_some();
+
+        record.update_after_checks(when, step);
+        self.nodes.insert(step.node(), record);
+
         if is_module {
-            let is_known = step.after.has_log() && !step.after.reported.is_stale;
-            known.log = is_known.then(|| Arc::clone(&step.after.log));
-        }
-        if self.first.is_none() || (is_module && !self.is_blamed) {
-            self.suspects.note(when, step);
-            match self.judge(when, step, &mut known) {
-                Some(found) if self.first.is_none() => self.first = Some(Box::new(found)),
-                Some(found) => self.keep_other(found),
-                None => {}
-            }
-        }
-        if is_module {
-            self.committed = self.committed.max(step.after.commit_index);
-        }
-        // A module's one timer stands for all of its sleeping goroutines.
-        let is_needless = !is_module && votes::disregarded(step, &known).is_some();
-        self.needless_elections += u32::from(is_needless);
-        votes::note(step, &mut known);
-        if let Some(heard) = leader_contact(when, step) {
-            known.heard = Some(Box::new(heard));
+            self.highest_commit_index = self.highest_commit_index.max(step.after.commit_index);
         }
         if let Event::Request { id, .. } = &step.event
-            && self.requested.insert(*id)
+            && self.seen_requests.insert(*id)
         {
-            self.answers.open(RequestId(*id));
+            self.answers.begin_request(RequestId(*id));
         }
-        self.nodes.insert(step.node(), known);
+
         self.applied.observe(step)?;
         self.answers.observe(when, step)?;
-        if is_needless && self.needless_elections >= NEEDLESS_ELECTIONS {
+        if is_needless_election && self.needless_elections >= NEEDLESS_ELECTION_LIMIT {
             return broken(Property::Liveness, Evidence::Restless { node: step.node() });
         }
         Ok(())
     }
 
-    /// Returns the mistake that this step shows, if any. An earlier step may be to blame for it.
-    fn judge(
-        &mut self,
-        when: (Time, u64),
-        step: &ProgramStep,
-        known: &mut NodeRecord,
-    ) -> Option<Finding> {
-        let own = |wrong| Finding { when, step: step.clone(), wrong };
-        if let Some(failure) = &step.failed {
-            let blame = failure.place.map_or(Blame::Began, |(line, _)| Blame::Line(line));
-            return Some(own((Misstep::Failed(Arc::clone(&failure.why)), blame)));
+    /// Checks a step and records any mistake it reveals, unless we already know what to report.
+    fn look_for_mistake(&mut self, when: Timestamp, step: &ProgramStep, record: &mut NodeRecord) {
+        // A module's first mistake may be harmless, so keep looking until a property breaks.
+        let wants_later_findings = runs_module(step) && !self.has_seen_violation;
+        if self.first_finding.is_some() && !wants_later_findings {
+            return;
         }
-        if self.wrong_snapshot.is_none() {
-            self.wrong_snapshot = snapshots::wrong_term(step).map(own).map(Box::new);
-        }
-        self.knows_votes |= votes::note_vote(step, known);
-        let is_module = step.source.module().is_some();
-        let with_disk = if is_module {
-            modules::with_disk(step, known)
+
+        self.suspects.observe(when, step);
+        let Some(finding) = self.check_step(when, step, record) else { return };
+        if self.first_finding.is_none() {
+            self.first_finding = Some(Box::new(finding));
         } else {
-            disk::unsaved(step, known).or_else(|| disk::forgotten(step))
-        };
-        if modules::is_stale(step) {
-            return None;
+            self.add_later_finding(finding);
         }
-        let copies = |index, term| self.copies(step, known, index, term);
-        if let Some(sender) = self.suspects.misleading(step, copies) {
-            return Some(sender);
-        }
-        let wrong = with_disk
-            .or_else(|| snapshots::check(step))
-            .or_else(|| votes::terms(step))
-            .or_else(|| disk::saved_leadership(step))
-            .or_else(|| modules::dropped_vote(step, known))
-            .or_else(|| votes::votes(step, known))
-            .or_else(|| votes::elections(step, known, self.knows_votes))
-            .or_else(|| entries::check_follower(step, &ReceivedAppend::of(step)?))
-            .or_else(|| entries::check_request(step))
-            .or_else(|| entries::check_leader(step, copies).filter(|wrong| !self.is_excused(wrong)))
-            .or_else(|| modules::unsaved_commit(step, known, copies))
-            .or_else(|| self.early_answer(step));
-        // A follower is right to drop its log if the snapshot comes with another term.
-        if matches!(wrong, Some((Misstep::DroppedAfterSnapshot { .. }, _)))
-            && let Some(earlier) = self.wrong_snapshot.take()
-        {
-            return Some(*earlier);
-        }
-        if let Some(wrong) = wrong {
-            return self.miscounted_response(step, &wrong.0).or_else(|| Some(own(wrong)));
-        }
-        if is_module {
-            return None;
-        }
-        Some(match votes::timers(step, known)? {
-            (wrong, Some(heard)) => Finding { when: heard.when, step: heard.step.clone(), wrong },
-            (wrong, None) => own(wrong),
-        })
     }
 
-    /// The response that is to blame if the step has committed an entry without a majority.
-    fn miscounted_response(&self, step: &ProgramStep, misstep: &Misstep) -> Option<Finding> {
-        let Misstep::UnsafeCommit { index, .. } = *misstep else { return None };
-        let term = entries::term_at(&step.after.log, index.get())?;
-        self.suspects.miscounted(step, index, |node| {
-            let disk = self.nodes.get(&node).and_then(|known| known.saved.as_ref());
-            disk.is_some_and(|disk| !disk.shows_entry(index, term))
-        })
-    }
-
-    /// How many nodes have saved an entry, counted at least up to a majority. `None` where not all
-    /// run programs.
-    fn copies(
-        &self,
-        step: &ProgramStep,
-        own: &NodeRecord,
-        index: kvorum_raft::Index,
-        term: Term,
-    ) -> Option<usize> {
-        let ids = || step.context.peers.iter().copied().chain([step.node()]);
-        let record = |id| if id == step.node() { Some(own) } else { self.nodes.get(&id) };
-        if step.source.module().is_some() {
-            let has = |id| Some(usize::from(modules::has_entry(record(id)?, index, term)));
-            return ids().map(has).sum();
-        }
-        let disks = ids().map(|id| Some((id, record(id)?.saved.as_ref()?)));
-        let disks: Vec<(NodeId, &SavedData)> = disks.collect::<Option<_>>()?;
-        let shown = disks.iter().filter(|(_, disk)| disk.shows_entry(index, term)).count();
-        if shown * 2 > step.nodes() {
-            return Some(shown);
-        }
-        let has = |(id, disk): &&(NodeId, &SavedData)| {
-            let peers = ids().filter(|peer| peer != id).collect();
-            disk.has_entry(&Context { id: *id, peers, ..step.context }, index, term)
-        };
-        Some(disks.iter().filter(has).count())
-    }
-
-    /// Detects an answer to a write that no other node can have yet. Applies only to programs with
-    /// Raft's state and term.
-    fn early_answer(&self, step: &ProgramStep) -> Option<Mistake> {
-        step.after.stance.zip(step.after.current_term)?;
-        let Event::Request { id, wanted: ClientOp::Write(Command::Set { .. }) } = &step.event
-        else {
-            return None;
-        };
-        let answers = |does: &EffectKind| match does {
-            EffectKind::Reply { id: answered, .. } => answered == id,
-            _ => false,
-        };
-        let place = step.effects.iter().position(|effect| answers(&effect.does))?;
-        // In a mixed cluster, a built-in node may have received the request before.
-        let layout = &step.layout().memory;
-        let is_new = step.nodes() > 1
-            && !self.requested.contains(id)
-            && step.before.log_items().iter().all(|entry| layout.request_of(entry) != Some(*id));
-        is_new.then_some((Misstep::EarlyAnswer, Blame::Asked(place)))
-    }
-
-    /// Notes the requests that have ended, after the other judges have seen them.
+    /// Records the client requests that have ended. Call this after the other checkers have seen
+    /// them, because blaming a violation on a response requires the request to still be pending.
     pub(super) fn note_calls(&mut self, calls: &[CallEvent]) {
         for call in calls {
             if let CallEvent::Ended { id, answer, wrote } = call {
-                self.answers.ended(*id, wrote.filter(|_| answer.has_come()));
+                let acked_write = if answer.has_come() { *wrote } else { None };
+                self.answers.end_request(*id, acked_write);
             }
         }
     }
 
-    /// Blames a violation on the step that caused it, unless a wrong step was already found.
-    pub(super) fn blame(&mut self, when: (Time, u64), violation: Violation, steps: &[ProgramStep]) {
-        // Finished labs often have one harmless mistake, which must not hide the one that did the
-        // harm.
-        if !self.is_blamed {
-            self.is_blamed = true;
-            self.keep_only_cause(&violation);
+    /// Decides which step to report now that a property is violated. An earlier wrong step takes
+    /// priority. Otherwise, we blame the step that broke the property, which is either one of the
+    /// current event's `steps` or the step that sent a bad response.
+    pub(super) fn blame(
+        &mut self,
+        (time, event_count): (Time, u64),
+        violation: Violation,
+        steps: &[ProgramStep],
+    ) {
+        // Finished labs often contain a harmless mistake, which shouldn't hide the harmful one.
+        if !self.has_seen_violation {
+            self.has_seen_violation = true;
+            self.select_likely_cause(&violation);
         }
-        if let Some(earlier) = self.wrong_snapshot.take() {
-            self.first = Some(earlier);
+
+        // A wrong snapshot term is held back until something breaks, and now something has.
+        if let Some(finding) = self.wrong_snapshot_term.take() {
+            self.first_finding = Some(finding);
         }
-        if self.first.is_some() {
-            return;
+
+        if self.first_finding.is_none() {
+            let when = Timestamp { time, event_count };
+            self.first_finding = self.find_violating_step(when, violation, steps).map(Box::new);
         }
-        let broke = Misstep::Broke(violation);
-        let found = if let Evidence::NoOrder { request } = violation.evidence {
-            self.answers.of(request).map(|AnswerOrigin { when, step, place }| Finding {
-                when: *when,
-                step: ProgramStep::clone(step),
-                wrong: (broke, Blame::Asked(*place)),
-            })
-        } else {
-            let field = violation.evidence.field();
-            let step = steps.iter().find(|step| field.is_some_and(|(node, _)| node == step.node()));
-            field.zip(step).map(|((_, field), step)| Finding {
-                when,
-                step: step.clone(),
-                wrong: (broke, Blame::Changed(field)),
-            })
-        };
-        self.first = found.map(Box::new);
     }
 
-    /// The most commands that a node of a module has applied.
+    /// Finds the step that directly violated a property. `steps` are the steps of the current
+    /// event, which happened at `when`.
+    fn find_violating_step(
+        &self,
+        when: Timestamp,
+        violation: Violation,
+        steps: &[ProgramStep],
+    ) -> Option<Finding> {
+        let misstep = Misstep::Broke(violation);
+
+        // A response is checked when it reaches the client, which is after the step that sent it.
+        if let Evidence::NoOrder { request } = violation.evidence {
+            let origin = self.answers.origin_of(request)?;
+            let mistake = Mistake::new(misstep, Blame::Effect(origin.effect_index));
+            return Some(Finding::new(origin.when, &origin.step, mistake));
+        }
+
+        let (node, field) = violation.evidence.field()?;
+        let step = steps.iter().find(|step| step.node() == node)?;
+        Some(Finding::new(when, step, Mistake::new(misstep, Blame::Changed(field))))
+    }
+
+    /// The largest number of commands that any node running a module has applied.
     pub(super) fn applied_commands(&self) -> u64 {
         self.applied.count()
     }
 
+    /// The first mistake and the step that made it.
     pub(super) fn misstep(&self) -> Option<(&Misstep, &ProgramStep)> {
-        self.first.as_ref().map(|found| (&found.wrong.0, &found.step))
+        self.first_finding.as_ref().map(|finding| (&finding.mistake.misstep, &finding.step))
     }
 
-    /// The first wrong step, with its lines.
+    /// A full report of the first wrong step. This may rerun the step to find its source lines.
     pub(super) fn first(&self) -> Option<WrongStep> {
-        self.first.as_ref().map(|found| found.to_wrong_step())
+        self.first_finding.as_ref().map(|finding| finding.to_wrong_step())
     }
 }
 
-/// A step in which a follower hears from the leader of its term.
-fn leader_contact(when: (Time, u64), step: &ProgramStep) -> Option<LeaderContact> {
-    let (MessageKind::AppendEntries, leader, message) = step.received()? else { return None };
-    if step.layout().messages.term(message) < step.before.current_term {
-        return None;
+impl NodeRecord {
+    /// Records what the checks of this step need to know: the state of the disk after a restart,
+    /// and a module's current log.
+    fn update_before_checks(&mut self, step: &ProgramStep) {
+        if let Event::Start { saved } = &step.event {
+            self.saved = Some(SavedData { source: step.source.clone(), data: saved.clone() });
+            // A message that was still waiting for the disk when the node crashed was never sent,
+            // so we can't hold the node to the vote in it.
+            self.promised_vote = None;
+            self.last_leader_contact = None;
+        }
+
+        if runs_module(step) {
+            let is_log_readable = step.after.has_log() && !step.after.reported.is_stale;
+            self.module_log = is_log_readable.then(|| Arc::clone(&step.after.log));
+        }
     }
-    let answer = step.sent().find(|(_, kind, ..)| *kind == MessageKind::AppendEntriesResponse);
-    let blame = answer.map_or(Blame::Began, |(place, ..)| Blame::Asked(place));
-    Some(LeaderContact { when, step: step.clone(), leader, blame })
+
+    /// Records the timers, vote, and leader contact that later steps will be checked against.
+    fn update_after_checks(&mut self, when: Timestamp, step: &ProgramStep) {
+        votes::record_timers(step, self);
+
+        if let Some((_, term, candidate)) = step.votes().last() {
+            self.promised_vote = Some(Vote { term, candidate });
+        }
+        if let Some(contact) = LeaderContact::from_step(when, step) {
+            self.last_leader_contact = Some(Box::new(contact));
+        }
+    }
+}
+
+impl Mistake {
+    fn new(misstep: Misstep, blame: Blame) -> Self {
+        Self { misstep, blame }
+    }
 }
 
 impl Finding {
+    fn new(when: Timestamp, step: &ProgramStep, mistake: Mistake) -> Self {
+        Self { when, step: step.clone(), mistake }
+    }
+
+    /// Builds the report that users see, including the source lines and a summary of the node's
+    /// memory.
     #[inline(never)]
     fn to_wrong_step(&self) -> WrongStep {
-        let (misstep, blame) = &self.wrong;
-        let with_text = |line| (line, self.step.source.line_text(line));
-        let (at, events) = self.when;
+        let step = &self.step;
+        let Mistake { misstep, blame } = &self.mistake;
+        let with_source_text = |line| (line, step.source.line_text(line));
+
         WrongStep {
-            at,
-            events,
-            node: self.step.node(),
+            at: self.when.time,
+            events: self.when.event_count,
+            node: step.node(),
             what: misstep.to_string(),
             section: misstep.section(),
-            lines: lines::of(&self.step, *blame).into_iter().map(with_text).collect(),
-            knew: modules::in_own_terms(&self.step, summary::summarize_memory(&self.step)),
-            handled: summary::summarize_event(&self.step),
+            lines: lines::call_stack(step, *blame).into_iter().map(with_source_text).collect(),
+            knew: modules::prefer_native_fields(step, summary::summarize_memory(step)),
+            handled: summary::summarize_event(step),
         }
     }
+}
+
+/// Whether the step's node runs a module, such as a Go lab.
+fn runs_module(step: &ProgramStep) -> bool {
+    step.source.module().is_some()
+}
+
+/// Whether `node_count` nodes are a majority of the cluster in which the step ran.
+fn is_majority(step: &ProgramStep, node_count: usize) -> bool {
+    node_count * 2 > step.nodes()
 }

@@ -1,234 +1,347 @@
-//! Judges the steps of a module, such as a Go lab.
+//! Checks the steps of a module, such as a Go lab.
 //!
-//! Its steps can't be tried aside from the run, and its timers and saved bytes mean nothing to
-//! Kvorum. But its engine reports with each save what the node knew at that moment, so a promise
-//! that is newer than the last save can't be on the disk.
+//! We can't experiment with a module outside the run, and we can't interpret its timers or the
+//! bytes that it saves. However, its engine reports the node's state at the time of each save, so
+//! we know that any promise that is newer than the last save can't be on disk.
 
 use std::sync::Arc;
 
 use kvorum_program::layout::StateField;
-use kvorum_program::{EffectKind, Event, ProgramValue};
+use kvorum_program::{EffectKind, Event};
 use kvorum_raft::{Index, NodeId, Term};
 
 use super::super::property::{Evidence, Violation};
+use super::disk::SavedData;
+use super::entries::Acknowledgment;
 use super::misstep::Misstep;
-use super::{Blame, Finding, Mistake, NodeRecord, Steps, disk, entries};
+use super::votes::Vote;
+use super::{Blame, Finding, Mistake, NodeRecord, Steps, disk, entries, is_majority, runs_module};
 use crate::cluster::ProgramStep;
 use crate::counts::shortened;
 
-/// How many wrong steps are remembered besides the first.
-const MAX_OTHERS: usize = 64;
+/// The maximum number of wrong steps to remember in addition to the first.
+const MAX_LATER_FINDINGS: usize = 64;
 
-/// The most fields of a module that a wrong step shows, and the most characters of each.
-const MAX_OWN_FIELDS: usize = 30;
+// A report shows at most this many of a module's fields, and this many characters of each value.
+const MAX_NATIVE_FIELDS: usize = 30;
 const MAX_VALUE_CHARS: usize = 60;
 
-/// The subject of a wrong step, which determines the properties that the step can break by itself.
+/// What a wrong step was about, which determines the violations that it could cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Subject {
-    Terms(NodeId),
-    /// A node's vote in a term; in any term, if it has lost its term.
+    /// The node's current term.
+    Term(NodeId),
+    /// The node's vote in a term. `None` stands for every term, as when the node lost its term.
     Vote(NodeId, Option<Term>),
-    /// A node's claim to lead a term.
+    /// A claim to be the leader of a term.
     Leadership(Option<Term>),
+    /// The log, or anything else that isn't listed here.
     Log,
-    /// A term that was ignored does no harm by itself.
-    Nothing,
+    /// A higher term that the node ignored, which does no harm by itself.
+    IgnoredTerm,
+}
+
+/// How well a wrong step explains a violation. Better explanations sort first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Relevance {
+    Direct,
+    Indirect,
 }
 
 impl Subject {
+    /// Classifies a wrong step by the part of Raft's state that it mishandled.
     fn of(finding: &Finding) -> Self {
-        let (node, term) = (finding.step.node(), finding.step.after.current_term);
-        match finding.wrong.0 {
-            Misstep::TermWentBack(_) => Self::Terms(node),
+        let node = finding.step.node();
+        let current_term = finding.step.after.current_term;
+
+        match finding.mistake.misstep {
+            Misstep::TermWentBack(_) => Self::Term(node),
             Misstep::SecondVote { term, .. }
             | Misstep::DroppedVote { term, .. }
             | Misstep::UnsavedVote { term, .. } => Self::Vote(node, Some(term)),
-            Misstep::Unrestored(StateField::Vote) => Self::Vote(node, term),
+            Misstep::Unrestored(StateField::Vote) => Self::Vote(node, current_term),
             Misstep::Unrestored(StateField::Term) => Self::Vote(node, None),
-            Misstep::NoMajority { .. } | Misstep::StayedInCharge(_) => Self::Leadership(term),
-            Misstep::IgnoredTerm(_) => Self::Nothing,
+            Misstep::NoMajority { .. } | Misstep::StayedInCharge(_) => {
+                Self::Leadership(current_term)
+            }
+            Misstep::IgnoredTerm(_) => Self::IgnoredTerm,
             _ => Self::Log,
         }
     }
 
-    /// How well it explains a violation: 0 is best, and `None` means that the violation can't
-    /// depend on it.
-    fn rank(self, violation: &Violation) -> Option<u8> {
-        let is = |own: Option<Term>, term| own.is_none_or(|own| own == term);
-        match (violation.evidence, self) {
-            (Evidence::TermWentBack { node, .. }, _) => (self == Self::Terms(node)).then_some(0),
-            (Evidence::TwoVotes { node, term, .. }, Self::Vote(voter, own)) => {
-                (voter == node && is(own, term)).then_some(0)
+    /// Rates how well a mistake about this subject explains `violation`. Returns `None` if it can't
+    /// be the cause.
+    fn relevance_to(self, violation: &Violation) -> Option<Relevance> {
+        let is_direct_cause = match violation.evidence {
+            Evidence::TermWentBack { node, .. } => self == Self::Term(node),
+            Evidence::TwoVotes { node, term, .. } => {
+                matches!(self, Self::Vote(voter, _) if voter == node)
+                    && self.affects_election_in(term)
             }
-            (Evidence::TwoLeaders { term, .. }, Self::Vote(_, own) | Self::Leadership(own)) => {
-                is(own, term).then_some(0)
+            Evidence::TwoLeaders { term, .. } => self.affects_election_in(term),
+            _ => return self.relevance_to_other_violations(),
+        };
+        is_direct_cause.then_some(Relevance::Direct)
+    }
+
+    /// Rates how well a mistake about this subject explains a violation that isn't about terms,
+    /// votes, or elections. Returns `None` if it can't be the cause.
+    fn relevance_to_other_violations(self) -> Option<Relevance> {
+        match self {
+            Self::Log => Some(Relevance::Direct),
+            // This could only do harm through a second vote, which we would have caught first.
+            Self::Vote(_, Some(_)) => None,
+            _ => Some(Relevance::Indirect),
+        }
+    }
+
+    /// Whether a mistake about this subject could change the outcome of the election for `term`.
+    fn affects_election_in(self, term: Term) -> bool {
+        match self {
+            Self::Vote(_, affected_term) | Self::Leadership(affected_term) => {
+                affected_term.is_none_or(|affected_term| affected_term == term)
             }
-            (Evidence::TwoVotes { .. } | Evidence::TwoLeaders { .. }, _) => None,
-            (_, Self::Log) => Some(0),
-            // Such a vote does harm only as a second one, which would have been the violation.
-            (_, Self::Vote(_, Some(_))) => None,
-            _ => Some(1),
+            Self::Term(_) | Self::Log | Self::IgnoredTerm => false,
         }
     }
 }
 
 impl Steps {
-    /// Remembers a module's wrong step after the first, if it has a new subject.
-    pub(super) fn keep_other(&mut self, new: Finding) {
-        let mut known = self.others.iter().map(|other| &**other).chain(self.first.as_deref());
-        if known.any(|finding| Subject::of(finding) == Subject::of(&new)) {
+    /// Remembers another of a module's wrong steps, unless we already have one on the same subject.
+    pub(super) fn add_later_finding(&mut self, finding: Finding) {
+        let subject = Subject::of(&finding);
+        let mut known_findings =
+            self.later_findings.iter().map(Arc::as_ref).chain(self.first_finding.as_deref());
+        if known_findings.any(|known| Subject::of(known) == subject) {
             return;
         }
-        self.others.push(Arc::new(new));
-        let is_about_term = |finding: &Arc<Finding>| Subject::of(finding) != Subject::Log;
-        if self.others.len() > MAX_OTHERS
-            && let Some(oldest) = self.others.iter().position(is_about_term)
+        self.later_findings.push(Arc::new(finding));
+
+        // Evict the oldest finding, but keep the one about the log, which may matter at any time.
+        if self.later_findings.len() > MAX_LATER_FINDINGS
+            && let Some(oldest) =
+                self.later_findings.iter().position(|known| Subject::of(known) != Subject::Log)
         {
-            self.others.remove(oldest);
+            self.later_findings.remove(oldest);
         }
     }
 
-    /// Keeps the wrong step of a module on which the violation depends, if there is one.
-    pub(super) fn keep_only_cause(&mut self, violation: &Violation) {
-        let Some(first) = self.first.take_if(|first| first.step.source.module().is_some()) else {
+    /// Of a module's wrong steps, keeps only the earliest one that best explains `violation`. If
+    /// none of them could have caused it, discards them all. Other programs aren't affected.
+    pub(super) fn select_likely_cause(&mut self, violation: &Violation) {
+        let Some(first) = self.first_finding.take_if(|finding| runs_module(&finding.step)) else {
             return;
         };
-        let all = [Arc::from(first)].into_iter().chain(std::mem::take(&mut self.others));
-        let ranked =
-            all.filter_map(|finding| Some((Subject::of(&finding).rank(violation)?, finding)));
-        let best = ranked.min_by_key(|(rank, _)| *rank);
-        self.first = best.map(|(_, finding)| Box::new(Arc::unwrap_or_clone(finding)));
+        let later = std::mem::take(&mut self.later_findings);
+
+        let possible_causes = [Arc::from(first)].into_iter().chain(later).filter_map(|finding| {
+            let relevance = Subject::of(&finding).relevance_to(violation)?;
+            Some((relevance, finding))
+        });
+        let best = possible_causes.min_by_key(|(relevance, _)| *relevance);
+        self.first_finding = best.map(|(_, finding)| Box::new(Arc::unwrap_or_clone(finding)));
     }
 
-    /// A leader may commit an entry of an earlier term that is committed already, for example on a
-    /// follower's word.
-    pub(super) fn is_excused(&self, (misstep, _): &Mistake) -> bool {
-        matches!(*misstep, Misstep::OlderTermCommit(index) if Some(index) <= self.committed)
+    /// Whether a leader's commit of an entry from an earlier term is harmless because some node has
+    /// already committed that entry. The leader may have learned this from a follower, for example.
+    pub(super) fn is_harmless_commit(&self, misstep: &Misstep) -> bool {
+        let Misstep::OlderTermCommit(index) = *misstep else { return false };
+        Some(index) <= self.highest_commit_index
     }
 }
 
-/// Puts a module's own fields in place of `seen`, which are Kvorum's view of them and of the
-/// service on top.
-pub(super) fn in_own_terms(
+/// Rewrites a summary of a module's memory to use the fields that its author declared. `summary`
+/// lists Kvorum's view of those fields and of the service that runs on top of the module. For other
+/// programs, it's returned unchanged.
+pub(super) fn prefer_native_fields(
     step: &ProgramStep,
-    seen: Vec<(String, String)>,
+    summary: Vec<(String, String)>,
 ) -> Vec<(String, String)> {
-    let (Some(_), Some(engine), Some(memory)) =
-        (step.source.module(), step.source.engine(), &step.memory)
-    else {
-        return seen;
-    };
-    let own = engine.own_fields(&step.source, memory);
-    let has_own = !own.is_empty();
-    let renamed = seen.into_iter().filter_map(|(name, value)| match name.as_str() {
+    if !runs_module(step) {
+        return summary;
+    }
+    let (Some(engine), Some(memory)) = (step.source.engine(), &step.memory) else { return summary };
+
+    let native_fields = engine.own_fields(&step.source, memory);
+    let has_native_fields = !native_fields.is_empty();
+    let native_fields = native_fields
+        .into_iter()
+        .take(MAX_NATIVE_FIELDS)
+        .map(|(name, value)| (name, shortened(value, MAX_VALUE_CHARS)));
+
+    // Relabel the fields that the author wouldn't recognize, and drop the ones that are duplicates.
+    let extra_fields = summary.into_iter().filter_map(|(name, value)| match name.as_str() {
         "lastApplied" => Some(("its service's last index".to_owned(), value)),
         "store" => Some(("its service's data".to_owned(), value)),
-        "state" if has_own => Some(("its role".to_owned(), value)),
-        _ => (!has_own).then_some((name, value)),
+        "state" if has_native_fields => Some(("its role".to_owned(), value)),
+        _ if has_native_fields => None,
+        _ => Some((name, value)),
     });
-    let own = own.into_iter().take(MAX_OWN_FIELDS);
-    own.map(|(name, value)| (name, shortened(value, MAX_VALUE_CHARS))).chain(renamed).collect()
+    native_fields.chain(extra_fields).collect()
 }
 
-/// A mistake with the disk, or one that the engine has reported. Also records what the step saves.
-pub(super) fn with_disk(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mistake> {
-    let unsaved = unsaved(step, known);
-    if !step.source.module()?.part.needs_disk() || step.after.reported.is_stale {
+/// Checks that a module saves and restores its state correctly. Also updates `record` with whatever
+/// the step saves.
+pub(super) fn check_disk(step: &ProgramStep, record: &mut NodeRecord) -> Option<Mistake> {
+    // Do this first, because the saves must be recorded even if we skip the checks.
+    let unsaved_promise = check_promises_saved(step, record);
+    if !must_persist_state(step) || step.after.reported.is_stale {
         return None;
     }
-    let reported = step.after.reported.mistake.as_ref();
-    let reported =
-        reported.map(|(line, words)| (Misstep::Reported(Arc::clone(words)), Blame::Line(*line)));
-    reported.or(unsaved).or_else(|| forgotten(step))
+
+    // The module's engine detects some mistakes on its own.
+    if let Some((line, description)) = &step.after.reported.mistake {
+        return Some(Mistake::new(Misstep::Reported(Arc::clone(description)), Blame::Line(*line)));
+    }
+    unsaved_promise.or_else(|| check_restart(step))
 }
 
-fn unsaved(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mistake> {
-    let (saved, layout) = (known.saved.as_mut()?, &step.layout().saved);
-    let (vote, taken) = (step.votes().next(), entries::promised(step));
-    let mut wrong = None;
-    for (place, effect) in step.effects.iter().enumerate() {
+/// Whether the step's node runs a module that has to survive crashes. The early parts of a lab
+/// don't.
+fn must_persist_state(step: &ProgramStep) -> bool {
+    step.source.module().is_some_and(|module| module.part.needs_disk())
+}
+
+/// Checks that a module saves a vote or an entry before it sends the message that promises it. Also
+/// updates `record` with whatever the step saves.
+fn check_promises_saved(step: &ProgramStep, record: &mut NodeRecord) -> Option<Mistake> {
+    let saved = record.saved.as_mut()?;
+    let first_vote = step.votes().next();
+    let ack = entries::acknowledged_entry(step);
+
+    // Go through the effects in order, so that each message is compared with what was on disk when
+    // it was sent. Don't stop at a mistake, or we'd miss the saves that follow it.
+    let mut mistake = None;
+    for (effect_index, effect) in step.effects.iter().enumerate() {
         if let EffectKind::Save(data) = &effect.does {
             saved.data = Some(data.clone());
         }
-        let data = saved.data.as_ref();
-        if let Some((_, term, candidate)) = vote.filter(|(at, ..)| *at == place) {
-            // A save without a term is one whose fields were not found.
-            let has_vote = |data: &ProgramValue| {
-                layout.term(data).is_none_or(|own| {
-                    own > term || (own == term && layout.vote(data) == Some(candidate))
-                })
-            };
-            if !data.is_some_and(has_vote) && step.after.voted_for == Some(candidate) {
-                wrong = wrong.or(Some((Misstep::UnsavedVote { term, candidate }, place)));
-            }
-        }
-        if let Some((_, index, term)) = taken.filter(|(at, ..)| *at == place)
-            && entries::term_at(&step.after.log, index.get()) == Some(term)
-            && !saved.shows_entry(index, term)
+
+        if let Some((vote_index, term, candidate)) = first_vote
+            && vote_index == effect_index
         {
-            wrong = wrong.or(Some((Misstep::UnsavedEntry(index), place)));
+            let vote = Vote { term, candidate };
+            mistake = mistake.or_else(|| check_vote_saved(step, saved, vote, effect_index));
+        }
+        if let Some(ack) = ack
+            && ack.effect_index == effect_index
+        {
+            mistake = mistake.or_else(|| check_entry_saved(step, saved, ack));
         }
     }
-    let (misstep, place) = wrong?;
-    // The statement after which a save is missing tells more than the one that sends.
-    let blame = match misstep {
-        Misstep::UnsavedEntry(_) if step.before.log != step.after.log => {
-            Blame::Changed(StateField::Log)
-        }
-        Misstep::UnsavedVote { .. } if step.before.voted_for != step.after.voted_for => {
-            Blame::Changed(StateField::Vote)
-        }
-        _ => Blame::Asked(place),
-    };
-    Some((misstep, blame))
+    mistake
 }
 
-/// A leader that commits an entry whose majority needs its own copy, which it has not saved.
-pub(super) fn unsaved_commit(
+/// Checks that the vote that a module sends in the effect at `effect_index` is in its `saved` data.
+fn check_vote_saved(
     step: &ProgramStep,
-    known: &NodeRecord,
-    copies: impl Fn(Index, Term) -> Option<usize>,
+    saved: &SavedData,
+    vote: Vote,
+    effect_index: usize,
 ) -> Option<Mistake> {
-    step.source.module().filter(|module| module.part.needs_disk() && step.after.is_leader())?;
+    // If a save has no term, we failed to find the module's fields and can't tell what it contains.
+    let layout = &step.layout().saved;
+    let may_be_saved = saved.data.as_ref().is_some_and(|data| {
+        layout.term(data).is_none() || disk::rules_out_other_votes(layout, data, vote)
+    });
+    if may_be_saved || step.after.voted_for != Some(vote.candidate) {
+        return None;
+    }
+
+    // The missing save belongs right after the change, so point there if we can.
+    let blame = if step.before.voted_for != step.after.voted_for {
+        Blame::Changed(StateField::Vote)
+    } else {
+        Blame::Effect(effect_index)
+    };
+    Some(Mistake::new(Misstep::UnsavedVote { term: vote.term, candidate: vote.candidate }, blame))
+}
+
+/// Checks that an entry that a module acknowledges is in its `saved` data.
+fn check_entry_saved(
+    step: &ProgramStep,
+    saved: &SavedData,
+    ack: Acknowledgment,
+) -> Option<Mistake> {
+    // Acknowledging an entry that isn't even in memory is a different mistake.
+    if !ack.is_in_log(step) || saved.visibly_contains(ack.index, ack.term) {
+        return None;
+    }
+
+    // The missing save belongs right after the change, so point there if we can.
+    let blame = if step.before.log != step.after.log {
+        Blame::Changed(StateField::Log)
+    } else {
+        Blame::Effect(ack.effect_index)
+    };
+    Some(Mistake::new(Misstep::UnsavedEntry(ack.index), blame))
+}
+
+/// Detects a module's leader that needs its own copy of an entry to reach a majority, but commits
+/// the entry before saving it. `count_copies` returns the number of nodes that have an entry.
+pub(super) fn check_unsaved_commit(
+    step: &ProgramStep,
+    record: &NodeRecord,
+    count_copies: impl Fn(Index, Term) -> Option<usize>,
+) -> Option<Mistake> {
+    if !must_persist_state(step) || !step.after.is_leader() {
+        return None;
+    }
+
     let index = step.new_commit_index()?;
     let term = entries::term_at(&step.after.log, index.get())?;
-    let others = copies(index, term)?.checked_sub(1)?;
-    (!known.saved.as_ref()?.shows_entry(index, term) && others * 2 <= step.nodes()).then(|| {
-        let words = format!(
-            "counts its own copy toward committing entry {index} before it has saved that entry"
-        );
-        (Misstep::Reported(words.into()), Blame::Changed(StateField::Commit))
-    })
+    let follower_copies = count_copies(index, term)?.checked_sub(1)?;
+    let is_saved_by_leader = record.saved.as_ref()?.visibly_contains(index, term);
+    if is_saved_by_leader || is_majority(step, follower_copies) {
+        return None;
+    }
+
+    let description = format!(
+        "counts its own copy toward committing entry {index} before it has saved that entry"
+    );
+    Some(Mistake::new(Misstep::Reported(description.into()), Blame::Changed(StateField::Commit)))
 }
 
-/// A vote that was promised, and is cleared within its term. The second vote that it allows would
-/// point at a correct line.
-pub(super) fn dropped_vote(step: &ProgramStep, known: &NodeRecord) -> Option<Mistake> {
-    let (before, after) = (&step.before, &step.after);
-    step.source.module()?;
-    let (term, candidate) = before.current_term.zip(before.voted_for)?;
-    let is_dropped = after.current_term == Some(term) && after.voted_for.is_none();
-    // Some programs note the leader as their vote, which promises nothing.
-    let is_promised = candidate == step.node() || known.promised.is_some_and(|vote| vote.0 == term);
-    (is_dropped && is_promised)
-        .then_some((Misstep::DroppedVote { term, candidate }, Blame::Changed(StateField::Vote)))
+/// Detects a module that clears its vote without moving to a new term. If we waited for the second
+/// vote that this allows, the report would point at a line that is correct.
+pub(super) fn check_dropped_vote(step: &ProgramStep, record: &NodeRecord) -> Option<Mistake> {
+    if !runs_module(step) {
+        return None;
+    }
+
+    let term = step.before.current_term?;
+    let candidate = step.before.voted_for?;
+    let is_dropped = step.after.current_term == Some(term) && step.after.voted_for.is_none();
+
+    // Some programs store the current leader in `votedFor`. Clearing that is harmless.
+    let was_real_vote =
+        candidate == step.node() || record.promised_vote.is_some_and(|vote| vote.term == term);
+    if !is_dropped || !was_real_vote {
+        return None;
+    }
+
+    Some(Mistake::new(Misstep::DroppedVote { term, candidate }, Blame::Changed(StateField::Vote)))
 }
 
-fn forgotten(step: &ProgramStep) -> Option<Mistake> {
-    let (Misstep::Forgot(name), blame) = disk::forgotten(step)? else { return None };
+/// Checks that a restarting module gets back the state that it had at its last save. We can't read
+/// its disk, so the report says that a lost field was either not saved or not restored.
+fn check_restart(step: &ProgramStep) -> Option<Mistake> {
+    let Mistake { misstep: Misstep::Forgot(name), blame } = disk::check_restart(step)? else {
+        return None;
+    };
     let field = StateField::ALL.into_iter().find(|field| field.paper_name() == name)?;
-    Some((Misstep::Unrestored(field), blame))
+    Some(Mistake::new(Misstep::Unrestored(field), blame))
 }
 
-/// Whether the step's fields may be out of date, so that only the harm of a mistake can be seen.
-pub(super) fn is_stale(step: &ProgramStep) -> bool {
-    let is_start = matches!(step.event, Event::Start { .. });
-    step.after.reported.is_stale || (step.before.reported.is_stale && !is_start)
+/// Whether our view of a module's fields may be out of date before or after this step. If so, we
+/// can't check the step itself and will only notice the harm that it does.
+pub(super) fn has_stale_fields(step: &ProgramStep) -> bool {
+    let is_startup = matches!(step.event, Event::Start { .. });
+    step.after.reported.is_stale || (step.before.reported.is_stale && !is_startup)
 }
 
-/// Whether a node had this entry after its last step. A node of the first parts has no disk to look
-/// at.
-pub(super) fn has_entry(known: &NodeRecord, index: Index, term: Term) -> bool {
-    known.log.as_ref().is_none_or(|log| entries::term_at(log, index.get()) == Some(term))
+/// Whether a module's log contained the entry after its last step, or we couldn't read the log.
+/// This looks at memory because the early parts of a lab don't use the disk.
+pub(super) fn may_have_entry(record: &NodeRecord, index: Index, term: Term) -> bool {
+    record.module_log.as_ref().is_none_or(|log| entries::term_at(log, index.get()) == Some(term))
 }

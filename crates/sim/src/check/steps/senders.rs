@@ -1,239 +1,356 @@
-//! Traces harm back to the message that caused it, so that the report blames the sender and not the
-//! node that believed it.
+//! Traces harm back to the message that caused it, so that the report blames the sender rather than
+//! the node that believed it.
 //!
-//! A message that contradicts its sender's memory is only a suspect. It becomes the wrong step when
-//! another node is harmed by it: that node takes entries that the leader lacks, votes for an older
-//! log, or commits too much.
+//! A step that sends a message contradicting its own state is only a *suspect* at first. It becomes
+//! the wrong step when the message harms another node by making it accept entries that the leader
+//! doesn't have, vote for an outdated log, or commit too much.
 
 use std::sync::Arc;
 
-use kvorum_determinism::time::Time;
 use kvorum_program::layout::MessageField;
 use kvorum_program::{Event, ProgramValue};
 use kvorum_raft::{Index, MessageKind, NodeId, Term, count};
 
-use super::entries::{ReceivedAppend, last_entry, term_at};
+use super::entries::{ReceivedAppend, last_term_and_index, term_at};
 use super::misstep::Misstep;
-use super::{Blame, Finding, witness};
+use super::{Blame, Finding, Mistake, Timestamp, is_majority, witness};
 use crate::cluster::ProgramStep;
 
-/// How many suspects are remembered.
 const MAX_SUSPECTS: usize = 32;
 
-/// The latest steps that may cause harm later, the oldest first.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Suspects(Vec<Arc<Suspect>>);
+pub(super) struct Suspects {
+    /// The most recent suspects, oldest first.
+    recent: Vec<Arc<Suspect>>,
+}
 
+/// A step that sent or accepted a questionable message, which may cause harm later.
 #[derive(Clone, Debug)]
 struct Suspect {
-    when: (Time, u64),
+    when: Timestamp,
     step: ProgramStep,
     suspicion: Suspicion,
-    /// The other node, and the message that the step sent to it or got from it.
+    /// The node that the step sent `message` to, or received it from.
     peer: NodeId,
     message: ProgramValue,
     blame: Blame,
-    /// The step in which a leader has handled the response that this step sent.
-    receipt: Option<ProgramStep>,
+    /// For [`Suspicion::AckedWholeLog`], the step in which the leader handled the response.
+    leader_step: Option<ProgramStep>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Suspicion {
-    /// An AppendEntries does not agree with the sender's log.
-    Entries,
-    /// An AppendEntries has a higher commit index than its sender.
-    Commit,
-    /// A RequestVote describes a newer log than the sender's.
-    LastEntry,
-    /// A response contains the length of the follower's log, of which only `compared` entries are
-    /// known to match.
-    Length { compared: u64 },
-    /// A leader has handled a successful response of this earlier term.
-    Outdated(Term),
+    /// An AppendEntries message doesn't match the sender's log.
+    WrongEntries,
+    /// An AppendEntries message has a higher commit index than its sender does.
+    InflatedCommitIndex,
+    /// A RequestVote message makes the sender's log look more up to date than it is.
+    InflatedLastEntry,
+    /// A successful response contains the length of the follower's log, even though only the first
+    /// `verified_len` entries are known to match the leader's.
+    AckedWholeLog { verified_len: u64 },
+    /// A leader handled a successful response from this earlier term.
+    StaleResponse(Term),
 }
 
 impl Suspects {
-    /// Remembers the suspicious messages of a step.
-    pub(super) fn note(&mut self, when: (Time, u64), step: &ProgramStep) {
-        let sent = step.sent().filter_map(|(place, kind, to, message)| {
-            Some((suspicion(step, kind, message)?, to, message, Blame::Asked(place)))
-        });
-        let outdated = step.received().and_then(|(kind, from, message)| {
-            let messages = &step.layout().messages;
-            let term =
-                messages.term(message).filter(|term| Some(*term) < step.before.current_term)?;
-            let is_success = kind == MessageKind::AppendEntriesResponse
-                && messages.consents(message) == Some(true);
-            (is_success && step.before.is_leader()).then_some((
-                Suspicion::Outdated(term),
-                from,
-                message,
-                Blame::FirstChange,
-            ))
-        });
-        for (suspicion, peer, message, blame) in sent.chain(outdated) {
-            if self.0.len() == MAX_SUSPECTS {
-                self.0.remove(0);
+    /// Remembers any suspicious messages that a step sends or receives.
+    pub(super) fn observe(&mut self, when: Timestamp, step: &ProgramStep) {
+        let mut add_suspect = |suspicion, peer, message: &ProgramValue, blame| {
+            if self.recent.len() == MAX_SUSPECTS {
+                self.recent.remove(0);
             }
-            let (step, message) = (step.clone(), message.clone());
-            self.0.push(Arc::new(Suspect {
+            self.recent.push(Arc::new(Suspect {
                 when,
-                step,
+                step: step.clone(),
                 suspicion,
                 peer,
-                message,
+                message: message.clone(),
                 blame,
-                receipt: None,
+                leader_step: None,
             }));
+        };
+
+        for (effect_index, kind, to, message) in step.sent() {
+            if let Some(suspicion) = inspect_sent_message(step, kind, message) {
+                add_suspect(suspicion, to, message, Blame::Effect(effect_index));
+            }
         }
-        if let Some(suspect) = self.sender(step).map(|place| &mut self.0[place])
-            && matches!(suspect.suspicion, Suspicion::Length { .. })
+        if let Some((MessageKind::AppendEntriesResponse, from, response)) = step.received()
+            && let Some(suspicion) = inspect_received_response(step, response)
         {
-            Arc::make_mut(suspect).receipt = Some(step.clone());
+            add_suspect(suspicion, from, response, Blame::FirstChange);
+        }
+
+        self.record_leader_step(step);
+    }
+
+    /// If `step` handles a response that acknowledged too much, attaches it to that suspect. We can
+    /// then rerun the step later to see whether the leader believed the response.
+    fn record_leader_step(&mut self, step: &ProgramStep) {
+        let Some(position) = self.position_of_sender(step) else { return };
+        let suspect = &mut self.recent[position];
+        if matches!(suspect.suspicion, Suspicion::AckedWholeLog { .. }) {
+            Arc::make_mut(suspect).leader_step = Some(step.clone());
         }
     }
 
-    /// The index of the suspect that sent the message which a step handles.
-    fn sender(&self, step: &ProgramStep) -> Option<usize> {
+    /// If a suspect sent the message that `step` handles, returns that suspect's position.
+    fn position_of_sender(&self, step: &ProgramStep) -> Option<usize> {
         let Event::Receive { from, message } = &step.event else { return None };
-        self.0.iter().rposition(|suspect| {
-            (suspect.step.node(), suspect.peer) == (*from, step.node())
+        self.recent.iter().rposition(|suspect| {
+            suspect.step.node() == *from
+                && suspect.peer == step.node()
                 && suspect.message == *message
         })
     }
 
-    /// The step whose message has harmed its receiver in this step. `copies` counts the nodes that
-    /// have saved an entry.
-    pub(super) fn misleading(
+    /// If `step` was harmed by a false message, returns a finding that blames the step that sent
+    /// it. `count_copies` returns the number of nodes that have saved an entry.
+    pub(super) fn find_misleading_sender(
         &self,
         step: &ProgramStep,
-        copies: impl Fn(Index, Term) -> Option<usize>,
+        count_copies: impl Fn(Index, Term) -> Option<usize>,
     ) -> Option<Finding> {
-        let suspect = &self.0[self.sender(step)?];
-        let (sender, receiver, to) = (&suspect.step.after, &step.after, step.node());
+        let suspect = &self.recent[self.position_of_sender(step)?];
+        let sender = &suspect.step;
+
         let misstep = match suspect.suspicion {
-            Suspicion::Entries => {
-                let offer = ReceivedAppend::of(step).filter(|offer| offer.is_accepted(step))?;
-                let differs = |at: &usize| receiver.log.get(*at) != sender.log.get(*at);
-                let at = (0..receiver.log.len()).find(differs)? as u64 + 1;
-                if at > offer.last() {
-                    return None;
-                }
-                Misstep::FalseEntries { to, index: Index::new(at)? }
-            }
-            Suspicion::Commit => {
-                let known = sender.commit_index.max(step.before.commit_index);
-                let index = receiver.commit_index.filter(|index| Some(*index) > known)?;
-                let copies = copies(index, term_at(&receiver.log, index.get())?)?;
-                if copies * 2 > step.nodes() {
-                    return None;
-                }
-                Misstep::FalseCommit { to, index }
-            }
-            Suspicion::LastEntry => {
-                step.votes().find(|(.., candidate)| *candidate == suspect.step.node())?;
-                if last_entry(&step.before.log) <= last_entry(&sender.log) {
-                    return None;
-                }
-                Misstep::FalseLastEntry(to)
-            }
-            Suspicion::Length { .. } | Suspicion::Outdated(_) => return None,
+            Suspicion::WrongEntries => confirm_wrong_entries(sender, step)?,
+            Suspicion::InflatedCommitIndex => confirm_wrong_commit(sender, step, count_copies)?,
+            Suspicion::InflatedLastEntry => confirm_undeserved_vote(sender, step)?,
+            // These only do harm once the leader commits. See `find_miscounted_response`.
+            Suspicion::AckedWholeLog { .. } | Suspicion::StaleResponse(_) => return None,
         };
-        Some(suspect.convicted(misstep))
+        Some(suspect.to_finding(misstep))
     }
 
-    /// The response that made a leader commit `index` without a majority in this step. `lacks` says
-    /// whether a node lacks that entry.
-    pub(super) fn miscounted(
+    /// Looks for the response that made a leader commit `index` without a majority in
+    /// `commit_step`. `lacks_entry` says whether a node is missing the entry at that index.
+    pub(super) fn find_miscounted_response(
         &self,
-        step: &ProgramStep,
+        commit_step: &ProgramStep,
         index: Index,
-        lacks: impl Fn(NodeId) -> bool,
+        lacks_entry: impl Fn(NodeId) -> bool,
     ) -> Option<Finding> {
-        let of_term =
-            |suspect: &&Arc<Suspect>| suspect.step.after.current_term == step.after.current_term;
-        self.0.iter().rev().filter(of_term).find_map(|suspect| {
-            let (own, peer) = (&suspect.step, suspect.peer);
-            let misstep = match suspect.suspicion {
-                Suspicion::Outdated(term) if own.node() == step.node() && lacks(peer) => {
-                    witness::memory_after(own, &own.event)
-                        .filter(|memory| Some(memory) != own.memory.as_ref())?;
-                    Misstep::OutdatedResponse { from: peer, term, index }
-                }
-                Suspicion::Length { compared } if compared < index.get() && lacks(own.node()) => {
-                    let receipt =
-                        suspect.receipt.as_ref().filter(|receipt| receipt.node() == step.node())?;
-                    let length = own.after.log.len() as u64;
-                    if index.get() > length || !has_believed(receipt, length, compared)? {
-                        return None;
-                    }
-                    Misstep::Overconfirmed { compared, index }
-                }
-                _ => return None,
-            };
-            Some(suspect.convicted(misstep))
-        })
+        for suspect in self.recent.iter().rev() {
+            if suspect.step.after.current_term == commit_step.after.current_term
+                && let Some(misstep) =
+                    suspect.explain_unsafe_commit(commit_step.node(), index, &lacks_entry)
+            {
+                return Some(suspect.to_finding(misstep));
+            }
+        }
+        None
     }
 }
 
 impl Suspect {
-    fn convicted(&self, misstep: Misstep) -> Finding {
-        Finding { when: self.when, step: self.step.clone(), wrong: (misstep, self.blame) }
+    /// If this suspect is the reason that `leader` committed `index` without a majority, returns
+    /// its mistake. `lacks_entry` says whether a node is missing the entry at that index.
+    fn explain_unsafe_commit(
+        &self,
+        leader: NodeId,
+        index: Index,
+        lacks_entry: impl Fn(NodeId) -> bool,
+    ) -> Option<Misstep> {
+        let step = &self.step;
+        match self.suspicion {
+            Suspicion::StaleResponse(term) => {
+                if step.node() != leader || !lacks_entry(self.peer) {
+                    return None;
+                }
+
+                // If the leader's memory didn't change, it correctly ignored the response.
+                let memory = witness::memory_after(step, &step.event)?;
+                if step.memory.as_ref() == Some(&memory) {
+                    return None;
+                }
+                Some(Misstep::OutdatedResponse { from: self.peer, term, index })
+            }
+            Suspicion::AckedWholeLog { verified_len } => {
+                let log_len = step.after.log.len() as u64;
+                let is_unverified_entry = verified_len < index.get() && index.get() <= log_len;
+                if !is_unverified_entry || !lacks_entry(step.node()) {
+                    return None;
+                }
+
+                let leader_step = self.leader_step.as_ref()?;
+                if leader_step.node() != leader
+                    || !relies_on_log_len(leader_step, log_len, verified_len)
+                {
+                    return None;
+                }
+                Some(Misstep::Overconfirmed { compared: verified_len, index })
+            }
+            _ => None,
+        }
+    }
+
+    fn to_finding(&self, misstep: Misstep) -> Finding {
+        Finding::new(self.when, &self.step, Mistake::new(misstep, self.blame))
     }
 }
 
-/// Whether a leader's step would have left another memory if the response had `compared` in place
-/// of the log's `length`.
-fn has_believed(step: &ProgramStep, length: u64, compared: u64) -> Option<bool> {
-    let (_, from, message) = step.received()?;
-    let ProgramValue::Record(fields) = message else { return None };
-    let (messages, memory) = (&step.layout().messages, witness::memory_after(step, &step.event)?);
-    let compared = ProgramValue::Number(u32::try_from(compared).ok()?.into());
-    let mut places = (0..fields.len()).filter(|at| fields[*at].1.as_whole() == Some(length));
-    Some(places.any(|place| {
-        let mut fields = fields.to_vec();
-        fields[place].1 = compared.clone();
-        let honest = ProgramValue::Record(fields.into());
-        messages.term(&honest) == messages.term(message)
-            && witness::memory_after(step, &Event::Receive { from, message: honest })
-                .is_some_and(|other| other != memory)
-    }))
-}
-
-/// How a message contradicts the memory of the node that sends it in this step.
-fn suspicion(step: &ProgramStep, kind: MessageKind, message: &ProgramValue) -> Option<Suspicion> {
-    let own = &step.after;
-    if !own.has_log() || own.reported.is_stale {
+/// Returns the sender's mistake if its AppendEntries message left the receiver with an entry that
+/// the sender doesn't have.
+fn confirm_wrong_entries(sender: &ProgramStep, receiver: &ProgramStep) -> Option<Misstep> {
+    let append = ReceivedAppend::from_step(receiver)?;
+    if !append.is_accepted(receiver) {
         return None;
     }
-    let layout = step.layout();
-    let number = |field| layout.messages.number(message, field);
+
+    let sender_log = &sender.after.log;
+    let receiver_log = &receiver.after.log;
+    let first_difference = (0..receiver_log.len())
+        .find(|&offset| receiver_log.get(offset) != sender_log.get(offset))?;
+
+    // The logs are allowed to differ beyond the entries in the message.
+    let index = Index::new(first_difference as u64 + 1)?;
+    if index.get() > append.last_index() {
+        return None;
+    }
+    Some(Misstep::FalseEntries { to: receiver.node(), index })
+}
+
+/// Returns the sender's mistake if its inflated commit index made the receiver commit an entry that
+/// isn't on a majority. `count_copies` returns the number of nodes that have saved an entry.
+fn confirm_wrong_commit(
+    sender: &ProgramStep,
+    receiver: &ProgramStep,
+    count_copies: impl Fn(Index, Term) -> Option<usize>,
+) -> Option<Misstep> {
+    let index = receiver.new_commit_index()?;
+    if Some(index) <= sender.after.commit_index {
+        return None;
+    }
+
+    let term = term_at(&receiver.after.log, index.get())?;
+    if is_majority(receiver, count_copies(index, term)?) {
+        return None;
+    }
+    Some(Misstep::FalseCommit { to: receiver.node(), index })
+}
+
+/// Returns the candidate's mistake if exaggerating its log won it the vote of a node whose log is
+/// more up to date.
+fn confirm_undeserved_vote(candidate: &ProgramStep, voter: &ProgramStep) -> Option<Misstep> {
+    let got_vote = voter.votes().any(|(.., voted_for)| voted_for == candidate.node());
+    let is_voter_ahead =
+        last_term_and_index(&voter.before.log) > last_term_and_index(&candidate.after.log);
+    (got_vote && is_voter_ahead).then_some(Misstep::FalseLastEntry(voter.node()))
+}
+
+/// Whether a leader acted on the `log_len` that a follower put in its response. We find out by
+/// rerunning the leader's step with the honest number, `verified_len`, and comparing the memory.
+fn relies_on_log_len(leader_step: &ProgramStep, log_len: u64, verified_len: u64) -> bool {
+    let Some((_, from, response @ ProgramValue::Record(fields))) = leader_step.received() else {
+        return false;
+    };
+    let Some(actual_memory) = witness::memory_after(leader_step, &leader_step.event) else {
+        return false;
+    };
+    let Ok(verified_len) = u32::try_from(verified_len) else { return false };
+    let messages = &leader_step.layout().messages;
+
+    // We don't know which field holds the length, so try each one that has the right value.
+    for (position, (_, value)) in fields.iter().enumerate() {
+        if value.as_whole() != Some(log_len) {
+            continue;
+        }
+        let mut honest_fields = fields.to_vec();
+        honest_fields[position].1 = ProgramValue::Number(verified_len.into());
+        let honest_response = ProgramValue::Record(honest_fields.into());
+
+        // The field may be the term, which just happens to equal the length.
+        if messages.term(&honest_response) != messages.term(response) {
+            continue;
+        }
+
+        let event = Event::Receive { from, message: honest_response };
+        if witness::memory_after(leader_step, &event).is_some_and(|memory| memory != actual_memory)
+        {
+            return true;
+        }
+    }
+    false
+}
+
+/// Flags a successful AppendEntries response that reaches a leader from an earlier term.
+fn inspect_received_response(step: &ProgramStep, response: &ProgramValue) -> Option<Suspicion> {
+    let messages = &step.layout().messages;
+    let term = messages.term(response)?;
+
+    let is_stale_success =
+        Some(term) < step.before.current_term && messages.consents(response) == Some(true);
+    (is_stale_success && step.before.is_leader()).then_some(Suspicion::StaleResponse(term))
+}
+
+/// Flags a message that contradicts the state of the node that sends it in this step.
+fn inspect_sent_message(
+    step: &ProgramStep,
+    kind: MessageKind,
+    message: &ProgramValue,
+) -> Option<Suspicion> {
+    if !step.after.has_log() || step.after.reported.is_stale {
+        return None;
+    }
+
     match kind {
-        MessageKind::AppendEntries => {
-            let before = number(MessageField::PrevLogIndex)?;
-            let is_other = |term| before > 0 && term_at(&own.log, before) != Some(Term(term));
-            let identity = |entry| (layout.memory.term_of(entry), layout.memory.request_of(entry));
-            let sent = layout.messages.entries(message)?;
-            let logged = own.log_items().iter().skip(usize::try_from(before).ok()?);
-            if number(MessageField::PrevLogTerm).is_some_and(is_other)
-                || !logged.take(sent.len()).map(identity).eq(sent.iter().map(identity))
-            {
-                return Some(Suspicion::Entries);
-            }
-            (number(MessageField::LeaderCommit)? > count(own.commit_index))
-                .then_some(Suspicion::Commit)
-        }
-        MessageKind::RequestVote => {
-            let said = (number(MessageField::LastLogTerm)?, number(MessageField::LastLogIndex)?);
-            (said > last_entry(&own.log)).then_some(Suspicion::LastEntry)
-        }
-        MessageKind::AppendEntriesResponse => {
-            let ProgramValue::Record(fields) = message else { return None };
-            let (compared, length) = (ReceivedAppend::of(step)?.last(), own.log.len() as u64);
-            let has_length = fields.iter().any(|(_, value)| value.as_whole() == Some(length));
-            (compared < length && has_length && layout.messages.consents(message)?)
-                .then_some(Suspicion::Length { compared })
-        }
+        MessageKind::AppendEntries => inspect_append_entries(step, message),
+        MessageKind::RequestVote => inspect_vote_request(step, message),
+        MessageKind::AppendEntriesResponse => inspect_sent_response(step, message),
         _ => None,
     }
+}
+
+/// Flags an AppendEntries message that doesn't match the sender's own log or commit index.
+fn inspect_append_entries(step: &ProgramStep, message: &ProgramValue) -> Option<Suspicion> {
+    let sender = &step.after;
+    let layout = step.layout();
+    let read_number = |field| layout.messages.number(message, field);
+    let prev_log_index = read_number(MessageField::PrevLogIndex)?;
+    let sent_entries = layout.messages.entries(message)?;
+    let first_offset = usize::try_from(prev_log_index).ok()?;
+
+    if prev_log_index > 0
+        && let Some(prev_log_term) = read_number(MessageField::PrevLogTerm)
+        && term_at(&sender.log, prev_log_index) != Some(Term(prev_log_term))
+    {
+        return Some(Suspicion::WrongEntries);
+    }
+
+    let term_and_request = |entry| (layout.memory.term_of(entry), layout.memory.request_of(entry));
+    let own_entries = sender.log_items().iter().skip(first_offset).take(sent_entries.len());
+    if !own_entries.map(term_and_request).eq(sent_entries.iter().map(term_and_request)) {
+        return Some(Suspicion::WrongEntries);
+    }
+
+    let leader_commit = read_number(MessageField::LeaderCommit)?;
+    (leader_commit > count(sender.commit_index)).then_some(Suspicion::InflatedCommitIndex)
+}
+
+/// Flags a RequestVote message that claims a more up-to-date log than the candidate has.
+fn inspect_vote_request(step: &ProgramStep, request: &ProgramValue) -> Option<Suspicion> {
+    let messages = &step.layout().messages;
+    let claimed_term = messages.number(request, MessageField::LastLogTerm)?;
+    let claimed_index = messages.number(request, MessageField::LastLogIndex)?;
+
+    let is_inflated = (claimed_term, claimed_index) > last_term_and_index(&step.after.log);
+    is_inflated.then_some(Suspicion::InflatedLastEntry)
+}
+
+/// Flags a successful AppendEntries response that seems to acknowledge the follower's whole log,
+/// even though the leader's message only covered part of it.
+fn inspect_sent_response(step: &ProgramStep, response: &ProgramValue) -> Option<Suspicion> {
+    let ProgramValue::Record(fields) = response else { return None };
+    let verified_len = ReceivedAppend::from_step(step)?.last_index();
+    let log_len = step.after.log.len() as u64;
+    if verified_len >= log_len {
+        return None;
+    }
+
+    let mentions_log_len = fields.iter().any(|(_, value)| value.as_whole() == Some(log_len));
+    let is_success = step.layout().messages.consents(response) == Some(true);
+    (mentions_log_len && is_success).then_some(Suspicion::AckedWholeLog { verified_len })
 }

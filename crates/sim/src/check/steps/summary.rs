@@ -1,56 +1,68 @@
-//! Summarizes a node's memory before a step, and the event that it handled.
+//! Summarizes a node's memory and the event that it handled, for the report of a wrong step.
 
 use kvorum_program::layout::{STATEMENT, StateField, StateLayout};
 use kvorum_program::{ClientOp, Event, ProgramValue};
+use kvorum_raft::NodeId;
 
 use crate::cluster::ProgramStep;
 use crate::counts::{counted, shortened};
 
-/// The maximum number of characters shown of a value, and of an event.
+// Longer values and events are cut off after this many characters.
 const MAX_VALUE_CHARS: usize = 60;
 const MAX_EVENT_CHARS: usize = 160;
 
-/// The fields of the node's memory, or of its disk if it is starting.
+/// Lists the name and abbreviated value of each field in the node's memory before the step. If the
+/// node is starting up, lists the fields on its disk instead.
 pub(super) fn summarize_memory(step: &ProgramStep) -> Vec<(String, String)> {
-    let layout = step.layout();
-    let (data, layout) = match &step.event {
-        Event::Start { saved } => (saved.as_ref(), &layout.saved),
-        _ => (step.memory.as_ref(), &layout.memory),
+    let (state, layout) = match &step.event {
+        Event::Start { saved } => (saved.as_ref(), &step.layout().saved),
+        _ => (step.memory.as_ref(), &step.layout().memory),
     };
-    let mut all = fields(data, layout);
-    // These two only instruct Kvorum.
-    all.retain(|(name, _)| name != "card" && name != STATEMENT);
-    // The summary of an object may be too short to show the Raft fields in it.
-    let nested = StateField::ALL.into_iter().filter_map(|field| {
-        let name = layout.name_of(field).filter(|name| name.contains('.'))?;
-        Some((name, short(layout.get(field, data?)?, layout)))
+    let Some(state) = state else { return Vec::new() };
+
+    // Skip the two fields that are instructions to Kvorum rather than part of the node's state.
+    let mut top_level_fields = summarize_fields(state, layout);
+    top_level_fields.retain(|(name, _)| name != "card" && name != STATEMENT);
+
+    // List nested Raft fields separately, since the summary of their parent may cut them off.
+    let nested_fields = StateField::ALL.into_iter().filter_map(|field| {
+        let path = layout.name_of(field).filter(|path| path.contains('.'))?;
+        Some((path, summarize_value(layout.get(field, state)?, layout)))
     });
-    let mut all: Vec<_> = nested.chain(all).collect();
-    // The length of a list with a dummy or after a snapshot would pass for the last index.
-    let log = layout.name_of(StateField::Log);
-    if let Some((_, summary)) = all.iter_mut().find(|(name, _)| Some(name) == log.as_ref())
-        && let Some(entries) = data.and_then(|data| summarize_log(data, layout))
+    let mut fields: Vec<_> = nested_fields.chain(top_level_fields).collect();
+
+    // The log gets its own summary, because readers would mistake the length of the list for the
+    // last index. The two differ if there's a dummy entry or a snapshot.
+    let log_name = layout.name_of(StateField::Log);
+    if let Some((_, summary)) = fields.iter_mut().find(|(name, _)| Some(name) == log_name.as_ref())
+        && let Some(log_summary) = summarize_log(state, layout)
     {
-        *summary = entries;
+        *summary = log_summary;
     }
-    all
+    fields
 }
 
-fn summarize_log(data: &ProgramValue, layout: &StateLayout) -> Option<String> {
-    let (base, log) = (layout.compacted(data), layout.log(data)?);
-    let entries = counted(log.len() as u64, "entry", "entries");
-    let term = log.last().and_then(|last| layout.term_of(last));
-    let is_dummy = log.is_empty() && !layout.get(StateField::Log, data)?.as_list()?.is_empty();
-    if base == 0 && term.is_none() && !is_dummy {
+/// Describes the log in `state`, as in `3 entries up to term 2, after a snapshot up to entry 5`.
+/// Returns `None` if showing the raw list wouldn't be misleading.
+fn summarize_log(state: &ProgramValue, layout: &StateLayout) -> Option<String> {
+    let log = layout.log(state)?;
+    let snapshot_index = layout.compacted(state);
+    let last_term = log.last().and_then(|entry| layout.term_of(entry));
+    let has_only_dummy =
+        log.is_empty() && !layout.get(StateField::Log, state)?.as_list()?.is_empty();
+    if snapshot_index == 0 && last_term.is_none() && !has_only_dummy {
         return None;
     }
-    let term = term.map(|term| format!(" up to term {term}")).unwrap_or_default();
-    Some(match base {
-        0 => format!("{entries}{term}"),
-        _ => format!("{entries}{term}, after a snapshot up to entry {base}"),
+
+    let entry_count = counted(log.len() as u64, "entry", "entries");
+    let term_suffix = last_term.map(|term| format!(" up to term {term}")).unwrap_or_default();
+    Some(match snapshot_index {
+        0 => format!("{entry_count}{term_suffix}"),
+        _ => format!("{entry_count}{term_suffix}, after a snapshot up to entry {snapshot_index}"),
     })
 }
 
+/// Describes the event that a step handled in a short phrase, such as `the timer "election"`.
 pub(super) fn summarize_event(step: &ProgramStep) -> String {
     let text = match &step.event {
         Event::Start { saved: None } => "its startup with an empty disk".to_owned(),
@@ -62,33 +74,42 @@ pub(super) fn summarize_event(step: &ProgramStep) -> String {
         Event::Request { id, wanted: ClientOp::Read(key) } => format!("request {id}: get {key}"),
         Event::Request { id, wanted: ClientOp::Write(write) } => format!("request {id}: {write}"),
         Event::Receive { from, message } => {
-            match message.get("type").and_then(ProgramValue::as_str) {
-                Some(kind) => {
-                    let rest = fields(Some(message), &step.layout().memory)
-                        .into_iter()
-                        .filter(|(name, _)| name != "type");
-                    let rest: Vec<_> =
-                        rest.map(|(name, value)| format!("{name}: {value}")).collect();
-                    format!("{kind} from {from} {{ {} }}", rest.join(", "))
-                }
-                None => format!("a message from {from}: {message}"),
-            }
+            summarize_message(*from, message, &step.layout().memory)
         }
     };
     shortened(text, MAX_EVENT_CHARS)
 }
 
-fn fields(record: Option<&ProgramValue>, layout: &StateLayout) -> Vec<(String, String)> {
+/// Describes a message by its type and its other fields, as in `RequestVote from n2 { term: 3 }`.
+fn summarize_message(from: NodeId, message: &ProgramValue, layout: &StateLayout) -> String {
+    let Some(message_type) = message.get("type").and_then(ProgramValue::as_str) else {
+        return format!("a message from {from}: {message}");
+    };
+
+    let other_fields: Vec<_> = summarize_fields(message, layout)
+        .into_iter()
+        .filter(|(name, _)| name != "type")
+        .map(|(name, value)| format!("{name}: {value}"))
+        .collect();
+    format!("{message_type} from {from} {{ {} }}", other_fields.join(", "))
+}
+
+/// Lists the name and abbreviated value of each visible field of a record.
+fn summarize_fields(record: &ProgramValue, layout: &StateLayout) -> Vec<(String, String)> {
     record
-        .map_or(&[][..], ProgramValue::visible_fields)
+        .visible_fields()
         .iter()
-        .map(|(name, value)| (shortened(name.to_string(), MAX_VALUE_CHARS), short(value, layout)))
+        .map(|(name, value)| {
+            let name = shortened(name.to_string(), MAX_VALUE_CHARS);
+            (name, summarize_value(value, layout))
+        })
         .collect()
 }
 
-fn short(value: &ProgramValue, layout: &StateLayout) -> String {
+/// Abbreviates a value. A list of log entries is reduced to its length and last term.
+fn summarize_value(value: &ProgramValue, layout: &StateLayout) -> String {
     let entries = value.as_list().unwrap_or_default();
-    match entries.last().and_then(|last| layout.term_of(last)) {
+    match entries.last().and_then(|entry| layout.term_of(entry)) {
         Some(term) => {
             format!("{} up to term {term}", counted(entries.len() as u64, "entry", "entries"))
         }
