@@ -23,26 +23,15 @@
 //! Two folders in `src/` aren't part of the app. `library/` defines Kvorum's public Rust API, and
 //! `bin/` contains the entry point for the command-line tool.
 
+mod features;
+mod rc_by_pointer;
+mod ui;
+mod cluster;
 mod app;
 mod browser;
-mod canvas;
-mod class;
-mod code;
-mod course;
-mod explore;
 mod model;
-mod observed;
-mod panels;
-mod practice;
-mod runs;
-mod search;
-mod stage;
-mod state;
 #[cfg(test)]
 mod tests;
-mod timeline;
-mod views;
-mod widgets;
 
 use web_sys::Element;
 

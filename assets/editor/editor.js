@@ -1,4 +1,4 @@
-// The element <code-editor>, with CodeMirror. `src/code/editor.rs` describes its interface; `plain.js` has the same one.
+// The element <code-editor>, with CodeMirror. `src/features/code/editor.rs` describes its interface; `plain.js` has the same one.
 //
 // In a shadow root CodeMirror uses constructed style sheets, which the page's content security policy allows.
 

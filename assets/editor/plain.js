@@ -1,5 +1,5 @@
 // The element <code-editor> for a page that was built without npm, and so without CodeMirror: a plain text field. A line below
-// it says so, and names the marked lines. `src/code/editor.rs` describes the element's interface.
+// it says so, and names the marked lines. `src/features/code/editor.rs` describes the element's interface.
 
 customElements.define(
   "code-editor",

@@ -12,7 +12,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::EventTarget;
 use yew::html::Scope;
 
-use crate::app::detail_scheduler::DetailScheduler;
+use crate::cluster::animation::detail_scheduler::DetailScheduler;
 use crate::app::painter::Painter;
 use crate::app::{App, Message, keyboard, projector, warm_up};
 use crate::browser::focus_guard::FocusGuard;
@@ -20,17 +20,17 @@ use crate::browser::idle_loop::{self, IdleLoop, Schedule};
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, focus, go, history, offline, page, print};
 use crate::model::Event;
-use crate::model::activity::Activity;
+use crate::model::guide::activity::Activity;
 use crate::model::event::Visibility;
-use crate::model::guide_request::GuideRequest;
+use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
-use crate::model::practice::{PracticeEvent, PracticeView};
-use crate::runs::files;
-use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
-use crate::state::handles::Handles;
-use crate::state::lab_follower;
-use crate::state::pump;
-use crate::state::session::Session;
+use crate::features::practice::state::{PracticeEvent, PracticeView};
+use crate::features::runs::files;
+use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
+use crate::ui::handles::Handles;
+use crate::features::programs::lab_follower;
+use crate::cluster::animation::ticker;
+use crate::ui::session::Session;
 
 /// How often the page saves its run and tells the hub of it, in milliseconds.
 const UPKEEP_INTERVAL_MS: i32 = 100;
@@ -76,7 +76,7 @@ impl Background {
     /// Starts the clocks and the frame loop. Call it after the first render.
     pub(super) fn run(&mut self, app: &Scope<App>, handles: &Handles, styles: StyleChanges) {
         let upkeep = start_upkeep(handles.session.clone());
-        let pump = pump::start(handles.session.clone());
+        let pump = ticker::start(handles.session.clone());
         self.running = Some([pump, start_frames(app.clone(), handles, styles), upkeep]);
     }
 }

@@ -9,14 +9,14 @@ use kvorum_script::Question;
 use kvorum_trace::trace::System;
 use yew::{Callback, Html, html};
 
-use crate::app::snapshot::Snapshot;
-use crate::model::activity::Activity;
-use crate::model::middle::Popup;
+use crate::app::view_cache::Snapshot;
+use crate::model::guide::activity::Activity;
+use crate::model::layout::main_view::Popup;
 use crate::model::{Event, Page};
-use crate::panels::suggestion::{Suggestion, demonstration_button, is_untouched};
-use crate::state::handles::Handles;
-use crate::state::session::Session;
-use crate::widgets::text::marked_text::text_with_marks;
+use crate::app::try_next::{Suggestion, demonstration_button, is_untouched};
+use crate::ui::handles::Handles;
+use crate::ui::session::Session;
+use crate::ui::widgets::text::marked_text::text_with_marks;
 
 pub(super) struct CaptionLine<'a> {
     pub(super) page: &'a Page,

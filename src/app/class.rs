@@ -6,16 +6,16 @@ use kvorum_hub_protocol::{ClassQuestion, HostView};
 use yew::{Html, html};
 
 use crate::app::App;
-use crate::class::bar::{ClassBar, HostQuestion};
-use crate::course::bar::GuideBar;
-use crate::course::guide;
-use crate::course::guide::GuideContent;
+use crate::features::class::bar::{ClassBar, HostQuestion};
+use crate::features::course::bar::GuideBar;
+use crate::features::course::guide;
+use crate::features::course::guide::GuideContent;
 use crate::model::Page;
 use crate::model::blackboard::BoardView;
 use crate::model::class::HostFocus;
 use crate::model::class::participant::Connection;
 use crate::model::keys::Shortcut;
-use crate::model::middle::Popup;
+use crate::model::layout::main_view::Popup;
 
 impl App {
     /// The view and the cards that are open on this page, for its followers.

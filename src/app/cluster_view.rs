@@ -4,12 +4,12 @@ use kvorum_raft::NodeId;
 use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
 use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref, use_state_eq};
 
-use crate::course::guide::TableNeeds;
-use crate::model::appearance::AppearanceMessage;
-use crate::model::middle::{CardPart, MiddleMessage, Popup};
-use crate::stage::area::{self, Stage};
-use crate::views::matrix::{LogTable, Logs, Sizes, legend, no_logs, use_throttled};
-use crate::widgets::size::use_size;
+use crate::features::course::guide::TableNeeds;
+use crate::model::layout::appearance::AppearanceMessage;
+use crate::model::layout::main_view::{CardPart, MiddleMessage, Popup};
+use crate::cluster::area::{self, Stage};
+use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs, use_throttled};
+use crate::ui::widgets::size::use_size;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {

@@ -8,10 +8,10 @@ use yew::TargetCast;
 use crate::browser::keyboard::{guard_composition, is_composing, key_press};
 use crate::browser::page::has_sheets;
 use crate::browser::{focus, offline, page};
-use crate::course::guide;
+use crate::features::course::guide;
 use crate::model::keys::{Focus, Shortcut};
 use crate::model::{Event, Page};
-use crate::state::handles::{Handles, Keys};
+use crate::ui::handles::{Handles, Keys};
 
 /// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so
 /// that a stray key can't end one.

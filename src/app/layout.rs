@@ -12,41 +12,42 @@ use yew::{Html, html};
 
 use crate::app::caption::CaptionLine;
 use crate::app::cluster_view::ClusterView;
-use crate::app::middle::any_view;
+use crate::app::main_view::any_view;
 use crate::app::placeholders::{controls_placeholder, dialog_placeholder, side_placeholder};
-use crate::app::snapshot::Snapshot;
+use crate::app::view_cache::Snapshot;
 use crate::app::{App, projector};
 use crate::browser::{deferred, offline};
-use crate::code::consent::ConsentDialog;
-use crate::code::module_panel::ModulePanel;
-use crate::code::panel::CodePanel;
-use crate::code::props::Props as CodeProps;
-use crate::course::guide;
-use crate::course::guide::GuideContent;
+use crate::features::code::consent::ConsentDialog;
+use crate::features::code::module_panel::ModulePanel;
+use crate::features::code::panel::CodePanel;
+use crate::features::code::props::Props as CodeProps;
+use crate::features::course::guide;
+use crate::features::course::guide::GuideContent;
 use crate::model::Page;
-use crate::model::middle::{Popup, ViewMode};
+use crate::model::layout::main_view::{Popup, ViewMode};
 use crate::model::notice::{Notice, Offer};
-use crate::model::panels::{Panels, Sheet, Tab};
-use crate::observed::ObservedButtons;
-use crate::panels::controls::Controls;
-use crate::panels::header::Header;
-use crate::panels::held::Held;
-use crate::panels::menu::Menu;
-use crate::panels::notices::Notices;
-use crate::panels::request::bar::RequestBar;
-use crate::panels::request::draft::example_overwrites;
-use crate::panels::request::traces::RequestTraces;
-use crate::panels::tabs::Tabs;
-use crate::panels::tools::Tools;
-use crate::practice::{self, watch_bar::watch_bar};
-use crate::stage::area::{self, Stage};
-use crate::stage::props::{MarkedNodes, Overlay, StageView};
-use crate::timeline::navigation::Navigation;
-use crate::timeline::transport::Transport;
-use crate::views::switcher::{self, ViewModes};
-use crate::widgets::note::note;
-use crate::widgets::placeholder::placeholder;
-use crate::widgets::text::glossary_term::GlossaryPopovers;
+use crate::model::layout::panels::{Panels, Sheet, Tab};
+use crate::features::observed::ObservedButtons;
+use crate::cluster::faults::Controls;
+use crate::app::header::bar::Header;
+use crate::cluster::faults::held::Held;
+use crate::app::header::menu::Menu;
+use crate::app::notices::Notices;
+use crate::cluster::requests::bar::RequestBar;
+use crate::cluster::requests::draft::example_overwrites;
+use crate::cluster::requests::traces::RequestTraces;
+use crate::features::details::Tabs;
+use crate::features::details::tools::Tools;
+use crate::features::practice::{self};
+use crate::features::practice::watch_bar::watch_bar;
+use crate::cluster::area::{self, Stage};
+use crate::cluster::props::{MarkedNodes, Overlay, StageView};
+use crate::features::timeline::navigation::Navigation;
+use crate::features::timeline::transport::Transport;
+use crate::app::view_switcher::{self, ViewModes};
+use crate::ui::widgets::note::note;
+use crate::ui::widgets::placeholder::placeholder;
+use crate::ui::widgets::text::glossary_term::GlossaryPopovers;
 
 /// How long the cards of the nodes that a program change affected stay marked.
 const MARK_DURATION: Duration = Duration::from_millis(300);
@@ -229,7 +230,7 @@ impl App {
                     &self.runtime.pool,
                 )
             }
-            _ => switcher::view(view_mode, handles, placeholder()),
+            _ => view_switcher::view(view_mode, handles, placeholder()),
         }
     }
 

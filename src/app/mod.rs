@@ -4,23 +4,27 @@
 //! rendering. It passes plain, cheaply compared values to its children, so Yew can skip the ones
 //! that haven't changed.
 
+pub(crate) mod commands;
+pub(crate) mod view_switcher;
+pub(crate) mod try_next;
+pub(crate) mod notices;
+pub(crate) mod header;
+pub(crate) mod startup;
+pub(crate) mod view_cache;
+mod main_view;
 pub(crate) mod announcer;
 mod background;
 mod caption;
 mod class;
 mod cluster_view;
-pub(crate) mod detail_scheduler;
 mod dialogs;
 mod keyboard;
 mod layout;
-mod middle;
 pub(crate) mod painter;
 mod placeholders;
 pub(crate) mod projector;
 mod runtime;
-pub(crate) mod snapshot;
 mod sounds;
-pub(crate) mod visit;
 mod warm_up;
 
 use std::rc::Rc;
@@ -31,19 +35,19 @@ use yew::{Callback, Component, Context, ContextProvider, Html, Properties, html}
 use crate::app::announcer::Announcer;
 use crate::app::background::Background;
 use crate::app::runtime::Runtime;
-use crate::app::snapshot::Snapshot;
+use crate::app::view_cache::Snapshot;
 use crate::app::sounds::Sounds;
 use crate::browser::{deferred, idle_loop, page};
-use crate::course::guide::Guide;
+use crate::features::course::guide::Guide;
 use crate::model::Page;
-use crate::model::middle::ViewMode;
-use crate::model::screen::Drawer;
-use crate::observed::HeldMessages;
-use crate::runs::files;
-use crate::stage::props::StageCallbacks;
-use crate::state::handles::Handles;
-use crate::state::session::Session;
-use crate::widgets::permit::PermissionContext;
+use crate::model::layout::main_view::ViewMode;
+use crate::model::layout::screen::Drawer;
+use crate::features::observed::HeldMessages;
+use crate::features::runs::files;
+use crate::cluster::props::StageCallbacks;
+use crate::ui::handles::Handles;
+use crate::ui::session::Session;
+use crate::ui::widgets::permit::PermissionContext;
 
 pub(crate) enum Message {
     /// The cluster has moved on.

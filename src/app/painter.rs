@@ -15,20 +15,20 @@ use kvorum_playground::view::Traffic;
 use kvorum_render::format::clock::clock_text;
 use web_sys::{Document, Node};
 
-use crate::app::detail_scheduler::Detail;
+use crate::cluster::animation::detail_scheduler::Detail;
 use crate::browser::preferences::wants_less_motion;
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, page};
-use crate::canvas::palette::{Palette, Probes};
-use crate::stage::renderer::{DrawContext, Interaction, OTHER_STAGE_PREFIX, StageRenderer};
-use crate::state::handles::Handles;
-use crate::state::highlight::Marker;
-use crate::timeline::scale::Scale;
-use crate::timeline::scrubber::ScrubberThumb;
-use crate::timeline::strip;
-use crate::views::charts::Veil;
-use crate::views::clients::OperationsRenderer;
-use crate::views::spacetime::SpaceTimeRenderer;
+use crate::ui::canvas::palette::{Palette, Probes};
+use crate::cluster::animation::renderer::{DrawContext, Interaction, OTHER_STAGE_PREFIX, StageRenderer};
+use crate::ui::handles::Handles;
+use crate::ui::highlight::Marker;
+use crate::features::timeline::scale::Scale;
+use crate::features::timeline::scrubber::ScrubberThumb;
+use crate::features::timeline::strip;
+use crate::features::diagrams::charts::Veil;
+use crate::features::diagrams::clients::OperationsRenderer;
+use crate::features::diagrams::spacetime::SpaceTimeRenderer;
 
 /// The state that is kept from one frame to the next.
 pub(crate) struct Painter {

@@ -2,10 +2,10 @@
 
 use yew::{Html, html};
 
-use crate::model::panels::{Panels, Sheet};
-use crate::state::session::Session;
-use crate::widgets::dialog::{Dialog, close_button, closer};
-use crate::widgets::placeholder::placeholder;
+use crate::model::layout::panels::{Panels, Sheet};
+use crate::ui::session::Session;
+use crate::ui::widgets::dialog::{Dialog, close_button, closer};
+use crate::ui::widgets::placeholder::placeholder;
 
 pub(super) fn controls_placeholder(panels: &Panels) -> Html {
     let is_open = panels.sheet == Some(Sheet::Controls);

@@ -7,8 +7,8 @@ use web_sys::{MouseEvent, UrlSearchParams};
 use yew::{Html, html};
 
 use crate::browser::page;
-use crate::course::guide::CourseAddress;
-use crate::model::screen::Screen;
+use crate::features::course::guide::CourseAddress;
+use crate::model::layout::screen::Screen;
 
 /// The link from an embedded page to the full page. `guided` is the lesson with its current step,
 /// or the challenge, that the full page should open.

@@ -14,17 +14,19 @@ use crate::app::{App, Message};
 use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, deferred_styles, dev_server, focus, history, page};
-use crate::class::connections::{Connections, open_window};
-use crate::class::lost_tab;
-use crate::model::middle::{MiddleMessage, PopupChange, ViewMode};
-use crate::model::visit::StorageKey;
+use crate::features::class::connections::{Connections, open_window};
+use crate::features::class::lost_tab;
+use crate::model::layout::main_view::{MiddleMessage, PopupChange, ViewMode};
+use crate::model::startup::StorageKey;
 use crate::model::{Effect, Event};
-use crate::observed::Observer;
-use crate::runs::backup;
-use crate::runs::storage::Storage;
-use crate::search::worker_pool::WorkerPool;
-use crate::state::handles::Handles;
-use crate::state::{practice_responses, program_loader, talks};
+use crate::features::observed::Observer;
+use crate::features::runs::backup;
+use crate::features::runs::storage::Storage;
+use crate::features::search::worker_pool::WorkerPool;
+use crate::ui::handles::Handles;
+use crate::ui::practice_responses;
+use crate::features::programs::program_loader;
+use crate::features::course::walkthrough::stored;
 
 /// The connections to the world outside of the page.
 pub(super) struct Runtime {
@@ -142,12 +144,12 @@ impl Runtime {
                     observer.send(command);
                 }
             }
-            Effect::FindTalk(position) => talks::resume(&session, position),
+            Effect::FindTalk(position) => stored::resume(&session, position),
             Effect::BeginsLesson(lesson) => {
-                crate::course::guide::note_beginning(&session, lesson.as_ref())
+                crate::features::course::guide::note_beginning(&session, lesson.as_ref())
             }
-            Effect::LinkTalk(text) => talks::link(&text),
-            Effect::KeepTalk(talk) => talks::keep(&session, &talk),
+            Effect::LinkTalk(text) => stored::link(&text),
+            Effect::KeepTalk(talk) => stored::keep(&session, &talk),
             Effect::SavePracticeResponse(set, position, response) => {
                 practice_responses::save(&self.handles.practice_responses, set, position, response);
             }

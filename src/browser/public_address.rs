@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use crate::browser::page::ServerKind;
 use crate::browser::{handout, page};
-use crate::model::reach::LinkBase;
+use crate::model::link_scope::LinkBase;
 
 const STORAGE_KEY: &str = "kvorum-home";
 

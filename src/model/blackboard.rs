@@ -9,9 +9,9 @@ use kvorum_render::format::address::BoardLink;
 use kvorum_script::recording::Recording;
 use serde::{Deserialize, Serialize};
 
-use crate::model::activity::Activity;
-use crate::model::middle::{MiddleMessage, ViewMode};
-use crate::model::visit::StorageKey;
+use crate::model::guide::activity::Activity;
+use crate::model::layout::main_view::{MiddleMessage, ViewMode};
+use crate::model::startup::StorageKey;
 use crate::model::{Effect, Page};
 
 /// A longer text does not fit into the message to followers, who then get only its logs.

@@ -10,11 +10,11 @@ use kvorum_script::examples::Example;
 use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::Source;
 
-use crate::model::guide_request::GuideRequest;
+use crate::model::guide::request::GuideRequest;
 use crate::model::notice::Notice;
-use crate::model::previous::LeftRun;
-use crate::model::screen::Mode;
-use crate::model::visit::{StorageKey, Visit};
+use crate::model::run::previous::LeftRun;
+use crate::model::layout::screen::Mode;
+use crate::model::startup::{StorageKey, Visit};
 use crate::model::{Effect, LoadState, Page};
 
 pub(crate) enum EditorEvent {

@@ -16,27 +16,27 @@ use kvorum_raft::NodeId;
 use kvorum_script::Question;
 use kvorum_trace::HubCommand;
 
-use crate::model::activity::GuidePosition;
-use crate::model::appearance::AppearanceMessage;
+use crate::model::guide::activity::GuidePosition;
+use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::blackboard::BoardEvent;
 use crate::model::class::Followers;
 use crate::model::class::participant::ParticipantEvent;
 use crate::model::class::windows::WindowEvent;
 use crate::model::editor::EditorEvent;
-use crate::model::guide_request::GuideRequest;
+use crate::model::guide::request::GuideRequest;
 use crate::model::homework::Arrival;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
-use crate::model::middle::{Highlight, MiddleMessage, PopupChange};
+use crate::model::layout::main_view::{Highlight, MiddleMessage, PopupChange};
 use crate::model::notice::Notice;
-use crate::model::observed::ObservedEvent;
-use crate::model::origin::Opening;
-use crate::model::panels::PanelMessage;
-use crate::model::practice::PracticeEvent;
-use crate::model::programs::ProgramEvent;
-use crate::model::saving::{StorageEvent, StoredRun, TabRun};
-use crate::model::timeline::TimelineMessage;
-use crate::model::visit::StorageKey;
+use crate::model::run::observed::ObservedEvent;
+use crate::model::run::origin::Opening;
+use crate::model::layout::panels::PanelMessage;
+use crate::features::practice::state::PracticeEvent;
+use crate::model::run::programs::ProgramEvent;
+use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
+use crate::features::timeline::state::TimelineMessage;
+use crate::model::startup::StorageKey;
 
 pub(crate) enum Event {
     /// The first event: opens what the address or the tab asks for.

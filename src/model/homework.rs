@@ -4,9 +4,9 @@
 use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, PracticeSubmission, Submissions};
 
 use crate::model::Page;
-use crate::model::panels::Dialog;
-use crate::model::rc_by_pointer::RcByPointer;
-use crate::model::visit::{StorageKey, Visit};
+use crate::model::layout::panels::Dialog;
+use crate::rc_by_pointer::RcByPointer;
+use crate::model::startup::{StorageKey, Visit};
 
 pub(crate) enum Arrival {
     /// The link of an assignment or of an answer.

@@ -3,7 +3,7 @@
 //! A wrong "yes" makes the app hang, but a wrong "no" only costs some battery. So the timers keep
 //! running in every unusual mode, such as a class, a store, or a real cluster.
 
-use crate::model::origin::Origin;
+use crate::model::run::origin::Origin;
 use crate::model::{Effect, Event, Page};
 
 impl Page {

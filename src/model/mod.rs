@@ -8,7 +8,7 @@
 //! Components manage their own local state, such as the text in a field, whether a menu is open, or
 //! the progress of an export. The `Page` saves its state through effects, but some data is written
 //! to storage directly. This applies to course progress and walkthroughs (see
-//! `src/state/stored_value.rs`), as well as drafts, exercises, keys, and settings.
+//! `src/ui/stored_value.rs`), as well as drafts, exercises, keys, and settings.
 //!
 //! Mutually exclusive states are represented by four enums:
 //!
@@ -23,43 +23,22 @@
 //! separate from `Origin` because a tab can display a trace while it continues to run the server's
 //! cluster.
 
-pub(crate) mod activity;
-pub(crate) mod appearance;
+pub(crate) mod hosts;
+pub(crate) mod layout;
+pub(crate) mod run;
+pub(crate) mod startup;
+pub(crate) mod link_scope;
 pub(crate) mod blackboard;
 pub(crate) mod class;
-mod demonstrations;
 pub(crate) mod editor;
 pub(crate) mod event;
 pub(crate) mod explore;
 pub(crate) mod guide;
-pub(crate) mod guide_request;
-mod home;
 pub(crate) mod homework;
 pub(crate) mod hub;
 mod idle;
-mod inputs;
-mod introductions;
 pub(crate) mod keys;
-pub(crate) mod lecture;
-pub(crate) mod middle;
-pub(crate) mod modules;
 pub(crate) mod notice;
-pub(crate) mod observed;
-pub(crate) mod origin;
-pub(crate) mod panels;
-pub(crate) mod practice;
-mod previous;
-pub(crate) mod programs;
-mod quiz;
-pub(crate) mod rc_by_pointer;
-pub(crate) mod reach;
-pub(crate) mod saving;
-pub(crate) mod screen;
-mod shortcuts;
-pub(crate) mod take_back;
-pub(crate) mod timeline;
-pub(crate) mod visit;
-mod waiting;
 
 use std::fmt::Display;
 
@@ -68,28 +47,28 @@ use kvorum_playground::view::Remark;
 use kvorum_playground::{Playground, RunId, branch_to_compare};
 use kvorum_render::format::sentences::sentence;
 
-use activity::{Activity, Upcoming};
-use appearance::Appearance;
+use guide::activity::{Activity, Upcoming};
+use layout::appearance::Appearance;
 use blackboard::Blackboard;
 use class::participant::Participant;
 use class::windows::Windows;
 use editor::Editor;
 use homework::HomeworkState;
 use hub::Hub;
-use lecture::PlanPosition;
-use middle::{Middle, Note};
+use guide::lecture::PlanPosition;
+use layout::main_view::{Middle, Note};
 use notice::Notice;
-use origin::Origin;
-use panels::Panels;
-use practice::{Practice, PracticeView};
-use previous::PreviousRun;
-use programs::Programs;
-use saving::Saving;
-use timeline::Timeline;
-use visit::{StorageKey, Visit};
+use run::origin::Origin;
+use layout::panels::Panels;
+use crate::features::practice::state::{Practice, PracticeView};
+use run::previous::PreviousRun;
+use run::programs::Programs;
+use run::saving::Saving;
+use crate::features::timeline::state::Timeline;
+use startup::{StorageKey, Visit};
 
 pub(crate) use event::{Effect, Event};
-pub(crate) use programs::LoadState;
+pub(crate) use run::programs::LoadState;
 
 /// Only [`Page::update`] gets it as `&mut`, so everybody else can just read its fields.
 pub(crate) struct Page {

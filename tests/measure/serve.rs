@@ -106,7 +106,7 @@ fn fresh_command(folder: &Path) -> std::io::Result<Command> {
 }
 
 fn change_one_line(clone: &Path) -> std::io::Result<()> {
-    let file = clone.join("src/panels/header.rs");
+    let file = clone.join("src/app/header/bar.rs");
     let (text, heading) = (fs::read_to_string(&file)?, r#">{ "Kvorum" }</h1>"#);
     assert!(text.contains(heading), "the header has changed");
     fs::write(file, text.replace(heading, r#">{ "Changed" }</h1>"#))

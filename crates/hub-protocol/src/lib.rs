@@ -2,7 +2,7 @@
 //!
 //! This crate defines the messages and their limits. It also builds the responses to HTTP requests,
 //! since either side may be running the cluster when a request arrives. It does no I/O, which is
-//! left to `kvorum_server` on the server and to `src/class` in the app.
+//! left to `kvorum_server` on the server and to `src/features/class` in the app.
 //!
 //! In the code, the server is called the *hub* and a browser tab is a *page*. The server has one
 //! shared simulation, the *live run*. A tab that runs this simulation is the *host*, and if there's

@@ -1,7 +1,7 @@
 //! The actions that are allowed in a run: a challenge allows some actions, or forbids some.
 //!
 //! The playground itself refuses what a challenge forbids. On the page, each control for such an
-//! action is inside a `Permit` (`src/widgets/permit.rs`), which disables it.
+//! action is inside a `Permit` (`src/ui/widgets/permit.rs`), which disables it.
 
 use std::fmt;
 use std::sync::LazyLock;

@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::Page;
 use crate::model::blackboard::BoardView;
-use crate::model::middle::{Highlight, ViewMode};
-use crate::model::panels::Tab;
-use crate::model::screen::Mode;
+use crate::model::layout::main_view::{Highlight, ViewMode};
+use crate::model::layout::panels::Tab;
+use crate::model::layout::screen::Mode;
 
 /// The view and the cards that the host has open, so that its followers see them too. The hub
 /// passes this on unread.

@@ -11,10 +11,10 @@ use kvorum_playground::{Chain, Input, MirrorUpdate, SavedRun};
 use crate::model::class::HostFocus;
 use crate::model::class::windows::HEARTBEAT_TIMEOUT_MS;
 use crate::model::event::Visibility;
-use crate::model::origin::RunSource;
-use crate::model::panels::{PanelMessage, Sheet};
-use crate::model::screen::Mode;
-use crate::model::visit::{Role, StorageKey, Visit};
+use crate::model::run::origin::RunSource;
+use crate::model::layout::panels::{PanelMessage, Sheet};
+use crate::model::layout::screen::Mode;
+use crate::model::startup::{Role, StorageKey, Visit};
 use crate::model::{Effect, Event, Page};
 
 /// The interval of the attempts to reconnect, and of a second window's heartbeats.

@@ -5,7 +5,7 @@ use kvorum_course::question_of;
 use kvorum_hub_protocol::{ClassView, Extent, ToParticipant, UpdateTracker};
 
 use crate::model::class::Followers;
-use crate::model::visit::StorageKey;
+use crate::model::startup::StorageKey;
 use crate::model::{Effect, Page};
 
 /// After this much silence, the other window counts as closed.

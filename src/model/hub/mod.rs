@@ -24,8 +24,8 @@ use self::store::Store;
 use crate::model::class::Followers;
 use crate::model::event::Visibility;
 use crate::model::notice::{Notice, Offer};
-use crate::model::origin::RunSource;
-use crate::model::visit::Role;
+use crate::model::run::origin::RunSource;
+use crate::model::startup::Role;
 use crate::model::{Effect, Event, Page};
 
 /// How long the user's actions wait for the hub's answer, which may replace the run.

@@ -13,11 +13,11 @@ use kvorum_sim::cluster::Action;
 
 use super::{Hub, Player};
 use crate::model::event::Visibility;
-use crate::model::guide_request::GuideRequest;
-use crate::model::inputs::is_action;
+use crate::model::guide::request::GuideRequest;
+use crate::model::run::inputs::is_action;
 use crate::model::notice::{Notice, Offer};
-use crate::model::origin::RunSource;
-use crate::model::visit::Role;
+use crate::model::run::origin::RunSource;
+use crate::model::startup::Role;
 use crate::model::{Effect, Event, Page};
 
 /// How long the user's actions wait for the store's run.

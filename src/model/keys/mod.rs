@@ -3,6 +3,7 @@
 //! They are a plain table, so that the dialogs that list them and the listener that handles them
 //! can't disagree.
 
+pub(crate) mod shortcuts;
 pub(crate) mod keymap;
 pub(crate) mod press;
 
@@ -13,7 +14,7 @@ use kvorum_sim::cluster::Action;
 
 use crate::model::explore::Topic;
 use crate::model::homework::Homework;
-use crate::model::middle::ViewMode;
+use crate::model::layout::main_view::ViewMode;
 
 /// The command of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

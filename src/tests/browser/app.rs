@@ -7,8 +7,8 @@ use wasm_bindgen_test::wasm_bindgen_test;
 use web_sys::{Event, HtmlDialogElement, HtmlElement, MouseEvent};
 
 use super::mounted::{MountedApp, text};
-use crate::model::middle::Highlight;
-use crate::state::highlight::Marker;
+use crate::model::layout::main_view::Highlight;
+use crate::ui::highlight::Marker;
 
 /// Twice real time.
 const FAST: &str = "seed=42&speed=2000";

@@ -7,8 +7,8 @@ use kvorum_sim::cluster::Action;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::model::Page;
-use crate::model::visit::Visit;
-use crate::state::session::Session;
+use crate::model::startup::Visit;
+use crate::ui::session::Session;
 
 #[wasm_bindgen_test]
 async fn an_input_sent_while_the_page_is_read_is_refused_in_a_notice() {

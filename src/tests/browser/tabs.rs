@@ -3,7 +3,7 @@
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::browser::page;
-use crate::state::versions::Versions;
+use crate::ui::versions::Versions;
 
 fn open_tab(key: &str) -> Versions {
     Versions::new(key, page::local_get(key).unwrap_or_default())

@@ -17,8 +17,8 @@ use roxmltree::{Document, Node};
 use yew::{Callback, LocalServerRenderer};
 
 use super::header_markup;
-use crate::stage::card;
-use crate::stage::card::Card;
+use crate::cluster::cards::card;
+use crate::cluster::cards::card::Card;
 
 /// The one element of a document with this attribute and value.
 fn find<'a>(document: &'a Document, name: &str, value: &str) -> Node<'a, 'a> {

@@ -10,7 +10,7 @@ use kvorum_playground::{Archive, Input, Playground};
 use crate::model::explore::{TERMINAL_COMMANDS, Topic};
 use crate::model::keys::Shortcut;
 use crate::model::keys::keymap::Keymap;
-use crate::panels::commands::{CommandAction, commands, matching_commands};
+use crate::app::commands::list::{CommandAction, commands, matching_commands};
 
 fn finds(words: &str, shortcut: Shortcut) -> bool {
     let rows = matching_commands(commands(&[], &Keymap::default()), words);

@@ -1,6 +1,6 @@
 //! The page's logic that needs no drawing: the pump's pace, the keys, completion and announcements.
 
-use crate::model::visit::Visit;
+use crate::model::startup::Visit;
 use crate::model::{Event, Page};
 use std::rc::Rc;
 
@@ -18,12 +18,12 @@ use kvorum_sim::counts::counted;
 use crate::app::announcer::Announcer;
 use crate::model::keys::keymap::Keymap;
 use crate::model::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
-use crate::model::screen::{Mode, Screen};
-use crate::panels::commands::{CommandAction, commands, completion_rows, matching_commands};
-use crate::panels::tabs::console::complete;
-use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
-use crate::state::pump::Pacer;
-use crate::state::session::Session;
+use crate::model::layout::screen::{Mode, Screen};
+use crate::app::commands::list::{CommandAction, commands, completion_rows, matching_commands};
+use crate::features::details::console::complete;
+use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
+use crate::cluster::animation::ticker::Pacer;
+use crate::ui::session::Session;
 use kvorum_render::format::address::StartOptions;
 
 #[test]

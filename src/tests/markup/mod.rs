@@ -9,15 +9,15 @@ mod search;
 mod verdicts;
 
 use crate::model::Page;
-use crate::model::visit::Visit;
-use crate::state::session::Session;
+use crate::model::startup::Visit;
+use crate::ui::session::Session;
 use kvorum_playground::view::Summary;
 use yew::LocalServerRenderer;
 
-use crate::panels::header;
+use crate::app::header::bar;
 
 async fn header_markup(summary: Summary) -> String {
-    let props = header::Props {
+    let props = bar::Props {
         heading: None,
         unasked: 0,
         nodes: 0,
@@ -35,5 +35,5 @@ async fn header_markup(summary: Summary) -> String {
         shows_data: false,
         menu: Default::default(),
     };
-    LocalServerRenderer::<header::Header>::with_props(props).render().await
+    LocalServerRenderer::<bar::Header>::with_props(props).render().await
 }

@@ -13,7 +13,7 @@ use yew::LocalServerRenderer;
 
 use crate::app::{App, Props};
 use crate::browser::deferred;
-use crate::timeline::strip::{BAR_HEIGHT, BAR_TOP, CURSOR_OVERHANG};
+use crate::features::timeline::strip::{BAR_HEIGHT, BAR_TOP, CURSOR_OVERHANG};
 
 /// For each card density, a stage size at which five cards have it.
 const STAGES: [(Density, (i32, i32)); 4] = [

@@ -5,10 +5,10 @@ use std::rc::Rc;
 use kvorum_course::{CommonQuestion, Entry, Lesson};
 
 use crate::model::keys::keymap::Keymap;
-use crate::model::visit::Visit;
+use crate::model::startup::Visit;
 use crate::model::{Event, Page};
-use crate::panels::command_search::search;
-use crate::panels::commands::{Command, CommandAction};
+use crate::app::commands::search::search;
+use crate::app::commands::list::{Command, CommandAction};
 
 fn page() -> Page {
     let mut page = Page::new(Visit { has_deferred: true, ..Visit::default() });

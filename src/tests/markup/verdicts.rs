@@ -4,7 +4,7 @@ use super::header_markup;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
 
-use crate::panels::tabs::verdicts::{evidence, heading, judged};
+use crate::features::details::checks::{evidence, heading, judged};
 
 /// The panel's heading, and the evidence of all rows.
 fn panel(playground: &Playground) -> (String, Vec<String>) {

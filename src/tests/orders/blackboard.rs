@@ -8,7 +8,7 @@ use kvorum_sim::cluster::{Action, MessageAction, MessageRef};
 use super::world::World;
 use super::{action, sight};
 use crate::model::blackboard::BoardEvent;
-use crate::model::guide_request::{GuideRequest, TalkRequest};
+use crate::model::guide::request::{GuideRequest, TalkRequest};
 use crate::model::keys::Shortcut;
 
 fn paused(query: &str) -> World {

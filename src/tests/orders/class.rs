@@ -9,7 +9,7 @@ use super::{action, sight};
 use crate::model::class::participant::{Connection, ParticipantEvent};
 use crate::model::class::windows::WindowEvent;
 use crate::model::event::Visibility;
-use crate::model::visit::{Role, StorageKey, Visit};
+use crate::model::startup::{Role, StorageKey, Visit};
 use crate::model::{Effect, Event, Page};
 
 fn start(role: Role, stored: &[Effect]) -> Page {

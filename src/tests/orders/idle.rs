@@ -5,7 +5,7 @@ use kvorum_playground::Input;
 
 use super::world::World;
 use crate::model::Event;
-use crate::model::guide_request::GuideRequest;
+use crate::model::guide::request::GuideRequest;
 
 const TICK: Event = Event::Tick(RealTime::from_millis(16));
 

@@ -28,14 +28,14 @@ use kvorum_sim::cluster::Action;
 use test_support::sweep;
 use world::{Part, World};
 
-use crate::model::appearance::AppearanceMessage;
+use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::event::Visibility;
-use crate::model::guide_request::GuideRequest;
+use crate::model::guide::request::GuideRequest;
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
-use crate::model::middle::ViewMode;
-use crate::model::panels::{Dialog, PanelMessage};
-use crate::model::screen::Drawer;
+use crate::model::layout::main_view::ViewMode;
+use crate::model::layout::panels::{Dialog, PanelMessage};
+use crate::model::layout::screen::Drawer;
 use crate::model::{Event, Page};
 
 const STEPS: usize = 24;

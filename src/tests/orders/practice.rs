@@ -9,10 +9,10 @@ use super::{action, sight};
 use crate::model::Effect;
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
-use crate::model::panels::Dialog;
-use crate::model::practice::review::{Review, Reviewer};
-use crate::model::practice::round::Round;
-use crate::model::practice::{PracticeEvent, PracticeView};
+use crate::model::layout::panels::Dialog;
+use crate::features::practice::state::review::{Review, Reviewer};
+use crate::features::practice::state::round::Round;
+use crate::features::practice::state::{PracticeEvent, PracticeView};
 
 fn open(query: &str) -> World {
     let mut world = World::open(query, false, 1);

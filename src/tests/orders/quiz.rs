@@ -2,8 +2,8 @@
 
 use super::world::World;
 use crate::model::Event;
-use crate::model::activity::Activity;
-use crate::model::guide_request::GuideRequest;
+use crate::model::guide::activity::Activity;
+use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 
 const LESSON: &str = "one-copy";

@@ -15,11 +15,11 @@ use crate::model::Event;
 use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::event::Visibility;
-use crate::model::guide_request::{GuideRequest, TalkRequest};
+use crate::model::guide::request::{GuideRequest, TalkRequest};
 use crate::model::hub::store::StoreStatus;
 use crate::model::keys::Shortcut;
 use crate::model::notice::Offer;
-use crate::model::take_back::TakeBack;
+use crate::model::run::confirmation::TakeBack;
 
 const PAID: &str = r#"{"key":"order","value":"paid"}"#;
 const EXPERIMENTS: [&str; 6] = [

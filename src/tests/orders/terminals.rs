@@ -11,8 +11,8 @@ use crate::model::Event;
 use crate::model::event::Visibility;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
-use crate::model::panels::PanelMessage;
-use crate::model::take_back::TakeBack;
+use crate::model::layout::panels::PanelMessage;
+use crate::model::run::confirmation::TakeBack;
 
 /// A hub that has acknowledged `order = paid`, after the user killed n3.
 fn shop() -> Hub {

@@ -13,9 +13,9 @@ use super::hub::Hub;
 use crate::model::editor::EditorEvent;
 use crate::model::event::Visibility;
 use crate::model::hub::HubEvent;
-use crate::model::programs::ProgramEvent;
-use crate::model::saving::{StorageEvent, StoredRun, TabRun};
-use crate::model::visit::{Role, StorageKey, Visit};
+use crate::model::run::programs::ProgramEvent;
+use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
+use crate::model::startup::{Role, StorageKey, Visit};
 use crate::model::{Effect, Event, LoadState, Page};
 
 /// The parts of the world that answer late, each in its own order.

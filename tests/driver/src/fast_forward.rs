@@ -5,7 +5,7 @@ use thirtyfour::error::WebDriverResult;
 use crate::page::Page;
 
 /// Makes the page's clock jump between tasks, so that budgets within a task stay as they are. A
-/// jump is far below the gap that `src/state/pump.rs` takes for a stall.
+/// jump is far below the gap that `src/cluster/animation/ticker.rs` takes for a stall.
 const START: &str = "if (!window.fastForward) {
         const now = performance.now.bind(performance);
         window.fastForward = { skipped: 0 };

@@ -3,7 +3,7 @@
 //!
 //! Reports of a worker that was terminated may still be in transit, even after the next search has
 //! begun. So every worker has an id, and reports of workers that are no longer active are ignored.
-//! The workers themselves are started, received from and terminated by `src/search/worker_pool.rs`.
+//! The workers themselves are started, received from and terminated by `src/features/search/worker_pool.rs`.
 //! There is no clock here: real time is passed in with each report.
 
 use std::ops::Range;

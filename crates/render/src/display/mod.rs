@@ -3,7 +3,7 @@
 //!
 //! One function for each diagram fills a list. `src/canvas/display.rs` draws it on a canvas in the
 //! current theme, and `drawing/display.rs` writes it as SVG. The network under the stage's cards is
-//! SVG on the page too (`src/stage/links.rs`).
+//! SVG on the page too (`src/cluster/network/links.rs`).
 
 mod axis;
 pub mod callouts;

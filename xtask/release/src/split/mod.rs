@@ -169,7 +169,11 @@ impl<'a> LaterList<'a> {
         let may_be_shared = is_derived || name.contains(" as <[_]>::");
         let begins = |with: &&str| from_module_path(name).starts_with(with);
         let is_listed = |with: &&str| begins(with) && (!may_be_shared || with.contains(" as "));
-        self.later.iter().any(is_listed) && !self.stays.iter().any(begins)
+
+        // The most specific line wins, so that an exception can have exceptions of its own.
+        let longest_later = self.later.iter().copied().filter(is_listed).map(str::len).max();
+        let longest_stay = self.stays.iter().copied().filter(begins).map(str::len).max();
+        longest_later > longest_stay
     }
 }
 

@@ -1,0 +1,141 @@
+//! The page's dialogs.
+
+pub(crate) mod confirmation;
+pub(crate) mod settings;
+pub(crate) mod basic;
+
+use yew::{Html, html};
+
+use crate::app::App;
+use crate::features::class::panel::{ClassButton, ClassPanel, Invitation};
+use crate::features::course::comparison::ProtocolComparison;
+use crate::features::course::contents::CourseContents;
+use crate::features::course::homework::{self};
+use crate::features::course::plan_homework::PlanHomeworkDialog;
+use crate::features::course::walkthrough::editor::TalkEditor;
+use crate::features::explore::ExploreDialog;
+use crate::model::homework::Homework;
+use crate::model::layout::panels::Dialog;
+use crate::model::{LoadState, Page};
+use crate::app::commands::palette::CommandPalette;
+use crate::app::dialogs::basic::{HelpDialog, NewCluster};
+use crate::app::dialogs::settings::Settings;
+use crate::app::dialogs::confirmation::TakeBackDialog;
+use crate::features::runs::dialog::RunsDialog;
+use crate::features::runs::share::Share;
+use crate::features::runs::share_trace::ShareTrace;
+
+impl App {
+    /// The open dialog, and those that keep unsaved work or count the answers of a class while they
+    /// are closed.
+    #[inline(never)]
+    pub(super) fn dialogs(&self, page: &Page) -> Html {
+        let session = || self.session().clone();
+        let opening = |dialog| (page.panels.dialog == Some(dialog)).then_some(page.panels.opening);
+        let of_homework = |homework| opening(Dialog::Homework(homework));
+        let class = page.hub.class().cloned();
+        let addresses =
+            class.iter().filter(|class| !class.has_ended).flat_map(|class| class.addresses.clone());
+        let has_engine = page.programs.engine() == LoadState::Here;
+        let dialog = self.open_dialog(page, has_engine);
+        html! {
+            <>
+                { dialog.unwrap_or_else(|| html! { <div hidden=true /> }) }
+                <ProtocolComparison session={session()} opening={opening(Dialog::Protocols)} />
+                <ClassPanel
+                    session={session()}
+                    opening={opening(Dialog::Class)}
+                    class={class.clone()}
+                />
+                <Invitation
+                    session={session()}
+                    addresses={addresses.collect::<Vec<_>>()}
+                    has_lesson={page.has_or_resumes_course()}
+                />
+                <TalkEditor session={session()} opening={opening(Dialog::Talk)} {has_engine} />
+                <homework::NewAssignmentDialog
+                    session={session()}
+                    opening={of_homework(Homework::Give)}
+                />
+                <homework::ChallengeBuilder
+                    session={session()}
+                    opening={of_homework(Homework::Build)}
+                />
+                <homework::GradingDialog
+                    session={session()}
+                    opening={of_homework(Homework::Grade)}
+                    link={page.homework.answer.clone()}
+                    collected={page.homework.class.clone()}
+                    assignment={page.homework.class_assignment.clone()}
+                />
+            </>
+        }
+    }
+
+    fn open_dialog(&self, page: &Page, has_engine: bool) -> Option<Html> {
+        let (key, session) = (page.panels.opening, self.session().clone());
+        let (handles, keys) = (self.handles.clone(), self.handles.keys.clone());
+        let (progress, solutions) = (self.guide.progress.clone(), self.guide.solutions.clone());
+        let responses = self.handles.practice_responses.clone();
+        let student = homework::StudentProps {
+            session: session.clone(),
+            progress: progress.clone(),
+            solutions,
+            responses,
+        };
+        Some(match page.panels.dialog? {
+            Dialog::Lessons => html! {
+                <CourseContents
+                    {key}
+                    session={session.clone()}
+                    {has_engine}
+                    progress={progress.get()}
+                >
+                    <ClassButton {session} />
+                </CourseContents>
+            },
+            Dialog::Explore => {
+                html! { <ExploreDialog {key} {session} topic={page.panels.topic} {has_engine} /> }
+            }
+            Dialog::Help => html! { <HelpDialog {key} {session} {keys} /> },
+            Dialog::Settings => {
+                html! { <Settings {key} {session} {keys} on_change={&self.on_settings} /> }
+            }
+            Dialog::Share if page.observation().is_some() => {
+                html! { <ShareTrace {key} {handles} /> }
+            }
+            Dialog::Share => html! { <Share {key} {session} choices={handles.choices} /> },
+            Dialog::Runs => {
+                html! { <RunsDialog {key} {handles} storage={self.runtime.storage.clone()} /> }
+            }
+            Dialog::Commands => {
+                html! {
+                    <CommandPalette {key} {session} {keys} nodes={self.snapshot.nodes.clone()} />
+                }
+            }
+            Dialog::TakeBack => {
+                let question = page.take_back()?;
+                html! { <TakeBackDialog {key} {session} {question} /> }
+            }
+            Dialog::PlanHomework(plan) => html! { <PlanHomeworkDialog {key} {session} {plan} /> },
+            Dialog::New => html! { <NewCluster {key} {session} /> },
+            Dialog::Homework(Homework::Assignment) => {
+                let link = page.homework.assignment.clone();
+                html! { <homework::AssignmentDialog {key} {student} {link} /> }
+            }
+            Dialog::Homework(Homework::Answer) => {
+                html! { <homework::HandInDialog {key} ..student /> }
+            }
+            Dialog::Homework(Homework::Progress) => {
+                html! { <homework::ProgressFile {key} ..student /> }
+            }
+            Dialog::Homework(Homework::Sheets) => {
+                html! { <homework::WorksheetDialog {key} {session} /> }
+            }
+            Dialog::Homework(Homework::Give | Homework::Build | Homework::Grade)
+            | Dialog::Protocols
+            | Dialog::Class
+            | Dialog::Talk => return None,
+        })
+    }
+}

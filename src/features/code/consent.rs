@@ -1,0 +1,62 @@
+//! The dialog that asks for consent before a shared program runs.
+
+use kvorum_playground::Input;
+use kvorum_playground::history::program::author;
+use kvorum_sim::counts::counted;
+use kvorum_sim::program::Source;
+use yew::{Callback, Html, component, html};
+
+use crate::features::code::examples;
+use crate::model::run::programs::ProgramEvent;
+use crate::ui::session::SessionProps;
+use crate::ui::widgets::dialog::Dialog;
+
+#[component]
+pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
+    let run = props.session.sender().reform(|_| ProgramEvent::Consent);
+    let session = props.session.clone();
+    let refuse = Callback::from(move |()| {
+        if session.page().asks_for_consent() {
+            session.send(Input::GiveUp);
+        }
+    });
+    let programs = props.session.playground().programs_to_open();
+    html! {
+        <Dialog class="dialog consent" title="This run has a program" on_close={&refuse}>
+            <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
+            <div>{ for programs.iter().map(program) }</div>
+            <p>
+                { "The program can only control the simulated nodes. It can't access this page, \
+                   your saved data, or the network." }
+            </p>
+            <div class="row">
+                <button type="button" class="button primary" onclick={run}>
+                    { "Run the program" }
+                </button>
+                <button type="button" class="button" onclick={refuse.reform(|_| ())}>
+                    { "Don't run it" }
+                </button>
+            </div>
+        </Dialog>
+    }
+}
+
+fn program(source: &Source) -> Html {
+    let whose = match (examples::unchanged(source.text()), author(source)) {
+        (Some(example), _) => format!("This is an unmodified copy of Kvorum's {}.", example.file()),
+        (None, Some(name)) => {
+            format!("The author is listed as “{name}”, but Kvorum can't verify that.")
+        }
+        (None, None) => "This program doesn't list an author.".into(),
+    };
+    let lines = counted(source.text().lines().count() as u64, "line", "lines");
+    html! {
+        <div key={source.digest().0}>
+            <p>{ whose }</p>
+            <details>
+                <summary>{ format!("View the source ({lines})") }</summary>
+                <pre translate="no" tabindex="0">{ source.text() }</pre>
+            </details>
+        </div>
+    }
+}

@@ -1,0 +1,150 @@
+//! Follows the user's lesson, challenge or tour: derives the content of its bar, and records the
+//! progress.
+//!
+//! The tour only highlights parts of the page, through an attribute that the CSS matches.
+
+mod content;
+mod progress_tracking;
+mod subjects;
+
+use std::cell::{Cell, RefCell};
+
+use kvorum_course::{Lesson, Stopwatch};
+use kvorum_playground::RunId;
+
+use crate::browser::{focus, page};
+use crate::features::course::guide::subjects::LessonSubjects;
+use crate::features::course::homework::terms_of;
+use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
+use crate::model::guide::activity::Activity;
+use crate::model::guide::request::GuideRequest;
+use crate::model::keys::Focus;
+use crate::model::layout::main_view::{MiddleMessage, ViewMode};
+use crate::ui::session::Session;
+use crate::features::course::walkthrough::stored;
+
+pub(crate) use crate::features::course::guide::content::{CourseAddress, GuideContent, NextLinks, act, subject};
+pub(crate) use crate::features::course::guide::subjects::TableNeeds;
+
+pub(crate) struct Guide {
+    session: Session,
+    pub(crate) progress: StoredProgress,
+    /// The solutions that can be handed in.
+    pub(crate) solutions: StoredSolutions,
+    shown: Option<GuideContent>,
+    subjects: RefCell<LessonSubjects>,
+    /// Measures the time spent on the active challenge.
+    stopwatch: Cell<Stopwatch>,
+    /// The lesson's run, as long as its current step is about the clients' history.
+    history_run: Cell<Option<RunId>>,
+}
+
+impl Guide {
+    pub(crate) fn new(session: Session) -> Self {
+        let progress = StoredProgress::new(&PROGRESS, session.clone());
+        let solutions = StoredSolutions::new(&SOLUTIONS, session.clone());
+        let (subjects, stopwatch) = Default::default();
+        let history_run = Cell::new(None);
+        Self { session, progress, solutions, shown: None, subjects, stopwatch, history_run }
+    }
+
+    pub(crate) fn look(&mut self) {
+        let (before, page) = (self.shown.take(), self.session.page());
+        self.shown = match &page.activity {
+            Activity::Free { .. } => None,
+            Activity::Tour(tour) => Some(GuideContent::Tour(*tour)),
+            Activity::Lesson(lesson) => {
+                page.caption().map(|at| self.lesson(at, lesson.is_after, before.as_ref()))
+            }
+            Activity::Challenge(challenge) => Some(self.challenge(challenge, before.as_ref())),
+            Activity::Recording(_) => page.recording().map(GuideContent::Recording),
+        };
+        // A question replaces the “Next” button, so move the focus to the answers.
+        let asks = |shown: Option<&GuideContent>| match shown {
+            Some(GuideContent::Lesson(lesson, _)) => lesson.asks(),
+            _ => false,
+        };
+        if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
+            focus::soon(".answers");
+        }
+
+        self.switch_view_for_step(page.playground.run_id());
+    }
+
+    /// Whether the current lesson step is about the clients' history.
+    pub(crate) fn shows_history(&self) -> bool {
+        matches!(&self.shown, Some(GuideContent::Lesson(_, subject)) if subject.history)
+    }
+
+    /// Opens the Clients view when a lesson turns to the history, and closes it afterward. In
+    /// between, the user is free to choose another view.
+    fn switch_view_for_step(&self, run: RunId) {
+        // Starting a lesson resets the view, so a new run counts as a change too.
+        let history_run = if self.shows_history() { Some(run) } else { None };
+        if self.history_run.replace(history_run) == history_run {
+            return;
+        }
+
+        if self.shows_history() {
+            self.session.send(MiddleMessage::View(ViewMode::Clients));
+        } else if self.session.page().middle.view_mode == ViewMode::Clients {
+            self.session.send(MiddleMessage::View(ViewMode::Stage));
+        }
+    }
+
+    /// The active lesson's demands on the log table. Outside of a lesson, there are none.
+    pub(crate) fn table_needs(&self) -> TableNeeds {
+        match self.shown {
+            Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)) => {
+                self.subjects.borrow().needs
+            }
+            _ => TableNeeds::default(),
+        }
+    }
+
+    /// The explanation of the student's wrong answer to the current question.
+    pub(crate) fn feedback(&self) -> Option<String> {
+        let Some(GuideContent::Lesson(caption, _)) = &self.shown else { return None };
+        self.subjects.borrow().feedback.for_answer(caption).map(String::from)
+    }
+
+    /// The bar's content, if any.
+    pub(crate) fn shown(&self) -> Option<&GuideContent> {
+        self.shown.as_ref()
+    }
+}
+
+/// Takes any other talk out of the address, and tells the page if the lesson is a part of the
+/// student's assignment.
+#[inline(never)]
+pub(crate) fn note_beginning(session: &Session, lesson: Option<&Lesson>) {
+    stored::unlink_other(lesson);
+    if lesson.is_some_and(|lesson| terms_of(&lesson.heading.id).is_assigned) {
+        session.send(GuideRequest::IsAssigned);
+    }
+}
+
+/// Maps a key to a request to the lesson or the tour, even if the focus is outside the bar.
+pub(crate) fn key(key: &str, focus: Focus) -> Option<GuideRequest> {
+    match (key, focus) {
+        (_, Focus::Text) => None,
+        ("Escape", _) => Some(GuideRequest::Leave),
+        ("Enter", Focus::Elsewhere) => Some(GuideRequest::Next),
+        _ => remote_key(key),
+    }
+}
+
+/// Maps the two keys of a presenter's remote.
+pub(crate) fn remote_key(key: &str) -> Option<GuideRequest> {
+    match key {
+        "PageDown" => Some(GuideRequest::Next),
+        "PageUp" => Some(GuideRequest::Back),
+        _ => None,
+    }
+}
+
+/// Maps the keys 1 to 9 to the answers of a question.
+pub(crate) fn answer_key(key: &str, focus: Focus) -> Option<GuideRequest> {
+    let number = key.parse::<usize>().ok().filter(|number| (1..=9).contains(number))?;
+    (focus != Focus::Text).then_some(GuideRequest::Answer(Some(number - 1)))
+}

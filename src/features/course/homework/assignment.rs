@@ -1,0 +1,236 @@
+//! A student's assignment: its parts, which of them are done, and a link to each.
+
+use kvorum_course::{AssignedSet, Assignment, PracticeSubmission, Slug};
+use kvorum_sim::counts::counted;
+use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
+
+use crate::browser::download::is_sandboxed;
+use crate::browser::page;
+use crate::features::course::homework::StudentProps;
+use crate::features::course::homework::part_row::{PartAction, PartKind, PartRow};
+use crate::features::course::homework::review::open_review;
+use crate::features::course::homework::student_name::{focus_name_field, use_name_field};
+use crate::features::course::homework::student_work::StudentWork;
+use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
+use crate::model::guide::request::GuideRequest;
+use crate::model::homework::Homework;
+use crate::model::keys::Shortcut;
+use crate::features::practice::state::PracticeEvent;
+use crate::features::practice::state::review::Reviewer;
+use crate::features::course::homework::stored::assignment_links;
+use crate::ui::practice_responses::{RESPONSES, StoredResponses};
+use crate::ui::session::Session;
+use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};
+use crate::ui::widgets::events::callback;
+use crate::ui::widgets::text::marked_text::problem_alert;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) student: StudentProps,
+    /// The link of the assignment; empty where none was opened.
+    pub(crate) link: String,
+}
+
+#[component]
+pub(crate) fn AssignmentDialog(props: &Props) -> Html {
+    let assignment = Assignment::parse(&props.link).ok();
+    let title = assignment.as_ref().map(|assignment| assignment.title.clone());
+    let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
+    let can_store = *use_memo((), |()| page::can_store());
+    let session = &props.student.session;
+    html! {
+        <Dialog class="dialog homework" id="given-title" {title} on_close={closer(session)}>
+            if let Some(assignment) = assignment {
+                if is_sandboxed() {
+                    <p class="problem">
+                        { "This is a preview, so saving and some buttons may not work. Before you \
+                           start, download the file and open it in a browser." }
+                    </p>
+                }
+                if !can_store {
+                    <p class="problem">
+                        { "This browser can't save your progress. Hand in your work before you \
+                           close the page, or you'll lose it." }
+                    </p>
+                }
+                <PartList {assignment} student={props.student.clone()} />
+                <p class="quiet">
+                    { "Stuck on a challenge? You can hand in your attempt while the challenge is \
+                       open. Kvorum doesn't send anything for you." }
+                    { can_store.then_some(" Your progress is saved only in this browser.") }
+                </p>
+            } else {
+                <p>
+                    { "You don't have an assignment yet. Open the link your teacher gave you, or \
+                       drop the assignment file onto this page." }
+                </p>
+            }
+        </Dialog>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct PartListProps {
+    assignment: Assignment,
+    student: StudentProps,
+}
+
+#[component]
+fn PartList(PartListProps { assignment, student }: &PartListProps) -> Html {
+    let name_field = use_name_field(student);
+    let was_name_required = use_state_eq(|| false);
+
+    let work = name_field.work();
+    let rows = part_rows(assignment, &work);
+    let has_tasks = rows.iter().any(|row| row.kind != PartKind::Lesson);
+    let is_ready = has_tasks && rows.iter().all(PartRow::is_done);
+    let lacks_name = *was_name_required && work.name().is_empty();
+
+    let name = work.name().to_string();
+    let on_action = callback(student.clone(), move |student, action| match action {
+        PartAction::Guide(request) => close_then(&student.session).emit(request),
+        PartAction::StartAttempt(_) if name.is_empty() => {
+            was_name_required.set(true);
+            focus_name_field();
+        }
+        PartAction::StartAttempt(set) => start_attempt(student, set, &name),
+        PartAction::ContinueAttempt(attempt) => open_attempt(student, attempt),
+        PartAction::Review(attempt) => open_review(&student.session, attempt, Reviewer::Student, 0),
+    });
+
+    html! {
+        <>
+            { introduction(assignment, &rows) }
+            if has_tasks { { name_field.view(&work) } }
+            { problem_alert(lacks_name.then_some("Enter your name before you start the practice set.")) }
+            <ol role="list" class="homework-parts">
+                { for rows.iter().map(|row| row.view(&on_action)) }
+            </ol>
+            <div class="row">
+                <button
+                    type="button"
+                    class={if is_ready { "button primary" } else { "button" }}
+                    onclick={student.session.on_click(GuideRequest::HandIn)}
+                >
+                    { "Hand in a solution" }
+                </button>
+            </div>
+        </>
+    }
+}
+
+fn part_rows(assignment: &Assignment, work: &StudentWork) -> Vec<PartRow> {
+    assignment.parts.iter().filter_map(|part| PartRow::of(part, work)).collect()
+}
+
+fn start_attempt(student: &StudentProps, set: AssignedSet, name: &str) {
+    // If attempts were numbered in order, a private window would get the same problems again.
+    let attempt_number = page::random() as u32;
+    let attempt = PracticeSubmission::for_attempt(set, name, attempt_number, Vec::new());
+
+    student.solutions.change(|solutions| solutions.add_attempt(&attempt.to_answer()));
+    open_attempt(student, attempt);
+}
+
+fn open_attempt(student: &StudentProps, attempt: PracticeSubmission) {
+    // Another tab may have saved more responses since the dialog was rendered.
+    let attempt = student.work().with_responses(attempt);
+
+    close_now(&student.session);
+    student.session.send(PracticeEvent::OpenHomework(attempt.variant(), attempt.responses));
+}
+
+fn introduction(assignment: &Assignment, rows: &[PartRow]) -> Html {
+    html! {
+        <>
+            if !assignment.note.is_empty() { <p class="homework-note">{ &assignment.note }</p> }
+            <p role="status">{ progress_summary(rows) }</p>
+            if assignment.locks_solutions {
+                <p class="quiet">
+                    { "Your teacher has locked each solution until you've solved the task \
+                       yourself. You can still use hints." }
+                </p>
+            }
+        </>
+    }
+}
+
+/// For example, `1 of 3 parts done, about 20 minutes to go`.
+fn progress_summary(rows: &[PartRow]) -> String {
+    let done = rows.iter().filter(|row| row.is_done()).count();
+    let mut summary = format!("{done} of {} done", counted(rows.len() as u64, "part", "parts"));
+
+    let remaining = rows.iter().filter(|row| !row.is_done());
+    let minutes: u64 = remaining.map(|row| row.effort.minutes as u64).sum();
+    if minutes > 0 {
+        summary += &format!(", about {} to go", counted(minutes, "minute", "minutes"));
+    }
+    summary
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct NextProps {
+    /// The part that has just been finished.
+    pub(crate) after: Slug,
+    pub(crate) session: Session,
+    pub(crate) on_ask: Callback<GuideRequest>,
+}
+
+/// The button that leads to the next part that is not done. After the last one, it leads to handing
+/// in, if there is a task to hand in.
+#[component]
+pub(crate) fn NextPart(props: &NextProps) -> Html {
+    let next = use_memo(props.after.clone(), |after| next_step(after, &props.session));
+    let Some(NextStep { caption, title, action }) = Option::clone(&next) else {
+        return html! { <span hidden=true /> };
+    };
+
+    let onclick = match action {
+        PartAction::Guide(request) => props.on_ask.reform(move |_| request.clone()),
+        // A practice set needs the student's name, which the assignment's dialog asks for.
+        _ => props.session.on_click(Shortcut::Homework(Homework::Assignment)),
+    };
+    html! {
+        <button type="button" class="button onward primary" {onclick}>
+            <small>{ caption }</small>
+            { title }
+        </button>
+    }
+}
+
+#[derive(Clone)]
+struct NextStep {
+    caption: &'static str,
+    title: String,
+    action: PartAction,
+}
+
+fn next_step(finished: &Slug, session: &Session) -> Option<NextStep> {
+    let assignment = assignment_links().iter().find_map(|link| Assignment::parse(link).ok())?;
+    let work = StudentWork {
+        progress: StoredProgress::new(&PROGRESS, session.clone()).get(),
+        solutions: StoredSolutions::new(&SOLUTIONS, session.clone()).get(),
+        responses: StoredResponses::new(&RESPONSES, session.clone()).get(),
+    };
+    let rows = part_rows(&assignment, &work);
+
+    // Students can take the parts in any order, so the search wraps around.
+    let index = rows.iter().position(|row| row.id == *finished)?;
+    let mut others = rows[index + 1..].iter().chain(&rows[..index]);
+    if let Some(row) = others.find(|row| !row.is_done()) {
+        return Some(NextStep {
+            caption: "Next part ",
+            title: row.title.clone(),
+            action: row.action.clone(),
+        });
+    }
+
+    if rows.iter().all(|row| row.kind == PartKind::Lesson) {
+        return None;
+    }
+    Some(NextStep {
+        caption: "All parts are done ",
+        title: "Hand them in".to_string(),
+        action: PartAction::Guide(GuideRequest::HandIn),
+    })
+}

@@ -1,0 +1,54 @@
+//! Lets a teacher supply an existing assignment, either as a link or as a file.
+
+use kvorum_course::{Assignment, MAX_SUBMISSION_BYTES, homework_in};
+use kvorum_render::format::sentences::sentence;
+use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
+
+use crate::ui::widgets::events::callback;
+use crate::ui::widgets::fields::{area, open_file};
+use crate::ui::widgets::text::marked_text::problem_alert;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) label: &'static str,
+    pub(super) link: String,
+    pub(super) on_link: Callback<String>,
+}
+
+#[component]
+pub(super) fn AssignmentPicker(Props { label, link, on_link }: &Props) -> Html {
+    let link_error = use_memo(link.clone(), |link| link_error(link));
+    let file_error = use_state_eq(|| None);
+
+    let on_typed = callback((on_link.clone(), file_error.setter()), |(on_link, error), link| {
+        error.set(None);
+        on_link.emit(link);
+    });
+    let on_file = callback((on_typed.clone(), file_error.setter()), |(on_typed, error), file| {
+        match link_in_file(file) {
+            Ok(link) => on_typed.emit(link),
+            Err(message) => error.set(Some(message)),
+        }
+    });
+
+    html! {
+        <>
+            { area(label, link, 1, on_typed) }
+            <div class="row">
+                { open_file("Open your assignment file…", MAX_SUBMISSION_BYTES as usize, on_file) }
+            </div>
+            { problem_alert(file_error.as_deref().or(link_error.as_deref())) }
+        </>
+    }
+}
+
+fn link_error(link: &str) -> Option<String> {
+    if link.trim().is_empty() {
+        return None;
+    }
+    Assignment::parse(link).err().map(|error| sentence(&error.to_string()))
+}
+
+fn link_in_file(contents: Result<String, String>) -> Result<String, String> {
+    homework_in(&contents?).ok_or_else(|| "No assignment found in this file.".to_string())
+}

@@ -1,0 +1,158 @@
+//! Sets each task's points, and saves the grades as a new table or in the teacher's own sheet.
+
+use std::rc::Rc;
+
+use kvorum_course::{FilledSheet, GradeSheet, Gradebook, MAX_SUBMISSION_BYTES, Points, Task};
+use kvorum_script::text::decode;
+use kvorum_sim::counts::counted;
+use wasm_bindgen_futures::spawn_local;
+use web_sys::File;
+use yew::{Html, html};
+
+use super::Class;
+use super::choices::OpenedSheet;
+use crate::browser::download::download;
+use crate::browser::files::{UNREADABLE, read_bytes};
+use crate::features::course::homework::parts::{choice, file_name, tick};
+use crate::ui::widgets::events::{callback, field_value};
+use crate::ui::widgets::fields::file_button;
+use crate::ui::widgets::text::marked_text::problem_alert;
+
+pub(super) fn section(class: &Class, gradebook: &Rc<Gradebook>, assignment_title: &str) -> Html {
+    let tasks = &gradebook.overview.tasks;
+    let points_error = tasks.iter().find_map(|task| {
+        Some(format!("{}: {}", task.title, class.choices.points_error(&task.id)?))
+    });
+
+    let style = class.choices.csv_style(&class.collected);
+    let on_decimal_comma = class.on_choice(|choices, is_on| choices.decimal_comma = is_on);
+    let on_save = callback(Rc::clone(gradebook), move |gradebook, _| {
+        download("kvorum-students.csv", gradebook.to_csv(style));
+    });
+
+    html! {
+        <>
+            <h3 id="desk-points">{ "Points for each task" }</h3>
+            <div class="desk-points" role="group" aria-labelledby="desk-points">
+                { for tasks.iter().map(|task| points_field(class, task)) }
+            </div>
+            { problem_alert(points_error.as_deref()) }
+            <div class="row desk-export">
+                <button
+                    type="button"
+                    class="button"
+                    disabled={points_error.is_some()}
+                    onclick={on_save}
+                >
+                    { "Save gradebook as CSV" }
+                </button>
+                { open_sheet_button(class) }
+                { tick("Use decimal commas", style.decimal_comma, on_decimal_comma) }
+            </div>
+            if points_error.is_none() { { sheet_panel(class, gradebook, assignment_title) } }
+        </>
+    }
+}
+
+fn points_field(class: &Class, task: &Task) -> Html {
+    let typed = class.choices.typed_points.get(&task.id).cloned();
+    let task_id = task.id.clone();
+    let on_typed = class.on_choice(move |choices, text| {
+        choices.typed_points.insert(task_id.clone(), text);
+    });
+
+    html! {
+        <label class="field">
+            <span>{ &task.title }</span>
+            <input
+                type="text"
+                inputmode="decimal"
+                autocomplete="off"
+                aria-invalid={class.choices.points_error(&task.id).is_some().then_some("true")}
+                value={typed.unwrap_or_else(|| Points::ONE.to_string())}
+                oninput={on_typed.reform(field_value)}
+            />
+        </label>
+    }
+}
+
+fn open_sheet_button(class: &Class) -> Html {
+    let on_sheet = class.on_choice(|choices, sheet| {
+        choices.sheet = Some(sheet);
+        choices.column = None;
+    });
+
+    file_button("Open a Canvas or Moodle sheet…", Some(".csv,.tsv,.txt"), false, move |files| {
+        let Some(file) = files.into_iter().next() else { return };
+        let on_sheet = on_sheet.clone();
+        spawn_local(async move { on_sheet.emit(read_sheet(file).await) });
+    })
+}
+
+async fn read_sheet(file: File) -> Result<Rc<OpenedSheet>, String> {
+    if file.size() > MAX_SUBMISSION_BYTES as f64 {
+        return Err("This file is too large to be a grade sheet.".to_string());
+    }
+
+    let file_name = file.name();
+    let bytes = read_bytes(file).await.ok_or(UNREADABLE)?;
+    let sheet = GradeSheet::parse(&decode(&bytes).0).map_err(|error| error.to_string())?;
+    Ok(Rc::new(OpenedSheet { file_name, sheet }))
+}
+
+fn sheet_panel(class: &Class, gradebook: &Gradebook, assignment_title: &str) -> Html {
+    let OpenedSheet { file_name, sheet } = match &class.choices.sheet {
+        Some(Ok(opened)) => &**opened,
+        Some(Err(message)) => return problem_alert(Some(message)),
+        None => return Html::default(),
+    };
+
+    let column = class.choices.column.as_deref().or_else(|| sheet.default_column(assignment_title));
+    let result = match column
+        .map(|column| sheet.fill(gradebook, column, class.choices.decimal_comma))
+    {
+        Some(Ok(filled)) => filled_sheet(filled, file_name),
+        Some(Err(error)) => problem_alert(Some(&error.to_string())),
+        None => html! { <p>{ "Kvorum can't tell which column belongs to this assignment." }</p> },
+    };
+
+    html! {
+        <div class="desk-sheet" role="group" aria-label="Your sheet">
+            <b>{ format!("{file_name} ({})", sheet.platform()) }</b>
+            { column_select(class, sheet, column) }
+            { result }
+        </div>
+    }
+}
+
+fn column_select(class: &Class, sheet: &GradeSheet, selected: Option<&str>) -> Html {
+    // The first option stands for no choice, so that the browser doesn't preselect a column.
+    let mut options = vec![None];
+    options.extend(sheet.columns().into_iter().map(|column| Some(column.to_string())));
+
+    let labels: Vec<&str> =
+        options.iter().map(|option| option.as_deref().unwrap_or("Choose a column")).collect();
+    let index = options.iter().position(|option| option.as_deref() == selected).unwrap_or_default();
+    let columns = options.clone();
+    let on_select =
+        class.on_choice(move |choices, index: usize| choices.column = columns[index].clone());
+    choice("Column for the grades", &labels, index, on_select)
+}
+
+fn filled_sheet(FilledSheet { text, filled, warnings }: FilledSheet, original_name: &str) -> Html {
+    // A different name keeps the browser from offering to replace the original.
+    let name = file_name("graded", original_name.trim_end_matches(".csv"), "csv");
+    let onclick = callback(text, move |text, _| download(&name, text));
+
+    html! {
+        <>
+            <p role="status">
+                { format!("Filled in {}.", counted(filled as u64, "grade", "grades")) }
+            </p>
+            { for warnings.iter().map(|warning| html! { <p><strong>{ warning }</strong></p> }) }
+            <button type="button" class="button primary" {onclick}>
+                { "Save filled-in sheet" }
+            </button>
+        </>
+    }
+}

@@ -1,0 +1,149 @@
+//! Grades a class in short slices, so that the app stays responsive.
+
+use std::cell::Cell;
+use std::rc::Rc;
+
+use gloo_timers::future::TimeoutFuture;
+use kvorum_course::{Assignment, GradedSubmission, Submission, SubmissionGrader, Submissions};
+use wasm_bindgen_futures::spawn_local;
+use yew::{Callback, UseStateSetter, hook, use_effect_with, use_memo, use_state};
+
+use super::Props;
+use crate::features::course::homework::grade::EVENTS_PER_SLICE;
+use crate::rc_by_pointer::RcByPointer;
+use crate::ui::session::Session;
+use crate::features::programs::trials::{self, GradingError, VerdictCache};
+
+const SUBMISSIONS_PER_UPDATE: usize = 10;
+
+pub(super) enum GradingProgress {
+    TestingPrograms {
+        done: usize,
+        total: usize,
+    },
+    NoEngine,
+    /// The submissions that have been graded so far.
+    Graded(Vec<GradedSubmission>),
+}
+
+impl GradingProgress {
+    pub(super) fn graded(&self) -> &[GradedSubmission] {
+        match self {
+            Self::Graded(graded) => graded,
+            Self::TestingPrograms { .. } | Self::NoEngine => &[],
+        }
+    }
+}
+
+struct Report {
+    collected: RcByPointer<Submissions>,
+    progress: Rc<GradingProgress>,
+}
+
+/// Grades the submissions whenever they or the assignment change. The callback starts over.
+#[hook]
+pub(super) fn use_grading(
+    props: &Props,
+    assignment: Option<Assignment>,
+) -> (Rc<GradingProgress>, Callback<()>) {
+    let report = use_state(|| None::<Report>);
+    let retries = use_state(|| 0_u32);
+    let verdicts = use_memo((), |()| VerdictCache::default());
+
+    let job = GradingJob {
+        session: props.session.clone(),
+        collected: props.collected.clone(),
+        report: report.setter(),
+        is_canceled: Rc::default(),
+        verdicts,
+    };
+    use_effect_with((props.collected.clone(), assignment, *retries), |(_, assignment, _)| {
+        let grader =
+            assignment.as_ref().and_then(|assignment| SubmissionGrader::of(assignment).ok());
+        let is_canceled = Rc::clone(&job.is_canceled);
+        job.publish(GradingProgress::Graded(Vec::new()));
+        spawn_local(job.run(grader.unwrap_or_default()));
+        move || is_canceled.set(true)
+    });
+
+    // Grades refer to submissions by index, so the grades for an earlier list must not be shown.
+    let progress = match &*report {
+        Some(report) if report.collected == props.collected => Rc::clone(&report.progress),
+        _ => Rc::new(GradingProgress::Graded(Vec::new())),
+    };
+    (progress, Callback::from(move |()| retries.set(*retries + 1)))
+}
+
+struct GradingJob {
+    session: Session,
+    collected: RcByPointer<Submissions>,
+    verdicts: Rc<VerdictCache>,
+    report: UseStateSetter<Option<Report>>,
+    is_canceled: Rc<Cell<bool>>,
+}
+
+impl GradingJob {
+    async fn run(self, mut grader: SubmissionGrader) {
+        grader.identify(&self.collected);
+        match self.test_programs(&mut grader).await {
+            Ok(()) => {}
+            Err(GradingError::GivenUp) => return,
+            Err(GradingError::NoEngine) => return self.publish(GradingProgress::NoEngine),
+        }
+
+        let mut graded = Vec::new();
+        for submission in &self.collected.answers {
+            let Some(grade) = self.grade(&mut grader, submission).await else { return };
+            graded.push(grade);
+
+            if graded.len() % SUBMISSIONS_PER_UPDATE == 0 {
+                self.publish(GradingProgress::Graded(graded.clone()));
+                TimeoutFuture::new(0).await;
+            }
+        }
+        self.publish(GradingProgress::Graded(graded));
+    }
+
+    async fn test_programs(&self, grader: &mut SubmissionGrader) -> Result<(), GradingError> {
+        let last_published = Cell::new(None);
+        let should_continue = |done, total| {
+            if last_published.replace(Some(done)) != Some(done) {
+                self.publish(GradingProgress::TestingPrograms { done, total });
+            }
+            !self.is_canceled.get()
+        };
+
+        trials::learn(
+            grader,
+            (&self.collected.answers, &*self.verdicts),
+            &self.session,
+            should_continue,
+        )
+        .await
+    }
+
+    /// Returns `None` if the job is canceled first.
+    async fn grade(
+        &self,
+        grader: &mut SubmissionGrader,
+        submission: &Submission,
+    ) -> Option<GradedSubmission> {
+        let mut pending = grader.begin(submission);
+        while !self.is_canceled.get() {
+            if let Some(graded) = pending.advance(EVENTS_PER_SLICE) {
+                return Some(graded);
+            }
+            TimeoutFuture::new(0).await;
+        }
+        None
+    }
+
+    fn publish(&self, progress: GradingProgress) {
+        if !self.is_canceled.get() {
+            self.report.set(Some(Report {
+                collected: self.collected.clone(),
+                progress: Rc::new(progress),
+            }));
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! The gradebook, which shows a class's results and exports them.
+//!
+//! Grading is slow, so it runs only when the submissions or the assignment change. The teacher's
+//! [`Choices`] are applied to its results on each render.
+
+mod choices;
+mod export;
+mod flagged;
+mod grading;
+mod struggles;
+mod students;
+mod submissions;
+
+use std::rc::Rc;
+
+use kvorum_course::{
+    Assignment, Gradebook, GradedSubmission, PracticeSubmission, Submissions, listed_answers,
+};
+use kvorum_sim::counts::counted;
+use yew::{
+    Callback, Html, MouseEvent, Properties, UseStateHandle, component, html, use_effect_with,
+    use_memo, use_state, use_state_eq,
+};
+
+use self::choices::Choices;
+use self::grading::{GradingProgress, use_grading};
+use crate::features::course::homework::assignment_picker::AssignmentPicker;
+use crate::features::course::homework::grade::watch;
+use crate::features::course::homework::review::open_review;
+use crate::features::course::homework::student_work::practice_in;
+use crate::features::practice::state::review::Reviewer;
+use crate::rc_by_pointer::RcByPointer;
+use crate::ui::session::Session;
+use crate::ui::widgets::events::{callback, set_state};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) session: Session,
+    pub(super) collected: RcByPointer<Submissions>,
+    /// The link to the assignment, if its file came with the submissions.
+    pub(super) assignment: Option<RcByPointer<String>>,
+}
+
+#[component]
+pub(super) fn ClassGrades(props: &Props) -> Html {
+    let link = use_state_eq(String::new);
+    let set_link = link.setter();
+    use_effect_with(props.assignment.clone(), move |dropped| {
+        if let Some(dropped) = dropped {
+            set_link.set(format!("#{}", dropped.as_str()));
+        }
+    });
+    let assignment = use_memo(link.to_string(), |link| Assignment::parse(link).ok());
+
+    let choices = use_state(Choices::default);
+    let (progress, on_retry) = use_grading(props, Option::clone(&assignment));
+    let class = Class {
+        session: props.session.clone(),
+        collected: props.collected.clone(),
+        graded: choices.with_acceptances(progress.graded()).into(),
+        choices,
+    };
+
+    html! {
+        <>
+            <p class="class-verdict" role="status">{ status(&progress, &class) }</p>
+            <button
+                type="button"
+                class="button"
+                hidden={!matches!(*progress, GradingProgress::NoEngine)}
+                onclick={on_retry.reform(|_| ())}
+            >
+                { "Try again" }
+            </button>
+            <div class="desk">
+                if class.is_fully_graded() { { overview(&class, Option::as_ref(&assignment)) } }
+            </div>
+            { submissions::section(&class) }
+            <AssignmentPicker
+                label="Assignment link (to count only assigned tasks)"
+                link={link.to_string()}
+                on_link={set_state(&link)}
+            />
+        </>
+    }
+}
+
+fn status(progress: &GradingProgress, class: &Class) -> String {
+    match progress {
+        GradingProgress::TestingPrograms { done, total } => {
+            format!("Testing programs: {done} of {total} done…")
+        }
+        GradingProgress::NoEngine => {
+            "Can't grade because the JavaScript engine didn't load. Check your connection.".into()
+        }
+        GradingProgress::Graded(graded) if !class.is_fully_graded() => {
+            format!("{} of {} graded…", graded.len(), class.collected.answers.len())
+        }
+        GradingProgress::Graded(_) => {
+            let passed = class.graded.iter().filter(|graded| graded.passed()).count();
+            let total = listed_answers(&class.graded, &class.collected.columns).len();
+            format!("{passed} of {} passed", counted(total as u64, "submission", "submissions"))
+        }
+    }
+}
+
+fn overview(class: &Class, assignment: Option<&Assignment>) -> Html {
+    let points = class.choices.point_values();
+    let gradebook =
+        Rc::new(Gradebook::new(&class.graded, &class.collected.columns, assignment, &points));
+    let title = assignment.map_or("", |assignment| &assignment.title);
+
+    html! {
+        <>
+            { struggles::hard_tasks(class, &gradebook) }
+            { struggles::misconceptions(class, &gradebook) }
+            { students::section(class, &gradebook) }
+            { flagged::section(class, &gradebook) }
+            { export::section(class, &gradebook, title) }
+        </>
+    }
+}
+
+/// What every section of the gradebook works with.
+#[derive(Clone)]
+struct Class {
+    session: Session,
+    collected: RcByPointer<Submissions>,
+    /// The grades so far, in the same order as the collected submissions.
+    graded: Rc<[GradedSubmission]>,
+    choices: UseStateHandle<Choices>,
+}
+
+impl Class {
+    fn is_fully_graded(&self) -> bool {
+        self.graded.len() == self.collected.answers.len()
+    }
+
+    fn on_choice<T>(&self, change: impl Fn(&mut Choices, T) + 'static) -> Callback<T> {
+        callback(self.choices.clone(), move |state, input| {
+            let mut choices = Choices::clone(state);
+            change(&mut choices, input);
+            state.set(choices);
+        })
+    }
+
+    /// Opens a submission's practice answers, its run, or the test that its program failed.
+    fn on_open(&self, index: usize) -> Option<Callback<MouseEvent>> {
+        let answer = self.collected.answers[index].answer.as_ref().ok()?;
+        if PracticeSubmission::of(answer).is_some() {
+            return self.on_review(index, 0);
+        }
+
+        let failed_trial = self.graded[index].failed_trial().cloned();
+        Some(watch(&self.session, failed_trial.unwrap_or_else(|| answer.to_watch())))
+    }
+
+    /// Opens a practice submission at the given problem, unless it has no answers to show.
+    fn on_review(&self, index: usize, problem: usize) -> Option<Callback<MouseEvent>> {
+        let graded = &self.graded[index];
+        let submission = practice_in(self.collected.answers[index].answer.as_ref().ok()?)?;
+        if graded.practice().is_none() || submission.answered() == 0 {
+            return None;
+        }
+
+        let reviewer = Reviewer::Teacher { student_name: submission.name.clone() };
+        Some(callback(self.session.clone(), move |session, _| {
+            open_review(session, submission.clone(), reviewer.clone(), problem);
+        }))
+    }
+}
+
+/// A button that repeats down a list. `full_label` tells screen readers which item it's for.
+fn item_button(label: &str, full_label: String, onclick: Option<Callback<MouseEvent>>) -> Html {
+    html! {
+        if let Some(onclick) = onclick {
+            <button type="button" class="button" aria-label={full_label} {onclick}>
+                { label }
+            </button>
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! The table with a row for each submission.
+
+use kvorum_course::{
+    GradedSubmission, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_answers,
+    submissions_as_csv,
+};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::counts::counted;
+use yew::{Html, html};
+
+use super::{Class, item_button};
+use crate::browser::download::download;
+use crate::ui::widgets::events::callback;
+use crate::ui::widgets::text::marked_text::text_with_marks;
+
+pub(super) fn section(class: &Class) -> Html {
+    let listed = listed_answers(&class.graded, &class.collected.columns);
+    let has_valid_points =
+        class.graded.iter().all(|graded| class.choices.points_error(&graded.task).is_none());
+    let can_save = class.is_fully_graded() && has_valid_points;
+    let on_save = callback(class.clone(), |class, _| save(class));
+
+    html! {
+        <>
+            <h3>{ "All submissions" }</h3>
+            <div class="class-grades" tabindex="0" role="group" aria-label="Grades">
+                <table>
+                    <thead>
+                        <tr>
+                            for heading in ["From", "Task", "Result", "Actions", "Hints"] {
+                                <th scope="col">{ heading }</th>
+                            }
+                            <th><span class="hidden">{ "Open" }</span></th>
+                        </tr>
+                    </thead>
+                    <tbody>{ for listed.iter().map(|answer| row(class, answer.index)) }</tbody>
+                </table>
+            </div>
+            for note in file_notes(&class.collected) { <p class="quiet">{ note }</p> }
+            <div class="row">
+                <button type="button" class="button" onclick={on_save} disabled={!can_save}>
+                    { "Save as CSV" }
+                </button>
+            </div>
+        </>
+    }
+}
+
+fn save(Class { graded, collected, choices, .. }: &Class) {
+    let style = choices.csv_style(collected);
+    let csv = submissions_as_csv(graded, &collected.columns, &choices.point_values(), style);
+    download("kvorum-grades.csv", csv);
+}
+
+/// A note for each file that was skipped or may have been misread.
+fn file_notes(Submissions { skipped, doubts, .. }: &Submissions) -> impl Iterator<Item = String> {
+    let skipped = skipped.iter().map(|(file, reason)| format!("{file} was skipped: {reason}"));
+    skipped.chain(doubts.iter().map(|(file, warning)| format!("{file}: {warning}")))
+}
+
+fn row(class: &Class, index: usize) -> Html {
+    let graded = &class.graded[index];
+    let name = if graded.name.is_empty() { &graded.source } else { &graded.name };
+    let open_label = if graded.practice().is_some() { "Review" } else { "Watch" };
+
+    html! {
+        <tr key={index} data-passed={graded.passed().then_some("true")}>
+            <th scope="row">{ name }<small>{ &graded.source }</small></th>
+            <td>{ &graded.task }</td>
+            <td>
+                { text_with_marks(&verdict(graded)) }
+                for detail in details(graded) { <small>{ detail }</small> }
+            </td>
+            <td>{ graded.actions().map(|actions| actions.to_string()) }</td>
+            <td>{ graded.hints.map(|hints| hints.to_string()) }</td>
+            <td>{ item_button(open_label, format!("{open_label} {name}"), class.on_open(index)) }</td>
+        </tr>
+    }
+}
+
+fn verdict(graded: &GradedSubmission) -> String {
+    if graded.passed() && graded.watched {
+        "Passed after viewing the solution".to_string()
+    } else if graded.passed() {
+        "Passed".to_string()
+    } else if graded.is_graded() {
+        format!("Not passed: {}", graded.reason())
+    } else {
+        format!("Not graded: {}", graded.reason())
+    }
+}
+
+/// The lines of small print below a submission's verdict.
+fn details(graded: &GradedSubmission) -> Vec<String> {
+    let mut details = Vec::new();
+    if let TaskResult::Exercise(result) = &graded.result {
+        let passed = result.trials_passed;
+        let lines = counted(result.lines_changed as u64, "line", "lines");
+        details.push(format!("{passed} of {TRIALS_PER_EXERCISE} tests, {lines} changed"));
+    }
+    if let Some(score) = graded.score() {
+        details.push(score.to_string());
+    }
+    if let Some(likeness) = graded.likeness() {
+        details.push(sentence(&likeness));
+    }
+    if graded.is_late() {
+        details.push("Late".to_string());
+    }
+    details
+}

@@ -1,0 +1,273 @@
+//! The dialog in which a student gets the file or the links to hand in.
+
+use kvorum_course::{Answer, Assignment, Exercise, Slug, same_name};
+use yew::{
+    Html, Properties, component, html, use_effect_with, use_memo, use_node_ref, use_state_eq,
+};
+
+use crate::browser::download::{download, is_sandboxed, saved_status};
+use crate::browser::public_address;
+use crate::features::course::homework::StudentProps;
+use crate::features::course::homework::answer::{answer_status, task_title};
+use crate::features::course::homework::part_row::{PartKind, PartRow};
+use crate::features::course::homework::parts::{choice, file_name};
+use crate::features::course::homework::student_name::use_name_field;
+use crate::features::course::homework::student_work::{StudentWork, practice_in};
+use crate::model::Page;
+use crate::model::guide::activity::Activity;
+use crate::model::homework::Homework;
+use crate::model::keys::Shortcut;
+use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::events::{callback, set_state};
+use crate::ui::widgets::link::{Audience, Link, copy, select_all};
+
+/// Submissions that can be handed in together.
+struct Bundle {
+    label: String,
+    answers: Vec<Answer>,
+}
+
+#[component]
+pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
+    let session = &props.session;
+    let name_field = use_name_field(props);
+    let assignment = use_memo((), |()| Assignment::parse(&session.page().homework.assignment).ok());
+    let unsolved = use_memo((), |()| unsolved_attempt(props));
+    let selected = use_state_eq(|| 0);
+
+    let work = name_field.work();
+    let answers = signed_answers(&work, Option::as_ref(&unsolved));
+    let bundles = bundles(&answers, Option::as_ref(&assignment), open_task(&session.page()));
+    let labels: Vec<&str> = bundles.iter().map(|bundle| bundle.label.as_str()).collect();
+    // Changing the name can shorten the list.
+    let index = if *selected < bundles.len() { *selected } else { 0 };
+
+    html! {
+        <Dialog
+            class="dialog homework"
+            id="hand-in-title"
+            title="Hand in a solution"
+            on_close={closer(session)}
+        >
+            { name_field.view(&work) }
+            if bundles.len() > 1 {
+                { choice("What to hand in", &labels, index, set_state(&selected)) }
+            }
+            if let Some(assignment) = &*assignment {
+                { missing_tasks(assignment, &answers, &work) }
+            }
+            if let Some(bundle) = bundles.get(index) {
+                { bundle_view(&bundle.answers, work.name()) }
+            } else {
+                <p>
+                    { "You have nothing to hand in yet. Once you solve a challenge or an exercise, \
+                       or answer an assigned practice problem, a link to your work will appear \
+                       here." }
+                </p>
+            }
+            if assignment.is_some() {
+                <button
+                    type="button"
+                    class="button"
+                    onclick={session.on_click(Shortcut::Homework(Homework::Assignment))}
+                >
+                    { "Show my assignment" }
+                </button>
+            }
+        </Dialog>
+    }
+}
+
+/// The attempt at the open challenge, if it hasn't succeeded yet.
+fn unsolved_attempt(student: &StudentProps) -> Option<Answer> {
+    let progress = student.progress.get();
+    let page = student.session.page();
+    let Activity::Challenge(challenge) = &page.activity else { return None };
+
+    let answer = challenge.attempt.unsolved_answer(&page.playground)?;
+    Some(Answer { minutes: Some(progress.minutes(&answer.challenge)), ..answer })
+}
+
+/// The challenge or exercise behind the dialog.
+fn open_task(page: &Page) -> Option<Slug> {
+    if let Activity::Challenge(challenge) = &page.activity {
+        return Some(challenge.view.challenge.id().clone());
+    }
+    if !page.shows_code() {
+        return None;
+    }
+    Exercise::named(page.editor.exercise.as_ref()?).map(Exercise::slug)
+}
+
+/// Everything that the student can hand in, oldest first and with their name on it.
+fn signed_answers(work: &StudentWork, unsolved: Option<&Answer>) -> Vec<Answer> {
+    let mut answers = work.submissions();
+    answers.reverse();
+    if let Some(unsolved) = unsolved
+        && answers.iter().all(|solved| solved.challenge != unsolved.challenge)
+    {
+        answers.push(unsolved.clone());
+    }
+
+    for answer in &mut answers {
+        // A practice submission is valid only under the name that selected its problems.
+        if practice_in(answer).is_none() {
+            answer.name = work.name().to_string();
+        }
+    }
+    answers
+}
+
+/// The choices of what to hand in. The first is the default, and never omits an assigned task.
+fn bundles(
+    answers: &[Answer],
+    assignment: Option<&Assignment>,
+    open_task: Option<Slug>,
+) -> Vec<Bundle> {
+    let (assigned, unassigned): (Vec<_>, Vec<_>) = answers.iter().cloned().partition(|answer| {
+        assignment.is_some_and(|assignment| assignment.place_of(&answer.challenge).is_some())
+    });
+
+    let mut bundles = Vec::new();
+    if !assigned.is_empty() {
+        bundles.push(Bundle { label: "The whole assignment".to_string(), answers: assigned });
+    }
+    if !unassigned.is_empty() {
+        let everything = Bundle { label: "All my work".to_string(), answers: answers.to_vec() };
+        // A student who comes from an unassigned task expects to find it included.
+        if open_task.is_some_and(|task| unassigned.iter().any(|answer| answer.challenge == task)) {
+            bundles.insert(0, everything);
+        } else {
+            bundles.push(everything);
+        }
+    }
+
+    if answers.len() > 1 {
+        bundles.extend(answers.iter().map(|answer| Bundle {
+            label: format!("Only “{}”", task_title(answer)),
+            answers: vec![answer.clone()],
+        }));
+    }
+    bundles
+}
+
+/// Warns about the assigned tasks that the student would get no points for.
+fn missing_tasks(assignment: &Assignment, answers: &[Answer], work: &StudentWork) -> Html {
+    let titles: Vec<String> = assignment
+        .parts
+        .iter()
+        .filter_map(|part| PartRow::of(part, work))
+        .filter(|row| row.kind != PartKind::Lesson)
+        .filter(|row| answers.iter().all(|answer| answer.challenge != row.id))
+        .map(|row| format!("“{}”", row.title))
+        .collect();
+
+    if titles.is_empty() {
+        return Html::default();
+    }
+    html! { <p class="homework-note">{ format!("Still to do: {}", titles.join(", ")) }</p> }
+}
+
+fn bundle_view(answers: &[Answer], name: &str) -> Html {
+    let target = |answer: &Answer| format!("#{}", answer.to_fragment());
+    let link_line = |answer| public_address::link(&target(answer)) + "\n";
+
+    html! {
+        <>
+            <ul role="list" class="homework-included" aria-label="Included work">
+                { for answers.iter().map(|answer| html! { <li>{ answer_status(answer) }</li> }) }
+            </ul>
+            if is_sandboxed() {
+                <p class="problem">
+                    { "This preview may block downloads. Before you leave, copy your links and \
+                       hand them in as text or in a text file." }
+                </p>
+            }
+            <p
+                class="problem"
+                role="status"
+            >
+                { name_mismatch_warning(answers, name) }
+            </p>
+            if let [answer] = answers {
+                <Link
+                    id="answer-link"
+                    label="Link to your submission"
+                    target={target(answer)}
+                    audience={Audience::Teacher}
+                    file={file_name("answer", &format!("{} {name}", answer.challenge), "txt")}
+                />
+            } else {
+                <LinkList
+                    links={answers.iter().map(link_line).collect::<String>()}
+                    file={file_name("answers", name, "txt")}
+                />
+            }
+            <p class="quiet">
+                { "Your submission contains your name and your work. For a challenge or an \
+                   exercise, it also says how many minutes you spent. Kvorum doesn't send it \
+                   anywhere, so give the link or file to your teacher yourself." }
+            </p>
+        </>
+    }
+}
+
+fn name_mismatch_warning(answers: &[Answer], name: &str) -> Option<String> {
+    let practice =
+        answers.iter().filter_map(practice_in).find(|set| !same_name(&set.name, name))?;
+    Some(format!(
+        "Your practice answers will be handed in as “{}” because the problems were chosen for that \
+         name. Let your teacher know that both names are yours.",
+        practice.name
+    ))
+}
+
+#[derive(Properties, PartialEq)]
+struct LinkListProps {
+    /// One link per line.
+    links: String,
+    file: String,
+}
+
+/// Several links at once. Saving comes first because online forms may cut off a long text.
+#[component]
+fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
+    let field = use_node_ref();
+    let status = use_state_eq(String::new);
+    let set_status = status.setter();
+    use_effect_with(links.clone(), move |_| set_status.set(String::new()));
+
+    let on_save =
+        callback((links.clone(), file.clone(), status.setter()), |(links, file, status), _| {
+            download(file, links);
+            status.set(saved_status(format!("Saved as {file}. Give this file to your teacher.")));
+        });
+    let on_copy =
+        callback((links.clone(), field.clone(), status.setter()), |(links, field, status), _| {
+            copy("list of links", links.clone(), field.clone(), status.clone());
+        });
+
+    html! {
+        <div class="link">
+            <div class="row">
+                <button type="button" class="button primary" onclick={on_save}>
+                    { format!("Save all {} in one file", links.lines().count()) }
+                </button>
+                <button type="button" class="button" onclick={on_copy}>{ "Copy all links" }</button>
+            </div>
+            <p role="status" class="share-said">{ status.as_str() }</p>
+            <label class="field">
+                <span>{ "Links to your submissions" }</span>
+                <textarea
+                    ref={field}
+                    id="answer-link"
+                    rows="2"
+                    readonly=true
+                    spellcheck="false"
+                    value={links.clone()}
+                    onfocus={select_all()}
+                />
+            </label>
+        </div>
+    }
+}

@@ -1,0 +1,262 @@
+//! One part of an assignment, with the student's progress and the buttons that open it.
+
+use std::rc::Rc;
+
+use kvorum_course::{
+    AssignedSet, CourseFile, Effort, Exercise, Lesson, Part, PracticeSubmission, Slug,
+};
+use kvorum_practice::{Kind, Kinds};
+use kvorum_sim::counts::counted;
+use yew::{Callback, Html, html};
+
+use crate::features::course::homework::student_work::{SetAttempt, StudentWork, best_attempt};
+use crate::model::guide::request::GuideRequest;
+
+/// What a button in a part's row does.
+#[derive(Clone)]
+pub(super) enum PartAction {
+    Guide(GuideRequest),
+    StartAttempt(AssignedSet),
+    ContinueAttempt(PracticeSubmission),
+    Review(PracticeSubmission),
+}
+
+pub(super) struct PartRow {
+    pub(super) id: Slug,
+    pub(super) title: String,
+    pub(super) effort: Effort,
+    pub(super) status: Status,
+    pub(super) action: PartAction,
+    pub(super) kind: PartKind,
+    description: String,
+    /// The attempts at a practice set, oldest first.
+    attempts: Vec<SetAttempt>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum PartKind {
+    Lesson,
+    Challenge,
+    Exercise,
+    Practice,
+}
+
+impl PartKind {
+    fn label(self) -> &'static str {
+        match self {
+            Self::Lesson => "Lesson",
+            Self::Challenge => "Challenge",
+            Self::Exercise => "Exercise",
+            Self::Practice => "Practice",
+        }
+    }
+}
+
+/// How far the student has come, with a description for them.
+pub(super) enum Status {
+    NotStarted,
+    Started(String),
+    Done(String),
+}
+
+impl PartRow {
+    pub(super) fn of(part: &Part, work: &StudentWork) -> Option<Self> {
+        let effort = part.effort()?;
+        if let Some(set) = AssignedSet::of(part) {
+            return Some(Self::of_set(&set, effort, work));
+        }
+        if let Some(exercise) = part.stage() {
+            return Some(Self::of_exercise(exercise, effort, work));
+        }
+        Some(Self::of_file(part.file().ok()?, effort, work))
+    }
+
+    fn of_file(file: CourseFile, effort: Effort, work: &StudentWork) -> Self {
+        let heading = file.heading().clone();
+        let (kind, status) = match &file {
+            CourseFile::Lesson(lesson) => (PartKind::Lesson, lesson_status(lesson, work)),
+            CourseFile::Challenge(_) => (PartKind::Challenge, challenge_status(&heading.id, work)),
+        };
+        let first_step = match work.progress.lessons.get(&heading.id) {
+            Some(progress) if !progress.done => progress.step.max(1),
+            _ => 1,
+        };
+
+        Self {
+            id: heading.id,
+            title: heading.title,
+            description: heading.about,
+            action: PartAction::Guide(GuideRequest::BeginFile(Rc::new(file), first_step)),
+            attempts: Vec::new(),
+            kind,
+            effort,
+            status,
+        }
+    }
+
+    fn of_exercise(exercise: &Exercise, effort: Effort, work: &StudentWork) -> Self {
+        Self {
+            id: exercise.slug(),
+            kind: PartKind::Exercise,
+            title: exercise.heading(),
+            description: exercise.missing.to_string(),
+            status: exercise_status(&exercise.slug(), work),
+            action: PartAction::Guide(GuideRequest::Build(exercise.id)),
+            attempts: Vec::new(),
+            effort,
+        }
+    }
+
+    fn of_set(set: &AssignedSet, effort: Effort, work: &StudentWork) -> Self {
+        let attempts = work.attempts(set);
+        let action = match attempts.last() {
+            Some(last) if !last.is_finished() => {
+                PartAction::ContinueAttempt(last.submission.clone())
+            }
+            Some(last) if !set.problems().has_attempts() => {
+                PartAction::Review(last.submission.clone())
+            }
+            _ => PartAction::StartAttempt(set.clone()),
+        };
+
+        Self {
+            id: set.id().clone(),
+            kind: PartKind::Practice,
+            title: set.title(),
+            description: set_description(set),
+            status: set_status(&attempts),
+            action,
+            attempts,
+            effort,
+        }
+    }
+
+    pub(super) fn is_done(&self) -> bool {
+        matches!(self.status, Status::Done(_))
+    }
+
+    fn button_label(&self) -> &'static str {
+        match (&self.status, &self.action) {
+            (Status::NotStarted, _) => "Start",
+            (Status::Started(_), _) | (_, PartAction::ContinueAttempt(_)) => "Continue",
+            (Status::Done(_), PartAction::Guide(_)) => "Redo",
+            (Status::Done(_), PartAction::StartAttempt(_)) => "New attempt",
+            (Status::Done(_), PartAction::Review(_)) => "Review",
+        }
+    }
+
+    pub(super) fn view(&self, on_action: &Callback<PartAction>) -> Html {
+        let Self { kind, title, effort, description, .. } = self;
+        let status = match &self.status {
+            Status::NotStarted => "To do",
+            Status::Started(text) | Status::Done(text) => text,
+        };
+        let action = self.action.clone();
+
+        html! {
+            <li data-done={self.is_done().then_some("true")}>
+                <span class="homework-mark" aria-hidden="true">
+                    { if self.is_done() { "✓" } else { "○" } }
+                </span>
+                <div>
+                    <b>{ title }</b>
+                    <small>{ format!("{}, {effort}. {description}", kind.label()) }</small>
+                    <small class="homework-state">{ status }</small>
+                </div>
+                <button
+                    type="button"
+                    class={if self.is_done() { "button" } else { "button primary" }}
+                    aria-label={format!("{}: {title}", self.button_label())}
+                    onclick={on_action.reform(move |_| action.clone())}
+                >
+                    { self.button_label() }
+                </button>
+                { self.attempt_rows(on_action) }
+            </li>
+        }
+    }
+
+    fn attempt_rows(&self, on_action: &Callback<PartAction>) -> Html {
+        // The main button already reviews the only attempt.
+        if self.attempts.len() == 1 && matches!(self.action, PartAction::Review(_)) {
+            return Html::default();
+        }
+
+        let answered = self.attempts.iter().filter(|attempt| attempt.has_responses());
+        answered.zip(1..).map(|(attempt, number)| attempt_row(attempt, number, on_action)).collect()
+    }
+}
+
+fn attempt_row(attempt: &SetAttempt, number: usize, on_action: &Callback<PartAction>) -> Html {
+    let review = PartAction::Review(attempt.submission.clone());
+    html! {
+        <div class="homework-attempt">
+            <small>{ format!("Attempt {number}: {}", attempt.summary()) }</small>
+            <button
+                type="button"
+                class="button"
+                aria-label={format!("Review attempt {number}")}
+                onclick={on_action.reform(move |_| review.clone())}
+            >
+                { "Review" }
+            </button>
+        </div>
+    }
+}
+
+fn lesson_status(lesson: &Lesson, work: &StudentWork) -> Status {
+    match work.progress.lessons.get(&lesson.heading.id) {
+        Some(progress) if progress.done => Status::Done("Done".to_string()),
+        Some(progress) if progress.step > 1 => {
+            Status::Started(format!("Stopped at step {} of {}", progress.step, lesson.steps.len()))
+        }
+        _ => Status::NotStarted,
+    }
+}
+
+fn challenge_status(id: &Slug, work: &StudentWork) -> Status {
+    // Everyone who uses this browser shares its progress, but not its solutions.
+    if work.solutions.belongs_to_others(id) {
+        return Status::NotStarted;
+    }
+    let Some(best) = work.progress.challenges.get(id) else { return Status::NotStarted };
+
+    let actions = counted(best.actions as u64, "action", "actions");
+    let hints = if best.without_hints { ", without hints" } else { "" };
+    Status::Done(format!("Solved in {actions}{hints}"))
+}
+
+fn exercise_status(id: &Slug, work: &StudentWork) -> Status {
+    if work.solutions.belongs_to_others(id) {
+        Status::NotStarted
+    } else if work.progress.challenges.get(id).is_some() {
+        Status::Done("Passed".to_string())
+    } else if work.progress.worked.get(id).is_some() {
+        Status::Started("Not passed yet".to_string())
+    } else {
+        Status::NotStarted
+    }
+}
+
+fn set_status(attempts: &[SetAttempt]) -> Status {
+    let Some(best) = best_attempt(attempts) else { return Status::NotStarted };
+    if !attempts.iter().any(SetAttempt::is_finished) {
+        return Status::Started("Not finished yet".to_string());
+    }
+
+    let prefix = if best.submission.variant().has_attempts() { "Best attempt: " } else { "" };
+    Status::Done(format!("{prefix}{}", best.summary()))
+}
+
+fn set_description(set: &AssignedSet) -> String {
+    let kinds = match set.problems().kinds() {
+        Kinds::MIXED => "The set mixes all kinds of problem.".to_string(),
+        kinds => kinds.iter().map(Kind::description).collect::<Vec<_>>().join(" "),
+    };
+    let scoring = if set.problems().has_attempts() {
+        "Once you finish, you can try again with new problems. Your best attempt counts."
+    } else {
+        "Only your first answer to each problem counts."
+    };
+    format!("{kinds} {scoring}")
+}

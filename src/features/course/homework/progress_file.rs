@@ -1,0 +1,118 @@
+//! The dialog that saves, loads and resets the visitor's progress.
+
+use kvorum_course::{Progress, Solutions};
+use kvorum_sim::counts::counted;
+use yew::{Callback, Html, component, html, use_state, use_state_eq};
+
+use crate::browser::download::{download, saved_status};
+use crate::browser::page;
+use crate::features::course::contents::finished_lessons;
+use crate::features::course::homework::StudentProps;
+use crate::features::course::storage::StoredProgress;
+use crate::features::practice::state::PracticeEvent;
+use crate::model::startup::StorageKey;
+use crate::ui::practice_responses::PracticeResponses;
+use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::events::{callback, toggle};
+use crate::ui::widgets::fields::open_file;
+
+const FILE_NAME: &str = "kvorum-progress.json";
+
+const MAX_FILE_BYTES: usize = 300_000;
+
+#[component]
+pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
+    let (status, asks) = (use_state(String::new), use_state_eq(|| false));
+    let save = callback((props.progress.clone(), status.setter()), move |(progress, status), _| {
+        download(FILE_NAME, progress.get().to_text());
+        status.set(saved_status(format!("Saved as {FILE_NAME}.")));
+    });
+    let on_text = {
+        let (progress, status) = (props.progress.clone(), status.setter());
+        Callback::from(move |text: Result<String, String>| {
+            status.set(text.map_or_else(|why| why, |text| merge_file(&progress, &text)));
+        })
+    };
+    let forget = {
+        let (progress, solutions) = (props.progress.clone(), props.solutions.clone());
+        let (responses, asks, status) = (props.responses.clone(), asks.setter(), status.setter());
+        let session = props.session.clone();
+        Callback::from(move |_| {
+            progress.change(|progress| *progress = Progress::default());
+            solutions.change(|solutions| *solutions = Solutions::default());
+            responses.change(|responses| *responses = PracticeResponses::default());
+            let practice_results = page::local_get(StorageKey::PracticeProgress.name());
+            session.send(PracticeEvent::DeleteProgress(practice_results));
+            asks.set(false);
+            status.set("Your progress has been reset.".to_string());
+        })
+    };
+    let done = progress_summary(&props.progress.get());
+    html! {
+        <Dialog
+            class="dialog homework"
+            id="progress-title"
+            title="Your progress"
+            on_close={closer(&props.session)}
+        >
+            <p>{ format!("{done} Your progress is saved only in this browser.") }</p>
+            <div class="row">
+                <button type="button" class="button primary" onclick={save}>
+                    { "Save progress as a file" }
+                </button>
+                { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
+                <button
+                    type="button"
+                    class="button"
+                    aria-expanded={asks.to_string()}
+                    onclick={toggle(&asks)}
+                >
+                    { "Start over…" }
+                </button>
+            </div>
+            if *asks {
+                <div class="homework-question" role="group" aria-label="Start over?">
+                    <p>
+                        { "Delete all your course progress and practice results? This can't be undone." }
+                    </p>
+                    <div class="row">
+                        <button type="button" class="button danger" onclick={forget}>
+                            { "Delete progress" }
+                        </button>
+                        <button type="button" class="button" onclick={toggle(&asks)}>
+                            { "Keep it" }
+                        </button>
+                    </div>
+                </div>
+            }
+            <p
+                role="status"
+                class="share-said"
+            >
+                { (*status).clone() }
+            </p>
+        </Dialog>
+    }
+}
+
+/// Merges a file's progress into the current one. Returns a message for the user.
+fn merge_file(progress: &StoredProgress, text: &str) -> String {
+    let Some(other) = Progress::parse(text.trim()) else {
+        return "This file isn't a progress file, is damaged, or comes from another version of \
+            Kvorum. Your progress hasn't changed."
+            .to_string();
+    };
+    progress.change(|progress| progress.merge(&other));
+    format!("Progress loaded. {}", progress_summary(&progress.get()))
+}
+
+fn progress_summary(progress: &Progress) -> String {
+    let lessons = finished_lessons(progress);
+    let lessons = counted(lessons as u64, "lesson", "lessons");
+    let (solved, built) = progress.solved_and_built();
+    let mut challenges = counted(solved as u64, "challenge", "challenges");
+    if built > 0 {
+        challenges += &format!(" and {}", counted(built as u64, "exercise", "exercises"));
+    }
+    format!("You've finished {lessons} and solved {challenges}.")
+}

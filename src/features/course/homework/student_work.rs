@@ -1,0 +1,100 @@
+//! The work that the current student has saved in this browser.
+//!
+//! Starting an attempt at a practice set adds an empty submission to the saved solutions. It fixes
+//! the name and the attempt number that select the problems, so respelling the name later can't
+//! separate students from their responses, which the Practice screen saves for each variant.
+
+use kvorum_course::{Answer, AssignedSet, PracticeSubmission, Progress, Solutions};
+
+use crate::ui::practice_responses::PracticeResponses;
+
+/// A snapshot of the browser's storage.
+pub(super) struct StudentWork {
+    pub(super) progress: Progress,
+    pub(super) solutions: Solutions,
+    pub(super) responses: PracticeResponses,
+}
+
+impl StudentWork {
+    pub(super) fn name(&self) -> &str {
+        self.solutions.student().unwrap_or_default().trim()
+    }
+
+    /// The student's attempts at a set, oldest first.
+    pub(super) fn attempts(&self, set: &AssignedSet) -> Vec<SetAttempt> {
+        let started = self.solutions.attempts(set.id());
+        started
+            .iter()
+            .filter_map(practice_in)
+            .map(|empty| SetAttempt::grade(self.with_responses(empty)))
+            .collect()
+    }
+
+    pub(super) fn with_responses(&self, empty: PracticeSubmission) -> PracticeSubmission {
+        let responses = self.responses.of(&empty.variant()).to_vec();
+        PracticeSubmission { responses, ..empty }
+    }
+
+    /// One submission for each task that the student has worked on, most recent first.
+    pub(super) fn submissions(&self) -> Vec<Answer> {
+        let to_submission = |saved: Answer| {
+            let Some(practice) = practice_in(&saved) else { return Some(saved) };
+            let attempts = self.attempts(&practice.set);
+            Some(best_attempt(&attempts)?.submission.to_answer())
+        };
+        self.solutions.answers().into_iter().filter_map(to_submission).collect()
+    }
+
+    /// The most recent other name that has work on a task that this student hasn't started.
+    pub(super) fn other_student(&self) -> Option<String> {
+        let own = self.solutions.answers();
+        let is_new_task = |other: &Answer| own.iter().all(|own| own.challenge != other.challenge);
+        let has_content = |other: &Answer| {
+            practice_in(other).is_none_or(|empty| self.with_responses(empty).answered() > 0)
+        };
+
+        let mut others = self.solutions.answers_of_others();
+        others.find(|other| is_new_task(other) && has_content(other)).map(|other| other.name)
+    }
+}
+
+pub(super) fn practice_in(answer: &Answer) -> Option<PracticeSubmission> {
+    PracticeSubmission::of(answer)?.ok()
+}
+
+/// One attempt at a practice set, with its score so far.
+pub(super) struct SetAttempt {
+    pub(super) submission: PracticeSubmission,
+    correct: u32,
+}
+
+impl SetAttempt {
+    pub(super) fn grade(submission: PracticeSubmission) -> Self {
+        // Damaged responses earn nothing from the teacher's grader either.
+        let grade = submission.variant().grade(&submission.responses);
+        Self { correct: grade.map_or(0, |grade| grade.correct()), submission }
+    }
+
+    pub(super) fn has_responses(&self) -> bool {
+        self.submission.answered() > 0
+    }
+
+    pub(super) fn is_finished(&self) -> bool {
+        self.submission.answered() == self.submission.variant().count() as usize
+    }
+
+    /// For example, `3 of 8 answered, 2 correct`.
+    pub(super) fn summary(&self) -> String {
+        let answered = self.submission.answered();
+        let total = self.submission.variant().count();
+        format!("{answered} of {total} answered, {} correct", self.correct)
+    }
+}
+
+/// The attempt to hand in. Among equal scores, the more complete attempt wins.
+pub(super) fn best_attempt(attempts: &[SetAttempt]) -> Option<&SetAttempt> {
+    attempts
+        .iter()
+        .filter(|attempt| attempt.has_responses())
+        .max_by_key(|attempt| (attempt.correct, attempt.submission.answered()))
+}

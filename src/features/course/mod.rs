@@ -1,0 +1,17 @@
+//! The course: lessons, challenges, the tour, talks, homework, and the visitor's progress.
+
+pub(crate) mod answer_files;
+pub(crate) mod walkthrough;
+pub(crate) mod bar;
+mod buttons;
+pub(crate) mod challenge;
+pub(crate) mod comparison;
+pub(crate) mod contents;
+pub(crate) mod guide;
+pub(crate) mod homework;
+pub(crate) mod lesson;
+mod outcome;
+pub(crate) mod plan_homework;
+mod plans;
+mod practice_links;
+pub(crate) mod storage;

@@ -1,0 +1,57 @@
+//! The dialog that shows a lecture's homework to the room.
+
+use kvorum_course::{Entry, LECTURE_PLANS};
+use web_sys::KeyboardEvent;
+use yew::{Html, Properties, component, html};
+
+use crate::features::course::guide::remote_key;
+use crate::ui::session::Session;
+use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::events::callback;
+use crate::ui::widgets::link::{Audience, Link};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    /// An index into [`LECTURE_PLANS`].
+    pub(crate) plan: usize,
+}
+
+#[component]
+pub(crate) fn PlanHomeworkDialog(props: &Props) -> Html {
+    let Some(plan) = LECTURE_PLANS.get(props.plan) else { return Html::default() };
+    let assignment = plan.assignment();
+    let entries = plan.homework.iter().filter_map(|id| Entry::named(id));
+    let titles: Vec<String> = entries.map(|entry| format!("“{}”", entry.title())).collect();
+    let on_close = closer(&props.session);
+    // A teacher who has only a presenter's remote must be able to close the dialog.
+    let onkeydown = callback(on_close.clone(), |on_close, event: KeyboardEvent| {
+        if remote_key(&event.key()).is_some() {
+            event.prevent_default();
+            on_close.emit(());
+        }
+    });
+    html! {
+        <div {onkeydown}>
+            <Dialog
+                class="dialog homework plan-homework"
+                id="plan-homework-title"
+                title="Homework"
+                {on_close}
+            >
+                <p>
+                    { format!("Solve the challenges {}. ", titles.join(" and ")) }
+                    { "You can open them with this link, or find them under Lessons." }
+                </p>
+                <Link
+                    id="homework-link"
+                    label="Link to the homework"
+                    target={format!("#{}", assignment.to_fragment())}
+                    audience={Audience::Anybody { title: assignment.title }}
+                    file="raft-homework.txt"
+                    has_inline_code=true
+                />
+            </Dialog>
+        </div>
+    }
+}

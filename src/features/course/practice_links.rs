@@ -1,0 +1,35 @@
+//! The buttons that lead from the course to practice mode.
+
+use kvorum_practice::{Lesson, Link};
+use yew::{Html, html};
+
+use crate::model::keys::Shortcut;
+use crate::features::practice::state::PracticeEvent;
+use crate::ui::session::Session;
+use crate::ui::widgets::dialog::close_then;
+
+/// The button in the list of lessons.
+pub(super) fn menu_button(session: &Session) -> Html {
+    html! {
+        <button
+            type="button"
+            class="button"
+            aria-description="Solve problems as a Raft node and get feedback"
+            onclick={close_then(session).reform(|_| Shortcut::Practice(None))}
+        >
+            { "Practice" }
+        </button>
+    }
+}
+
+/// The button at the end of a lesson, if the lesson prepares for any kind of problem.
+pub(super) fn lesson_button(lesson_id: &str, session: &Session) -> Option<Html> {
+    let lesson = Lesson::from_id(lesson_id)?;
+    let onclick = session.on_click(PracticeEvent::Open(Link::Lesson(lesson)));
+    Some(html! {
+        <button key="practice" type="button" class="button onward" {onclick}>
+            <small>{ "Practice " }</small>
+            { "Solve problems" }
+        </button>
+    })
+}

@@ -1,0 +1,82 @@
+//! The topic *Bring your own program*: command lines to copy.
+
+use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
+
+use crate::model::explore::TERMINAL_COMMANDS;
+use crate::ui::widgets::events::callback;
+use crate::ui::widgets::link::{copy, select_all};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    /// Opens the editor.
+    pub(super) on_code: Callback<()>,
+}
+
+#[component]
+pub(super) fn TerminalCommands(props: &Props) -> Html {
+    let command =
+        |(title, about, line)| html! { <TerminalCommand key={title} {title} {about} {line} /> };
+    html! {
+        <ul role="list" class="terminal-commands">
+            { for TERMINAL_COMMANDS.map(command) }
+            <li>
+                <h3>{ "Or stay in your browser" }</h3>
+                <p>
+                    { "Write a protocol in JavaScript with nothing to install. Kvorum replays the \
+                       run as you type." }
+                </p>
+                <div class="row">
+                    <button
+                        type="button"
+                        class="button primary"
+                        onclick={props.on_code.reform(|_| ())}
+                    >
+                        { "Open the editor" }
+                    </button>
+                </div>
+            </li>
+        </ul>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct CommandProps {
+    title: &'static str,
+    about: &'static str,
+    line: &'static str,
+}
+
+#[component]
+fn TerminalCommand(&CommandProps { title, about, line }: &CommandProps) -> Html {
+    let (field, status) = (use_node_ref(), use_state(String::new));
+    let onclick = callback((field.clone(), status.setter()), move |(field, status), _| {
+        copy("command", line.to_string(), field.clone(), status.clone())
+    });
+    html! {
+        <li>
+            <h3>{ title }</h3>
+            <p>{ about }</p>
+            <div class="row">
+                <textarea
+                    ref={field}
+                    rows="1"
+                    readonly=true
+                    spellcheck="false"
+                    translate="no"
+                    aria-label={format!("Command: {title}")}
+                    value={line}
+                    onfocus={select_all()}
+                />
+                <button
+                    type="button"
+                    class="button"
+                    aria-label={format!("Copy: {title}")}
+                    {onclick}
+                >
+                    { "Copy" }
+                </button>
+            </div>
+            <p role="status" class="quiet">{ (*status).clone() }</p>
+        </li>
+    }
+}

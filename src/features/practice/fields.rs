@@ -1,0 +1,169 @@
+//! The form controls from which an answer is built.
+
+use std::num::IntErrorKind;
+
+use kvorum_board::plain_character;
+use kvorum_practice::{Feedback, Input, Response};
+use yew::{Callback, Html, Properties, component, html, use_state_eq};
+
+use crate::features::practice::state::PracticeEvent;
+use crate::ui::session::Session;
+use crate::ui::widgets::events::field_value;
+
+/// Creates the callbacks that change the current response, and knows which inputs were wrong.
+pub(super) struct Editor {
+    session: Session,
+    wrong_inputs: Vec<Input>,
+}
+
+impl Editor {
+    pub(super) fn new(session: &Session, feedback: Option<&Feedback>) -> Self {
+        let wrong_inputs = feedback.map(|feedback| feedback.wrong_inputs.clone());
+        Self { session: session.clone(), wrong_inputs: wrong_inputs.unwrap_or_default() }
+    }
+
+    /// The tag for a checkbox that the student got wrong.
+    pub(super) fn checkbox_tag(&self, input: Input, is_checked: bool) -> Option<Html> {
+        self.tag(input, if is_checked { "wrong" } else { "missed" })
+    }
+
+    /// Wraps a number field or a group of radio buttons, and tags it if the student got it wrong.
+    pub(super) fn field(&self, input: Input, control: Html) -> Html {
+        html! { <div class="practice-field">{ control }{ self.tag(input, "wrong") }</div> }
+    }
+
+    fn tag(&self, input: Input, text: &'static str) -> Option<Html> {
+        if !self.wrong_inputs.contains(&input) {
+            return None;
+        }
+        Some(html! { <strong class="practice-wrong">{ text }</strong> })
+    }
+
+    /// The callback reads the response when it runs, because the rendered one may be out of date.
+    pub(super) fn callback<T>(&self, change: impl Fn(&mut Response, T) + 'static) -> Callback<T> {
+        let session = self.session.clone();
+        Callback::from(move |value| {
+            let response =
+                session.page().practice.attempt().map(|attempt| attempt.response.clone());
+            if let Some(mut response) = response {
+                change(&mut response, value);
+                session.send(PracticeEvent::Edit(response));
+            }
+        })
+    }
+}
+
+/// A group of radio buttons. `options` pairs each value with its label.
+pub(super) fn radios<T: Copy + PartialEq + 'static>(
+    legend: &'static str,
+    options: impl IntoIterator<Item = (T, impl ToString)>,
+    selected: Option<T>,
+    on_select: &Callback<T>,
+) -> Html {
+    let options = options.into_iter().map(|(value, label)| {
+        html! {
+            <label class="practice-choice">
+                <input
+                    type="radio"
+                    name={legend}
+                    checked={selected == Some(value)}
+                    onchange={on_select.reform(move |_| value)}
+                />
+                { label.to_string() }
+            </label>
+        }
+    });
+    html! { <fieldset class="practice-radios"><legend>{ legend }</legend>{ for options }</fieldset> }
+}
+
+pub(super) fn checkbox(
+    label: Html,
+    checked: bool,
+    on_toggle: &Callback<()>,
+    tag: Option<Html>,
+) -> Html {
+    html! {
+        <div class="practice-field">
+            <label class="practice-choice">
+                <input type="checkbox" {checked} onchange={on_toggle.reform(|_| ())} />
+                { label }
+            </label>
+            { tag }
+        </div>
+    }
+}
+
+pub(super) fn number(label: &str, value: Option<u32>, on_change: Callback<Option<u32>>) -> Html {
+    html! { <NumberField label={label.to_string()} {value} {on_change} /> }
+}
+
+#[derive(Properties, PartialEq)]
+struct NumberProps {
+    label: String,
+    value: Option<u32>,
+    on_change: Callback<Option<u32>>,
+}
+
+/// Keeps the text exactly as it was typed, and reports `None` unless it's a whole number.
+#[component]
+fn NumberField(NumberProps { label, value, on_change }: &NumberProps) -> Html {
+    let text = use_state_eq(|| value.map(|value| value.to_string()).unwrap_or_default());
+    let oninput = {
+        let (text, on_change) = (text.setter(), on_change.clone());
+        Callback::from(move |event| {
+            let typed = field_value(event);
+            let number = parse_number(&typed);
+            text.set(typed);
+            on_change.emit(number);
+        })
+    };
+    let is_invalid = !text.trim().is_empty() && parse_number(&text).is_none();
+    html! {
+        <label class="practice-number">
+            <span translate="no">{ label }</span>
+            <input
+                type="text"
+                inputmode="numeric"
+                autocomplete="off"
+                aria-invalid={is_invalid.then_some("true")}
+                value={(*text).clone()}
+                {oninput}
+            />
+        </label>
+    }
+}
+
+/// A number that is too large is still a complete answer, although a wrong one.
+fn parse_number(text: &str) -> Option<u32> {
+    let text: String = text.chars().filter_map(plain_character).collect();
+    match text.trim().parse::<u32>() {
+        Ok(number) => Some(number),
+        Err(error) => (*error.kind() == IntErrorKind::PosOverflow).then_some(u32::MAX),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse_number;
+
+    #[test]
+    fn only_whole_numbers_count_as_answers() {
+        for (text, number) in [
+            (" 07 ", Some(7)),
+            ("0", Some(0)),
+            ("99999999999", Some(u32::MAX)),
+            ("3\u{202c}", Some(3)),
+            ("\u{200b} 3\u{200b}", Some(3)),
+            ("\u{3000}１３", Some(13)),
+            ("\u{6f3}", Some(3)),
+            ("\u{200b}", None),
+            ("1 3", None),
+            ("", None),
+            ("-1", None),
+            ("2.5", None),
+            ("two", None),
+        ] {
+            assert_eq!(parse_number(text), number, "{text:?}");
+        }
+    }
+}

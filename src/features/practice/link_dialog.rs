@@ -1,0 +1,57 @@
+//! The dialog that creates a link to the current problem or to a fixed set.
+
+use kvorum_practice::{DEFAULT_COUNT, Link as PracticeLink, ProblemId, ProblemSet};
+use yew::{Callback, Html, Properties, component, html, use_state, use_state_eq};
+
+use super::fields::{number, radios};
+use crate::browser::page;
+use crate::features::practice::state::round::Source;
+use crate::ui::widgets::dialog::Dialog;
+use crate::ui::widgets::events::set_state;
+use crate::ui::widgets::link::{Audience, Link};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) problem: ProblemId,
+    pub(super) source: Source,
+    pub(super) on_close: Callback<()>,
+}
+
+#[component]
+pub(super) fn LinkDialog(Props { problem, source, on_close }: &Props) -> Html {
+    let wants_set = use_state_eq(|| false);
+    let count = use_state_eq(|| Some(DEFAULT_COUNT));
+    let seed = use_state(page::random_seed);
+    // A study set adapts to its student, so others get a new fixed set of the same kinds.
+    let current_set = if let Source::Set(set) = source { Some(*set) } else { None };
+    let link = match current_set {
+        _ if !*wants_set => Ok(PracticeLink::Problem(*problem)),
+        Some(set) => Ok(PracticeLink::Set(set)),
+        None => ProblemSet::new(source.kinds(), count.unwrap_or(0), *seed).map(PracticeLink::Set),
+    };
+    let set_label = if current_set.is_some() { "This set" } else { "A new set" };
+    let targets = [(false, "This problem"), (true, set_label)];
+    let link = match link {
+        Ok(link) => html! {
+            <Link
+                id="practice-link"
+                label="Everyone who opens this link gets the same problems"
+                target={link.to_query()}
+                audience={Audience::Anybody { title: "Raft practice".to_string() }}
+                file="practice.txt"
+            />
+        },
+        Err(error) => html! { <p class="problem" role="alert">{ error.to_string() }</p> },
+    };
+    html! {
+        <Dialog class="dialog share" id="practice-link-title" title="Practice link" {on_close}>
+            <div class="practice-fields">
+                { radios("Link to", targets, Some(*wants_set), &set_state(&wants_set)) }
+                if *wants_set && current_set.is_none() {
+                    { number("Number of problems", *count, set_state(&count)) }
+                }
+            </div>
+            { link }
+        </Dialog>
+    }
+}

@@ -1,0 +1,68 @@
+//! The list of problem kinds, with the student's progress on each.
+
+use kvorum_practice::{Kind, Kinds, Link, Progress};
+use yew::{Html, html};
+
+use super::button;
+use crate::features::practice::state::PracticeEvent;
+use crate::features::practice::state::round::Round;
+use crate::ui::session::Session;
+
+const MIXED_DESCRIPTION: &str = "Work through a set that draws on all six kinds.";
+
+pub(super) fn menu(round: Option<&Round>, progress: &Progress, session: &Session) -> Html {
+    let of_kind =
+        |kind: Kind| item(kind.into(), kind.description(), progress.summary(kind), session);
+    let unfinished = round.filter(|round| round.attempt.is_some());
+    html! {
+        <div class="practice-card practice-page">
+            <h2 id="practice-heading" tabindex="-1">{ "Practice being a Raft node" }</h2>
+            <p class="practice-hint">
+                { "Work out what Raft does, then check your answer against its rules. Each set \
+                   starts easy, and an idea that you miss comes back as a new problem." }
+            </p>
+            { unfinished.map(|round| continue_row(round, session)) }
+            <ul role="list" class="practice-kinds">
+                { for Kind::ALL.map(of_kind) }
+                { item(Kinds::MIXED, MIXED_DESCRIPTION, total(progress), session) }
+            </ul>
+        </div>
+    }
+}
+
+fn continue_row(round: &Round, session: &Session) -> Html {
+    let (number, total) = (round.session.number(), round.session.total());
+    let title = round.source.kinds().title();
+    html! {
+        <div class="practice-continue">
+            <p>{ format!("You're on problem {number} of {total} in “{title}”") }</p>
+            { button("Continue", "button primary", PracticeEvent::Continue, session) }
+        </div>
+    }
+}
+
+fn total(progress: &Progress) -> String {
+    let tallies = Kind::ALL.map(|kind| progress.tally(kind));
+    let solved: u32 = tallies.iter().map(|tally| tally.solved).sum();
+    match tallies.iter().map(|tally| tally.attempted).sum::<u32>() {
+        0 => String::new(),
+        attempted => format!("{solved} of {attempted} solved across all kinds"),
+    }
+}
+
+/// The description and the progress form the button's accessible description, not its name.
+fn item(kinds: Kinds, description: &str, progress: String, session: &Session) -> Html {
+    html! {
+        <li>
+            <button
+                type="button"
+                aria-description={format!("{description} {progress}")}
+                onclick={session.on_click(PracticeEvent::Open(Link::Study(kinds)))}
+            >
+                <b>{ kinds.title() }</b>
+                <span aria-hidden="true">{ description }</span>
+                <small aria-hidden="true">{ progress }</small>
+            </button>
+        </li>
+    }
+}

@@ -1,0 +1,96 @@
+//! The Practice screen, which takes the place of the cluster while a student solves problems.
+//!
+//! The state is in `model/practice`, and the problems and their feedback come from
+//! `kvorum_practice`. Nothing in this module is part of the first download.
+
+pub(crate) mod state;
+mod answer;
+mod feedback;
+mod fields;
+mod link_dialog;
+mod logs;
+mod menu;
+mod problem;
+mod progress;
+mod review;
+mod summary;
+pub(crate) mod watch_bar;
+
+use kvorum_practice::Progress;
+use yew::{Html, Properties, component, html};
+
+use crate::model::Page;
+use crate::features::practice::state::round::Round;
+use crate::features::practice::state::{PracticeEvent, PracticeView};
+use crate::ui::session::Session;
+
+use self::problem::ProblemView;
+use self::progress::use_saved_progress;
+
+#[derive(Properties, PartialEq)]
+struct Props {
+    session: Session,
+    view: PracticeView,
+    round: Option<Round>,
+    progress: Progress,
+    can_watch: bool,
+}
+
+#[inline(never)]
+pub(crate) fn screen(page: &Page, session: &Session) -> Html {
+    html! {
+        <PracticeScreen
+            session={session.clone()}
+            view={page.practice.view}
+            round={page.practice.round.as_deref().cloned()}
+            progress={page.practice.progress.clone().unwrap_or_default()}
+            can_watch={page.can_watch_problem()}
+        />
+    }
+}
+
+#[component]
+fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -> Html {
+    use_saved_progress(session, progress);
+    let content = match round.as_ref().filter(|_| *view == PracticeView::Round) {
+        Some(round @ Round { attempt: Some(attempt), .. }) => html! {
+            // A new key resets the typed text and the scroll position for each problem.
+            <ProblemView
+                key={format!("{} {:?}", round.session.number(), attempt.problem.id())}
+                session={session.clone()}
+                round={round.clone()}
+                can_watch={*can_watch}
+            />
+        },
+        Some(round) => summary::summary(round, progress, session),
+        None => menu::menu(round.as_ref(), progress, session),
+    };
+    html! { <main class="practice" aria-label="Practice" tabindex="-1">{ content }</main> }
+}
+
+/// The line that replaces the cluster's status in the header.
+#[inline(never)]
+pub(crate) fn heading(page: &Page) -> String {
+    let round = page.practice.round.as_ref().filter(|_| page.practice.view == PracticeView::Round);
+    let Some(round) = round else { return "Practice".to_string() };
+    let mode = match &round.review {
+        Some(review) => review::title(review),
+        None if round.source.is_homework() => "Homework".to_string(),
+        None => "Practice".to_string(),
+    };
+    let Some(attempt) = &round.attempt else {
+        return format!("{mode} · {}", round.source.kinds().title());
+    };
+    let (number, total) = (round.session.number(), round.session.total());
+    format!("{mode} · {} · problem {number} of {total}", attempt.problem.id().kind.title())
+}
+
+/// The header's button that returns to the cluster.
+#[inline(never)]
+pub(crate) fn exit_button(session: &Session) -> Html {
+    button("Exit practice", "button", PracticeEvent::Exit, session)
+}
+
+fn button(label: &str, class: &'static str, event: PracticeEvent, session: &Session) -> Html {
+    html! { <button type="button" {class} onclick={session.on_click(event)}>{ label }</button> }
+}

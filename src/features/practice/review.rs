@@ -1,0 +1,66 @@
+//! The buttons below a problem while its saved answer is being reviewed.
+
+use yew::{Html, html};
+
+use super::button;
+use crate::features::practice::state::PracticeEvent;
+use crate::features::practice::state::review::{Review, Reviewer};
+use crate::ui::session::Session;
+
+pub(super) fn title(review: &Review) -> String {
+    match &review.reviewer {
+        Reviewer::Student => "Your answers".to_string(),
+        Reviewer::Teacher { student_name } => format!("Answers by {student_name}"),
+    }
+}
+
+/// `current` is the position of the problem on the screen, counting from 0.
+pub(super) fn navigation(review: &Review, current: usize, session: &Session) -> Html {
+    let (back_label, back) = match review.reviewer {
+        Reviewer::Student => ("Back to the assignment", PracticeEvent::BackToAssignment),
+        Reviewer::Teacher { .. } => ("Back to the gradebook", PracticeEvent::BackToGradebook),
+    };
+    let next = review.next_answered(current + 1).map(|(position, _)| {
+        button("Next problem", "button primary", PracticeEvent::ReviewProblem(position), session)
+    });
+    let problems =
+        review.results.iter().enumerate().map(|(position, result)| {
+            problem_button(position, *result, position == current, session)
+        });
+
+    html! {
+        <>
+            <div class="row">{ next }</div>
+            <div class="practice-side-buttons">{ button(back_label, "button", back, session) }</div>
+            <nav class="review-problems" aria-label="Problems">{ for problems }</nav>
+        </>
+    }
+}
+
+fn problem_button(
+    position: usize,
+    result: Option<bool>,
+    is_current: bool,
+    session: &Session,
+) -> Html {
+    let number = position + 1;
+    let (sign, description) = match result {
+        Some(true) => ("✓", "correct"),
+        Some(false) => ("✕", "wrong"),
+        None => ("–", "not answered"),
+    };
+
+    html! {
+        <button
+            type="button"
+            class="button"
+            aria-label={format!("Problem {number}, {description}")}
+            aria-current={is_current.then_some("step")}
+            data-correct={result.map(|is_correct| is_correct.to_string())}
+            disabled={result.is_none()}
+            onclick={session.on_click(PracticeEvent::ReviewProblem(position))}
+        >
+            { format!("{number} {sign}") }
+        </button>
+    }
+}

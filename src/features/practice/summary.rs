@@ -1,0 +1,69 @@
+//! The results at the end of a set.
+
+use kvorum_practice::{Kind, Link, ProblemSet, Progress};
+use kvorum_sim::counts::counted;
+use yew::{Html, html};
+
+use super::button;
+use crate::features::practice::state::PracticeEvent;
+use crate::features::practice::state::round::{Round, Source};
+use crate::ui::session::Session;
+
+pub(super) fn summary(round: &Round, progress: &Progress, session: &Session) -> Html {
+    let attempted = counted(round.session.attempted().into(), "problem", "problems");
+    let body = if let Source::Homework(set) = round.source {
+        homework(set, session)
+    } else {
+        overall_progress(round, progress, session)
+    };
+    html! {
+        <div class="practice-card practice-page practice-summary">
+            <h2 id="practice-heading" tabindex="-1">
+                { format!("You solved {} of {attempted}.", round.session.solved()) }
+            </h2>
+            { body }
+        </div>
+    }
+}
+
+fn homework(set: ProblemSet, session: &Session) -> Html {
+    let back = PracticeEvent::BackToAssignment;
+    html! {
+        <>
+            <p>
+                { "You've answered every problem in this set. Go back to the assignment to review \
+                   your answers and hand them in." }
+            </p>
+            if set.has_attempts() {
+                <p>{ "You can also start a new attempt there. Your best attempt counts." }</p>
+            }
+            <div
+                class="row"
+            >
+                { button("Back to the assignment", "button primary", back, session) }
+            </div>
+        </>
+    }
+}
+
+fn overall_progress(round: &Round, progress: &Progress, session: &Session) -> Html {
+    let kinds = round.source.kinds();
+    let row = |kind: Kind| {
+        html! { <div><dt>{ kind.title() }</dt><dd>{ progress.summary(kind) }</dd></div> }
+    };
+    let again = PracticeEvent::Open(match round.source {
+        Source::Lesson(lesson) => Link::Lesson(lesson),
+        _ => Link::Study(kinds),
+    });
+    let menu = PracticeEvent::Open(Link::Menu);
+    html! {
+        <>
+            <p class="practice-hint">{ "Your progress so far, including earlier sets" }</p>
+            <dl>{ for kinds.iter().map(row) }</dl>
+            <div class="row">
+                { button("Start another set", "button primary", again, session) }
+                { button("Practice menu", "button", menu, session) }
+            </div>
+        </>
+    }
+}

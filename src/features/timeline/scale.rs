@@ -1,0 +1,32 @@
+//! The scale of the timeline, which its strip and its slider share.
+
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::ViewSource;
+use kvorum_render::geometry::span::Span;
+use kvorum_render::geometry::squeeze::Squeeze;
+
+use crate::ui::frame_context::FrameContext;
+
+pub(crate) struct Scale {
+    pub(crate) squeeze: Squeeze,
+    /// The visible part, in squeezed time.
+    pub(crate) span: Span,
+    pub(crate) tells_story: bool,
+}
+
+impl Scale {
+    pub(crate) fn of(playground: &dyn ViewSource, frame: &FrameContext) -> Self {
+        let tells_story = frame.look().tells_story;
+        if !tells_story {
+            return Self { squeeze: Squeeze::default(), span: frame.span(), tells_story };
+        }
+        let squeeze = Squeeze::new(playground.timeline().marks().iter().map(|mark| mark.at));
+        let end = squeeze.apply(playground.end().max(playground.now()));
+        // The width grows in steps of a quarter, so that the strip rarely moves.
+        let mut width = Duration::from_secs(1);
+        while Time::ZERO + width <= end {
+            width = width + width / 4;
+        }
+        Self { span: Span { from: Time::ZERO, width }, squeeze, tells_story }
+    }
+}

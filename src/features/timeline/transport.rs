@@ -1,0 +1,190 @@
+//! The playback controls at the bottom of the page: play, step, speed, the clock and the timeline.
+
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Input, Speed};
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::geometry::span::Span;
+use yew::{Html, Properties, component, html};
+
+use crate::model::keys::Shortcut;
+use crate::features::timeline::state::{SPEEDS, fixed_speed};
+use crate::ui::frame_context::FrameContext;
+use crate::ui::session::Session;
+use crate::features::timeline::scrubber::Scrubber;
+use crate::ui::widgets::events::selected_index;
+use crate::ui::widgets::icons::{self, icon};
+use crate::ui::widgets::settings::slider::Slider;
+use crate::ui::widgets::start_over::start_over;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) frame: FrameContext,
+    pub(crate) playing: bool,
+    pub(crate) speed: Speed,
+    /// Whether the branch goes on after the instant that is shown.
+    pub(crate) past: bool,
+    /// The part of the history that the timeline shows.
+    pub(crate) span: Span,
+    /// Whether the cluster is the user's own, outside of a lesson.
+    pub(crate) is_own: bool,
+    /// Whether the history before this run was dropped.
+    pub(crate) has_base: bool,
+}
+
+#[component]
+pub(crate) fn Transport(props: &Props) -> Html {
+    html! {
+        <footer class="transport" aria-label="Playback" data-past={props.past.then_some("true")}>
+            { buttons(props) }
+            { speed_list(props) }
+            <div class="transport-time">
+                <button
+                    type="button"
+                    class="button to-end"
+                    onclick={props.session.on_click(Input::SeekEnd)}
+                    disabled={!props.past}
+                    title="Jump to the latest point on this branch (n)"
+                    aria-label="Jump to latest"
+                >
+                    { icon(icons::END) }
+                </button>
+                <span
+                    class="clock"
+                    id="clock"
+                    translate="no"
+                    role="timer"
+                    aria-live="off"
+                    aria-label="Cluster time"
+                >
+                    { clock_text(Time::ZERO) }
+                </span>
+                { speed_slider(&props.session, props.speed) }
+            </div>
+            <div class="timeline">
+                <Scrubber
+                    session={props.session.clone()}
+                    frame={props.frame.clone()}
+                    span={props.span}
+                />
+                if props.has_base {
+                    <p class="rewind-end">
+                        { "Can't rewind past 0" }
+                        <span>{ " (older history was discarded)" }</span>
+                    </p>
+                }
+            </div>
+        </footer>
+    }
+}
+
+fn buttons(props: &Props) -> Html {
+    let send = |input| props.session.on_click(input);
+    html! {
+        <div class="transport-buttons">
+            <button
+                type="button"
+                class="button"
+                onclick={send(Input::StepBack)}
+                title="Step back one event (,)"
+                aria-label="Step back"
+            >
+                { icon(icons::STEP_BACK) }
+            </button>
+            if props.playing {
+                <button
+                    type="button"
+                    class="button play"
+                    onclick={send(Input::Pause)}
+                    title="Pause (Space)"
+                >
+                    { icon(icons::PAUSE) }
+                    <span class="play-word">{ "Pause" }</span>
+                </button>
+            } else {
+                <button
+                    type="button"
+                    class="button play"
+                    onclick={send(Input::Play)}
+                    title="Play (Space)"
+                >
+                    { icon(icons::PLAY) }
+                    <span class="play-word">{ "Play" }</span>
+                </button>
+            }
+            <button
+                type="button"
+                class="button"
+                onclick={send(Input::Step)}
+                title="Step forward one event (.)"
+                aria-label="Step"
+            >
+                { icon(icons::STEP) }
+            </button>
+            <button
+                type="button"
+                class="button undo"
+                onclick={props.session.on_click(Shortcut::Undo)}
+                title="Undo your last action (u)"
+                aria-label="Undo"
+            >
+                { icon(icons::UNDO) }
+            </button>
+            { start_over(&props.session, props.is_own) }
+        </div>
+    }
+}
+
+fn speed_slider(session: &Session, speed: Speed) -> Html {
+    let on_speed = session.sender().reform(|speed| Input::Speed(fixed_speed(speed)));
+    let on_automatic = session.on_click(Input::Speed(Speed::Automatic));
+    let words = speed.to_string();
+    let is_automatic = speed == Speed::Automatic;
+    // The automatic speed has no position on the slider, so the arrow keys start from the middle.
+    let fixed = if is_automatic { Speed::default() } else { speed };
+    html! {
+        <div class="speed">
+            <button
+                type="button"
+                class="button auto-speed"
+                disabled={is_automatic}
+                onclick={on_automatic}
+                title="Slow down while messages are in flight and speed up in between (0)"
+                aria-label="Auto speed"
+            >
+                { "Auto" }
+            </button>
+            <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
+            <Slider
+                name="Speed"
+                stops={SPEEDS}
+                value={u64::from(fixed.get())}
+                {words}
+                on_change={on_speed}
+            />
+        </div>
+    }
+}
+
+/// The speed as a list, for a screen without room for the slider.
+fn speed_list(props: &Props) -> Html {
+    let speeds = || [Speed::Automatic].into_iter().chain(SPEEDS.iter().copied().map(fixed_speed));
+    // An address can ask for any speed.
+    let own = Some(props.speed).filter(|own| !speeds().any(|speed| speed == *own));
+    let onchange = props.session.sender().reform(move |event| {
+        Input::Speed(speeds().chain(own).nth(selected_index(event)).unwrap_or(Speed::Automatic))
+    });
+    let option = |speed: Speed| {
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
+        // new element.
+        let selected = speed == props.speed;
+        html! {
+            <option key={format!("{speed} {selected}")} {selected}>{ speed.to_string() }</option>
+        }
+    };
+    html! {
+        <select class="speed-list" aria-label="Speed" {onchange}>
+            { for speeds().chain(own).map(option) }
+        </select>
+    }
+}

@@ -1,0 +1,6 @@
+//! Connects each feature that owns its state to the rest of the app.
+//!
+//! A feature's `update` function returns requests, and its host carries them out.
+
+pub(crate) mod practice;
+

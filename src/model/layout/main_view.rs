@@ -1,0 +1,266 @@
+//! The middle of the page: which view is shown there, what is open on the stage, and the note over
+//! it.
+
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_trace::Source;
+use kvorum_trace::trace::System;
+use serde::{Deserialize, Serialize};
+
+/// The view in the middle of the page.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum ViewMode {
+    #[default]
+    Stage,
+    SplitView,
+    Matrix,
+    Spacetime,
+    Clients,
+    Charts,
+    Difference,
+    Rules,
+    Data,
+}
+
+impl ViewMode {
+    pub(in crate::model) const ALL: [Self; 9] = {
+        use ViewMode::{
+            Charts, Clients, Data, Difference, Matrix, Rules, Spacetime, SplitView, Stage,
+        };
+        [Stage, SplitView, Matrix, Spacetime, Clients, Charts, Difference, Rules, Data]
+    };
+
+    /// The reason why this view can't show an observed cluster, or `None` if it can.
+    #[inline(never)]
+    pub(crate) fn refuses(self, source: Source, system: System) -> Option<&'static str> {
+        match self {
+            Self::Difference | Self::Rules => Some(
+                "That view is only available for simulated clusters because it has to replay \
+                 the run.",
+            ),
+            Self::SplitView if (source, system) != (Source::Live, System::Etcd) => {
+                Some("The side-by-side view only works with an etcd cluster that Kvorum started.")
+            }
+            Self::Clients if system.is_endpoints() => Some(
+                "That view needs every client's operations, but this cluster has clients \
+                 that Kvorum can't see.",
+            ),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_stage(self) -> bool {
+        self == Self::Stage
+    }
+}
+
+/// The item that the user points at.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Highlight {
+    Node(NodeId),
+    /// An entry, by its index, in every log.
+    Entry(u64),
+    /// A message, by its number.
+    Message(u64),
+    /// A client's request, by its number.
+    Request(u64),
+    Instant(Time),
+}
+
+/// A part of a card that can be explained. Rows are counted from 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CardPart {
+    Timer,
+    Term,
+    Entry(u64),
+    Applied(u8),
+    Waiting(u8),
+    Lost,
+    /// For those who can't point at one part.
+    All,
+}
+
+/// A popup on the stage.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Popup {
+    /// The menu of a node's actions.
+    Menu(NodeId),
+    /// The explanation of a part of a card.
+    Part(NodeId, CardPart),
+    /// The links of a node.
+    Links(NodeId),
+    /// A link; the lower number first.
+    Link(NodeId, NodeId),
+    /// The messages in flight.
+    Messages,
+    /// One message in flight.
+    Message(u64),
+}
+
+impl Popup {
+    /// Whether the popup shows messages in flight, which can only be read during a pause.
+    pub(crate) fn wants_a_pause(self) -> bool {
+        matches!(self, Self::Messages | Self::Message(_))
+    }
+}
+
+/// A note about the user's last action.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Note {
+    /// Empty if there is no note.
+    pub(crate) text: String,
+    /// The branch that it offers to compare with.
+    pub(crate) compare: Option<usize>,
+}
+
+impl From<String> for Note {
+    fn from(text: String) -> Self {
+        Self { text, compare: None }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum MiddleMessage {
+    /// Shows another view.
+    View(ViewMode),
+    /// Shows the data, at this key.
+    ShowKey(Option<String>),
+    /// Opens a popup on the stage in place of the current one; `None` closes it.
+    Open(Option<Popup>),
+    /// Writes a note about what was done. An empty one takes the note away.
+    Note(Note),
+}
+
+/// A change of the stage's popup that moves the focus. One popup that replaces another is none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PopupChange {
+    Opened,
+    Closed,
+}
+
+/// The state of the middle of the page.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Middle {
+    pub(crate) view_mode: ViewMode,
+    pub(crate) opened: Option<Popup>,
+    pub(crate) note: Note,
+    /// The key that has led to the view *Data*.
+    pub(crate) key: Option<String>,
+    /// Whether an explanation has paused the cluster, until it is closed.
+    pub(in crate::model) resumes_on_close: bool,
+}
+
+impl Middle {
+    pub(crate) fn update(&mut self, message: MiddleMessage) -> Option<PopupChange> {
+        match message {
+            MiddleMessage::View(view_mode) => {
+                self.view_mode = view_mode;
+                self.note = Note::default();
+                self.key = None;
+                None
+            }
+            MiddleMessage::ShowKey(key) => {
+                self.view_mode = ViewMode::Data;
+                self.key = key;
+                self.open(None)
+            }
+            MiddleMessage::Open(opened) => {
+                self.note = Note::default();
+                self.open(opened)
+            }
+            MiddleMessage::Note(note) => {
+                self.note = note;
+                None
+            }
+        }
+    }
+
+    fn open(&mut self, opened: Option<Popup>) -> Option<PopupChange> {
+        let before = std::mem::replace(&mut self.opened, opened);
+        match (before, opened) {
+            (None, Some(_)) => Some(PopupChange::Opened),
+            (Some(_), None) => Some(PopupChange::Closed),
+            (None, None) | (Some(_), Some(_)) => None,
+        }
+    }
+
+    /// Closes the card of a node or a message that is gone: `has` is asked for nodes,
+    /// `is_in_flight` for messages.
+    pub(crate) fn close_what_is_gone(
+        &mut self,
+        has: impl Fn(NodeId) -> bool,
+        is_in_flight: impl Fn(u64) -> bool,
+    ) -> Option<PopupChange> {
+        let is_there = match self.opened {
+            None | Some(Popup::Messages) => true,
+            Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => has(node),
+            Some(Popup::Link(a, b)) => has(a) && has(b),
+            Some(Popup::Message(id)) => is_in_flight(id),
+        };
+        if is_there {
+            return None;
+        }
+        if let Some(Popup::Message(id)) = self.opened {
+            self.note = format!("Message m{id} is no longer in flight.").into();
+        }
+        self.open(None)
+    }
+
+    /// Closes the popup without a change of focus, as when a new cluster starts.
+    pub(crate) fn forget_opened(&mut self) {
+        self.opened = None;
+        self.resumes_on_close = false;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Middle, MiddleMessage, NodeId, Popup, PopupChange, ViewMode};
+
+    fn note(text: &str) -> MiddleMessage {
+        MiddleMessage::Note(text.to_string().into())
+    }
+
+    #[test]
+    fn a_note_goes_with_the_next_view_and_with_what_opens() {
+        for message in [MiddleMessage::View(ViewMode::Matrix), MiddleMessage::Open(None)] {
+            let mut middle = Middle::default();
+            middle.update(note("Paused."));
+            assert_eq!(middle.note.text, "Paused.");
+            middle.update(message);
+            assert_eq!(middle.note.text, "");
+        }
+    }
+
+    #[test]
+    fn only_the_first_of_several_cards_is_opened_and_only_the_last_is_closed() {
+        let mut middle = Middle::default();
+        let mut open = |opened| middle.update(MiddleMessage::Open(opened));
+        assert_eq!(open(None), None);
+        assert_eq!(open(Some(Popup::Messages)), Some(PopupChange::Opened));
+        assert_eq!(open(Some(Popup::Message(7))), None);
+        assert_eq!(open(None), Some(PopupChange::Closed));
+    }
+
+    #[test]
+    fn a_card_closes_when_its_node_or_its_message_is_gone() {
+        let cases = [
+            (Popup::Menu(NodeId(4)), Some(PopupChange::Closed), ""),
+            (Popup::Links(NodeId(4)), Some(PopupChange::Closed), ""),
+            (Popup::Link(NodeId(1), NodeId(4)), Some(PopupChange::Closed), ""),
+            (Popup::Link(NodeId(4), NodeId(5)), Some(PopupChange::Closed), ""),
+            (Popup::Message(7), Some(PopupChange::Closed), "Message m7 is no longer in flight."),
+            (Popup::Menu(NodeId(3)), None, ""),
+            (Popup::Link(NodeId(1), NodeId(3)), None, ""),
+            (Popup::Message(8), None, ""),
+            (Popup::Messages, None, ""),
+        ];
+        for (opened, change, note) in cases {
+            let mut middle = Middle::default();
+            middle.update(MiddleMessage::Open(Some(opened)));
+            assert_eq!(middle.close_what_is_gone(|node| node <= NodeId(3), |id| id == 8), change);
+            assert_eq!(middle.opened.is_none(), change == Some(PopupChange::Closed), "{opened:?}");
+            assert_eq!(middle.note.text, note);
+        }
+    }
+}

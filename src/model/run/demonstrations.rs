@@ -1,0 +1,34 @@
+//! Decides where the classic demonstrations are offered, and starts them.
+
+use kvorum_playground::director::Demonstration;
+use kvorum_playground::{Input, demonstrations};
+use kvorum_render::format::sentences::sentence;
+
+use crate::model::Page;
+use crate::model::guide::activity::Activity;
+use crate::model::notice::Notice;
+
+impl Page {
+    /// Whether the user is free to break this cluster. Check this before calling anything in
+    /// [`demonstrations`], because that code loads after the first cards appear.
+    pub(crate) fn offers_demonstrations(&self) -> bool {
+        self.has_deferred
+            && matches!(self.activity, Activity::Free { .. })
+            && self.observation().is_none()
+            && self.appearance.screen.embed.is_none()
+            && !self.hub.is_store()
+    }
+
+    #[inline(never)]
+    pub(in crate::model) fn start_demonstration(&mut self, demonstration: Demonstration) {
+        if !self.offers_demonstrations() {
+            return self.show_problem("Demonstrations only work on your own simulated cluster.");
+        }
+        if let Err(error) = demonstrations::start(&mut self.playground, demonstration) {
+            return self.show_notice(Notice::refusal(sentence(&error.to_string())));
+        }
+
+        self.adopt_run();
+        self.apply_or_notify(Input::Play);
+    }
+}

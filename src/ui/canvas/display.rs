@@ -1,0 +1,98 @@
+//! Draws a display list on a canvas.
+
+use kvorum_render::display::{Align, DisplayList, Font, HALO, Item, Paint, Stroke};
+use wasm_bindgen::JsValue;
+use web_sys::CanvasRenderingContext2d;
+
+use crate::ui::canvas::palette::Palette;
+use crate::ui::canvas::signs::{SignStyle, draw_at};
+use crate::ui::canvas::surface::place;
+
+/// Draws the list, and restores the canvas's state. `ratio` is the device pixel ratio.
+pub(crate) fn draw(
+    ctx: &CanvasRenderingContext2d,
+    ratio: f64,
+    palette: &Palette,
+    list: &DisplayList,
+) {
+    place(ctx, 0.0, 0.0, ratio);
+    ctx.set_text_baseline("middle");
+    ctx.save();
+    for item in &list.items {
+        match *item {
+            Item::Clip(area) => {
+                ctx.restore();
+                ctx.save();
+                if let Some(area) = area {
+                    ctx.begin_path();
+                    ctx.rect(area.left(), area.top(), area.width, area.height);
+                    ctx.clip();
+                }
+            }
+            Item::Line { ref points, stroke, opacity } => {
+                ctx.set_global_alpha(opacity);
+                ctx.begin_path();
+                if let Some(&(x, y)) = points.first() {
+                    ctx.move_to(x, y);
+                }
+                for &(x, y) in points.iter().skip(1) {
+                    ctx.line_to(x, y);
+                }
+                stroke_path(ctx, palette, stroke);
+            }
+            Item::Rect { place, radius, fill, edge, opacity } => {
+                ctx.set_global_alpha(opacity);
+                ctx.begin_path();
+                let (x, y) = (place.left(), place.top());
+                // If the browser refuses the rectangle, it is just not drawn.
+                let _ = ctx.round_rect_with_f64(x, y, place.width, place.height, radius);
+                ctx.set_fill_style_str(palette.paint(fill));
+                ctx.fill();
+                if let Some(edge) = edge {
+                    stroke_path(ctx, palette, edge);
+                }
+            }
+            Item::Text { at: (x, y), ref text, font, color, halo } => {
+                ctx.set_global_alpha(1.0);
+                set_font(ctx, palette, font);
+                if let Some(halo) = halo {
+                    ctx.set_stroke_style_str(palette.get(halo));
+                    ctx.set_line_width(HALO);
+                    let _ = ctx.stroke_text(text, x, y);
+                }
+                ctx.set_fill_style_str(palette.get(color));
+                let _ = ctx.fill_text(text, x, y);
+            }
+            Item::Sign { at, sign, scale, own } => {
+                let term = if let Paint::Term(term) = own { term } else { 0 };
+                ctx.set_global_alpha(1.0);
+                draw_at(ctx, ratio, sign, (at, scale), &SignStyle { palette, term, label: "" });
+            }
+        }
+    }
+    ctx.restore();
+}
+
+pub(crate) fn set_font(ctx: &CanvasRenderingContext2d, palette: &Palette, font: Font) {
+    let (font, align) = match font {
+        Font::Name(align) => (&palette.fonts.name, align),
+        Font::Mono(align) => (&palette.fonts.axis, align),
+    };
+    ctx.set_font(font);
+    ctx.set_text_align(match align {
+        Align::Left => "left",
+        Align::Center => "center",
+        Align::Right => "right",
+    });
+}
+
+/// Strokes the current path, and leaves later lines solid.
+fn stroke_path(ctx: &CanvasRenderingContext2d, palette: &Palette, stroke: Stroke) {
+    ctx.set_stroke_style_str(palette.paint(stroke.paint));
+    ctx.set_line_width(stroke.width);
+    let Some([dash, gap]) = stroke.dashes else { return ctx.stroke() };
+    // A list of numbers is never refused.
+    let _ = ctx.set_line_dash(&js_sys::Array::of2(&JsValue::from(dash), &JsValue::from(gap)));
+    ctx.stroke();
+    let _ = ctx.set_line_dash(&js_sys::Array::new());
+}

@@ -1,0 +1,7 @@
+//! Canvas drawing: display lists, signs, sprites and colors.
+
+pub(crate) mod cached_canvas;
+pub(crate) mod display;
+pub(crate) mod palette;
+pub(crate) mod signs;
+pub(crate) mod surface;

@@ -1,0 +1,135 @@
+//! Modal dialogs.
+//!
+//! The page renders only its open dialog, with a new key for each opening. A dialog with unsaved
+//! work stays rendered, and gets [`Props::opening`] instead.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use gloo_events::EventListener;
+use web_sys::HtmlDialogElement;
+use yew::{
+    AttrValue, Callback, Html, Properties, TargetCast, component, html, use_effect_with,
+    use_mut_ref, use_node_ref,
+};
+
+use crate::browser::{focus, history};
+use crate::model::Event;
+use crate::model::layout::panels::PanelMessage;
+use crate::ui::session::Session;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    pub(crate) class: &'static str,
+    /// The accessible name.
+    pub(crate) title: AttrValue,
+    /// With an id, the title is shown too, beside a button that closes the dialog.
+    #[prop_or_default]
+    pub(crate) id: Option<&'static str>,
+    /// `None` while it is closed. The browser closes the element at once, but Yew may skip that
+    /// render, so each opening has a number.
+    #[prop_or(Some(0))]
+    pub(crate) opening: Option<u32>,
+    /// Also called if the browser closes it, as for Escape.
+    pub(crate) on_close: Callback<()>,
+    pub(crate) children: Html,
+}
+
+/// The properties of a dialog that stays rendered while it is closed.
+#[derive(Properties, PartialEq)]
+pub(crate) struct StayingProps {
+    pub(crate) session: Session,
+    pub(crate) opening: Option<u32>,
+}
+
+#[component]
+pub(crate) fn Dialog(props: &Props) -> Html {
+    let Props { class, title, id, opening, on_close, children } = props;
+    let (dialog, latest) = (use_node_ref(), use_mut_ref(Callback::noop));
+    latest.replace(on_close.clone());
+    use_effect_with((*opening, dialog.clone()), move |(opening, dialog)| {
+        let modal =
+            opening.and_then(|_| dialog.cast()).map(|element| Modal::show(element, &latest));
+        || drop(modal)
+    });
+    html! {
+        <dialog
+            class={*class}
+            ref={dialog}
+            aria-labelledby={*id}
+            aria-label={id.is_none().then(|| title.clone())}
+        >
+            if let Some(id) = *id {
+                <div class="dialog-head"><h2 {id}>{ title }</h2>{ close_button(on_close) }</div>
+            }
+            { children.clone() }
+        </dialog>
+    }
+}
+
+/// A dialog element that is open until this is dropped.
+struct Modal {
+    dialog: HtmlDialogElement,
+    _listeners: [EventListener; 2],
+}
+
+impl Modal {
+    fn show(dialog: HtmlDialogElement, on_close: &Rc<RefCell<Callback<()>>>) -> Self {
+        drop(dialog.show_modal());
+        history::enter_dialog();
+        // Escape sends `cancel` at once, while the dialog is open, so the next key can open it
+        // again. `close` arrives a frame later, and is outdated if the dialog is open by then.
+        let _listeners = [("cancel", true), ("close", false)].map(|(name, is_open)| {
+            let on_close = Rc::clone(on_close);
+            EventListener::new(&dialog, name, move |event| {
+                // A file field inside the dialog sends `cancel` too.
+                let target = event.target_dyn_into::<HtmlDialogElement>();
+                if target.is_some_and(|dialog| dialog.open() == is_open) {
+                    let on_close = on_close.borrow().clone();
+                    on_close.emit(());
+                }
+            })
+        });
+        Self { dialog, _listeners }
+    }
+}
+
+impl Drop for Modal {
+    /// Closes the dialog before it is removed: only closing returns the focus to the element that
+    /// had it before.
+    fn drop(&mut self) {
+        if self.dialog.open() {
+            self.dialog.close();
+            focus::note_moved();
+        }
+    }
+}
+
+/// The callback that closes the page's dialog, unless another one has been opened since.
+pub(crate) fn closer(session: &Session) -> Callback<()> {
+    let closed = PanelMessage::CloseDialog(session.page().panels.opening);
+    session.sender().reform(move |()| closed)
+}
+
+/// Closes the page's dialog at once, and not with the next render. Closing restores the focus, and
+/// must do so before the action that the user has chosen in the dialog moves it.
+pub(crate) fn close_now(session: &Session) {
+    focus::close_modal();
+    let opening = session.page().panels.opening;
+    session.send(PanelMessage::CloseDialog(opening));
+}
+
+/// A callback that closes the page's dialog, and then sends its argument.
+pub(crate) fn close_then<T: Into<Event> + 'static>(session: &Session) -> Callback<T> {
+    let session = session.clone();
+    Callback::from(move |event: T| {
+        close_now(&session);
+        session.send(event);
+    })
+}
+
+pub(crate) fn close_button(on_close: &Callback<()>) -> Html {
+    html! {
+        <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Close" }</button>
+    }
+}

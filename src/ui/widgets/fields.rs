@@ -1,0 +1,67 @@
+//! Inputs for longer texts and for files.
+
+use kvorum_script::text::decode;
+use wasm_bindgen_futures::spawn_local;
+use web_sys::File;
+use yew::{Callback, Html, html};
+
+use crate::browser::files::{UNREADABLE, read_bytes, take_chosen};
+use crate::ui::widgets::events::field_value;
+
+/// A field of several lines.
+pub(crate) fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String>) -> Html {
+    let oninput = on_typed.reform(field_value);
+    html! {
+        <label class="field">
+            <span>{ label.to_string() }</span>
+            <textarea
+                rows={rows.to_string()}
+                maxlength="20000"
+                value={value.to_string()}
+                {oninput}
+                spellcheck="false"
+            />
+        </label>
+    }
+}
+
+/// A button that opens a text file of at most `max_bytes` bytes, and emits its text or an error
+/// message.
+pub(crate) fn open_file(
+    label: &'static str,
+    max_bytes: usize,
+    on_text: Callback<Result<String, String>>,
+) -> Html {
+    let on_files = move |files: Vec<File>| {
+        if let Some(file) = files.into_iter().next() {
+            read(file, max_bytes, on_text.clone());
+        }
+    };
+    file_button(label, Some(".kvorum,.txt,.json,.html,text/plain"), false, on_files)
+}
+
+/// A button that passes on the files that are chosen.
+pub(crate) fn file_button(
+    label: &'static str,
+    accept: Option<&'static str>,
+    multiple: bool,
+    on_files: impl Fn(Vec<File>) + 'static,
+) -> Html {
+    let onchange = move |event| on_files(take_chosen(&event));
+    html! {
+        <label class="button file-button">
+            { label }
+            <input type="file" class="hidden" {accept} {multiple} {onchange} />
+        </label>
+    }
+}
+
+fn read(file: File, max_bytes: usize, on_text: Callback<Result<String, String>>) {
+    if file.size() > max_bytes as f64 {
+        return on_text.emit(Err("This file is too large.".to_string()));
+    }
+    spawn_local(async move {
+        let bytes = read_bytes(file).await.ok_or_else(|| UNREADABLE.to_string());
+        on_text.emit(bytes.map(|bytes| decode(&bytes).0.into_owned()));
+    });
+}

@@ -1,0 +1,112 @@
+//! The ways to reach people beyond a link: the page as one file, and a public address.
+
+use kvorum_handout::Content;
+use wasm_bindgen_futures::spawn_local;
+use yew::{Callback, Html, Properties, component, html, use_state};
+
+use crate::browser::download::{download, file_name, saved_status};
+use crate::browser::{handout, public_address};
+use crate::model::link_scope::LinkBase;
+use crate::ui::widgets::events::field_value;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    /// Returns what the file opens with.
+    pub(crate) content: Callback<(), Content>,
+    /// The public address has changed, and with it every link.
+    pub(crate) on_address: Callback<()>,
+    /// So that the component renders again with another address.
+    #[prop_or_else(public_address::link_base)]
+    pub(crate) base: LinkBase,
+    #[prop_or(true)]
+    pub(crate) has_link: bool,
+}
+
+#[derive(PartialEq)]
+enum Packing {
+    NotAsked,
+    UnderWay,
+    Saved { name: String, megabytes: usize },
+    Failed,
+}
+
+/// Warns of a link that others can't open, and offers the file.
+#[component]
+pub(crate) fn HandOut(props: &Props) -> Html {
+    let packing = use_state(|| Packing::NotAsked);
+    let on_save = {
+        let (content, packing) = (props.content.clone(), packing.clone());
+        Callback::from(move |_| {
+            if *packing != Packing::UnderWay {
+                packing.set(Packing::UnderWay);
+                let (content, packing) = (content.emit(()), packing.setter());
+                spawn_local(async move { packing.set(save(&content).await) });
+            }
+        })
+    };
+    let status = match &*packing {
+        Packing::NotAsked => {
+            "This saves all of Kvorum as a single file that anyone can double-click to open, even \
+             offline."
+                .into()
+        }
+        Packing::UnderWay => "Preparing the file…".into(),
+        Packing::Saved { name, megabytes } => saved_status(format!(
+            "Saved as {name} ({megabytes} MB). You can now upload it or send it to others."
+        )),
+        Packing::Failed => {
+            "Part of Kvorum failed to load. Check your connection and try again.".into()
+        }
+    };
+    let warning = props.base.reach.warning().filter(|_| props.has_link);
+    html! {
+        <div class="hand-out" data-warns={warning.map(|_| "")}>
+            <p hidden={warning.is_none()}>
+                <b>{ warning }</b>
+                { " To share with others, save it as a web page instead." }
+            </p>
+            <div class="hand-out-file">
+                <button type="button" class="button" onclick={on_save}>
+                    { "Save as a web page" }
+                </button>
+                <p aria-live="polite">{ status }</p>
+            </div>
+            if let Some(typed) = props.base.typed.as_ref().filter(|_| props.has_link) {
+                { address_field(typed, props) }
+            }
+        </div>
+    }
+}
+
+fn address_field(typed: &str, props: &Props) -> Html {
+    let oninput = props.on_address.reform(|event| public_address::set(field_value(event)));
+    html! {
+        <details>
+            <summary>{ "Do you host Kvorum on your own site?" }</summary>
+            <label class="field">
+                <span>{ "Public URL to use in all links" }</span>
+                <input
+                    type="text"
+                    inputmode="url"
+                    maxlength="300"
+                    placeholder="https://example.org/kvorum/"
+                    spellcheck="false"
+                    value={typed.to_string()}
+                    {oninput}
+                />
+            </label>
+            if props.base.has_mistake() {
+                <p class="problem">
+                    { "This isn't a valid website URL, so it won't be used in links." }
+                </p>
+            }
+        </details>
+    }
+}
+
+async fn save(content: &Content) -> Packing {
+    let Some(html) = handout::pack(content).await else { return Packing::Failed };
+    let name = file_name(&content.title, "html");
+    download(&name, &html);
+    Packing::Saved { name, megabytes: (html.len() + 500_000) / 1_000_000 }
+}

@@ -1,0 +1,276 @@
+//! A link that can be copied, shown as a QR code, and saved as a file.
+
+use kvorum_course::MAX_FORM_FIELD_CHARS;
+use kvorum_handout::Content;
+use kvorum_sim::counts::counted;
+use qrcodegen::{QrCode, QrCodeEcc};
+use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::HtmlTextAreaElement;
+use yew::{
+    Callback, Html, NodeRef, Properties, TargetCast, UseStateSetter, component, html,
+    use_effect_with, use_node_ref, use_state,
+};
+
+use crate::browser::download::{download, is_sandboxed, saved_status};
+use crate::browser::{page, public_address};
+use crate::model::link_scope::Reach;
+use crate::ui::widgets::dialog::{Dialog, close_button};
+use crate::ui::widgets::events::{switch_off, toggle};
+use crate::ui::widgets::hand_out::HandOut;
+
+/// Too many applications truncate longer links.
+pub(crate) const MAX_LINK_BYTES: usize = 16_000;
+
+/// The longest text that fits into a QR code, in bytes.
+const MAX_QR_BYTES: usize = 2_953;
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Audience {
+    /// They may have no Kvorum, and can get it as a file with this title.
+    Anybody { title: String },
+    /// A teacher's Kvorum reads the link, whatever its address. A form may cut it off.
+    Teacher,
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    /// The id of its field.
+    pub(crate) id: &'static str,
+    /// The field's label, such as `Link to the assignment`.
+    pub(crate) label: &'static str,
+    /// The link's query and fragment.
+    pub(crate) target: String,
+    pub(crate) audience: Audience,
+    /// The file name for saving the link.
+    pub(crate) file: String,
+    /// Whether to show the QR code right away, provided that a phone can open the link.
+    #[prop_or_default]
+    pub(crate) has_inline_code: bool,
+}
+
+/// A link in a field, with buttons to share it.
+#[component]
+pub(crate) fn Link(props: &Props) -> Html {
+    let field = use_node_ref();
+    let on_address = use_render_again();
+    let link = public_address::link(&props.target);
+    let (status, shows_code) = (use_state(String::new), use_state(|| false));
+    {
+        let status = status.setter();
+        use_effect_with(link.clone(), move |_| status.set(String::new()));
+    }
+    let is_short = link.len() <= MAX_LINK_BYTES;
+    // In a sandbox, copying may be the only way out for a link of any length.
+    let has_field = is_short || is_sandboxed();
+    let fits_field =
+        is_short && (props.audience != Audience::Teacher || link.len() <= MAX_FORM_FIELD_CHARS);
+    let button = |is_primary| if is_primary { "button primary" } else { "button" };
+    let onclick = {
+        let (field, link, status) = (field.clone(), link.clone(), status.setter());
+        Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
+    };
+    let save = {
+        let (link, file, status) = (link.clone(), props.file.clone(), status.setter());
+        Callback::from(move |_| {
+            download(&file, format!("{link}\n"));
+            status.set(saved_status(format!(
+                "Saved the link as {file}. You can open this file in Kvorum."
+            )));
+        })
+    };
+    html! {
+        <div class="link">
+            { props.has_inline_code.then(|| inline_code(&link)) }
+            if has_field {
+                <label class="field">
+                    <span>{ props.label }</span>
+                    <textarea
+                        ref={field}
+                        id={props.id}
+                        rows="3"
+                        readonly=true
+                        spellcheck="false"
+                        value={link.clone()}
+                        onfocus={select_all()}
+                    />
+                </label>
+            }
+            if !is_short {
+                { too_long_warning(&link) }
+            }
+            if is_short && !fits_field { { form_field_warning(&link) } }
+            { advice(props, on_address) }
+            <div class="row">
+                if has_field {
+                    <button type="button" class={button(fits_field)} {onclick}>
+                        { "Copy link" }
+                    </button>
+                }
+                if link.len() <= MAX_QR_BYTES && Reach::of(&link) != Reach::Nobody {
+                    <button type="button" class="button" onclick={toggle(&shows_code)}>
+                        { "Show QR code" }
+                    </button>
+                }
+                <button type="button" class={button(!fits_field)} onclick={save}>
+                    { "Save as file" }
+                </button>
+            </div>
+            <p role="status" class="share-said">{ (*status).clone() }</p>
+            if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
+        </div>
+    }
+}
+
+fn inline_code(link: &str) -> Html {
+    let is_reachable = matches!(Reach::of(link), Reach::ThisNetwork | Reach::Everybody);
+    let code = QrCode::encode_text(link, QrCodeEcc::Low).ok().filter(|_| is_reachable);
+    html! { <div class="link-code" hidden={code.is_none()}>{ code.as_ref().map(squares) }</div> }
+}
+
+fn too_long_warning(link: &str) -> Html {
+    let length = counted(link.len() as u64, "character", "characters");
+    let warning = format!(
+        "This link is {length} long, so many apps will cut it off. Share the file instead."
+    );
+    html! { <p class="problem">{ warning }</p> }
+}
+
+fn form_field_warning(link: &str) -> Html {
+    let length = counted(link.len() as u64, "character", "characters");
+    let warning = format!(
+        "This link is {length} long, so an online form may cut it off. Submit the file instead."
+    );
+    html! { <p class="quiet">{ warning }</p> }
+}
+
+fn advice(props: &Props, on_address: Callback<()>) -> Html {
+    match &props.audience {
+        Audience::Anybody { title } => {
+            let content = Content::of_link(title, props.target.clone());
+            html! { <HandOut content={move |()| content.clone()} {on_address} /> }
+        }
+        Audience::Teacher => {
+            let warning = public_address::link_base().reach.warning();
+            html! {
+                <p class="quiet" hidden={warning.is_none()}>
+                    { warning }
+                    { " Your teacher can still grade your work from either the link or the file." }
+                </p>
+            }
+        }
+    }
+}
+
+/// A callback that renders the component again, whose links then have the new public address.
+#[yew::hook]
+pub(crate) fn use_render_again() -> Callback<()> {
+    let component = yew::use_force_update();
+    Callback::from(move |()| component.force_update())
+}
+
+/// Selects a field's text when it gets the focus.
+pub(crate) fn select_all() -> Callback<yew::FocusEvent> {
+    Callback::from(|event: yew::FocusEvent| {
+        if let Some(field) = event.target_dyn_into::<HtmlTextAreaElement>() {
+            field.select();
+        }
+    })
+}
+
+/// Copies a field's text, and reports the result in `status`, calling the text `what`. Over plain
+/// `http` there is no clipboard API, so it falls back to `execCommand`.
+pub(crate) fn copy(
+    what: &'static str,
+    text: String,
+    field: NodeRef,
+    status: UseStateSetter<String>,
+) {
+    spawn_local(async move {
+        let is_copied = match clipboard() {
+            Some(clipboard) => JsFuture::from(clipboard.write_text(&text)).await.is_ok(),
+            None => false,
+        };
+        let is_copied = is_copied || copy_selected(&field);
+        status.set(if is_copied {
+            format!("Copied the {what}.")
+        } else {
+            format!(
+                "Your browser blocked automatic copying. The {what} is selected, so press Ctrl+C \
+                 to copy it."
+            )
+        });
+    });
+}
+
+/// The clipboard is undefined outside of a secure context, despite its type.
+fn clipboard() -> Option<web_sys::Clipboard> {
+    let clipboard = page::window()?.navigator().clipboard();
+    clipboard.is_truthy().then_some(clipboard)
+}
+
+fn copy_selected(field: &NodeRef) -> bool {
+    let Some(field) = field.cast::<HtmlTextAreaElement>() else { return false };
+    // If the field can't have the focus, nothing is copied, and the user is told so.
+    let _ = field.focus();
+    field.select();
+    let document =
+        page::document().and_then(|document| document.dyn_into::<web_sys::HtmlDocument>().ok());
+    document.is_some_and(|document| document.exec_command("copy").unwrap_or(false))
+}
+
+/// A shorter link is printed below its QR code, so that people can type it.
+const MAX_TYPED_LINK_BYTES: usize = 60;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct QrDialogProps {
+    pub(crate) link: String,
+    pub(crate) on_close: Callback<()>,
+}
+
+/// The link as a QR code over the whole screen.
+#[component]
+pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
+    let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();
+    html! {
+        <Dialog class="code" title="QR code for this link" on_close={&props.on_close}>
+            { close_button(&props.on_close) }
+            if let Some(code) = code {
+                { squares(&code) }
+                if let reach @ (Reach::Nobody | Reach::ThisComputer) = Reach::of(&props.link) {
+                    <p class="code-warning">{ reach.warning() }{ " It won't work on a phone." }</p>
+                }
+                if props.link.len() < MAX_TYPED_LINK_BYTES {
+                    <p class="code-address">{ props.link.clone() }</p>
+                }
+            } else {
+                <p>{ "This link is too long for a QR code. Copy it or save it as a file." }</p>
+            }
+        </Dialog>
+    }
+}
+
+/// The QR code is dark on light in every theme and has a quiet border: otherwise scanners can't
+/// read it.
+fn squares(code: &QrCode) -> Html {
+    const BORDER: i32 = 4;
+    let size = code.size();
+    let mut path = String::new();
+    for y in 0..size {
+        for x in (0..size).filter(|x| code.get_module(*x, y)) {
+            path.push_str(&format!("M{} {}h1v1h-1z", x + BORDER, y + BORDER));
+        }
+    }
+    let side = size + 2 * BORDER;
+    html! {
+        <svg
+            viewBox={format!("0 0 {side} {side}")}
+            role="img"
+            aria-label="QR code for this link"
+            shape-rendering="crispEdges"
+        >
+            <rect width={side.to_string()} height={side.to_string()} fill="#fff" />
+            <path d={path} fill="#000" />
+        </svg>
+    }
+}

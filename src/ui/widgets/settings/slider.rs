@@ -1,0 +1,52 @@
+//! A slider over a list of round values.
+//!
+//! The displayed value is the cluster's, not the slider's, so a value that the console sets is
+//! shown even if it lies between two stops.
+
+use kvorum_render::geometry::scale::nearest;
+use web_sys::InputEvent;
+use yew::{AttrValue, Callback, Html, Properties, component, html};
+
+use crate::ui::widgets::events::field_value;
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    /// The accessible name.
+    pub(crate) name: AttrValue,
+    pub(crate) stops: &'static [u64],
+    pub(crate) value: u64,
+    /// The value as a screen reader announces it.
+    pub(crate) words: AttrValue,
+    pub(crate) on_change: Callback<u64>,
+}
+
+#[component]
+pub(crate) fn Slider(props: &Props) -> Html {
+    let last = props.stops.len().saturating_sub(1);
+    let position = nearest(props.stops, props.value);
+    let oninput = {
+        let (stops, on_change) = (props.stops, props.on_change.clone());
+        Callback::from(move |event: InputEvent| {
+            let position = field_value(event).parse::<usize>().ok();
+            if let Some(value) = position.and_then(|position| stops.get(position)) {
+                on_change.emit(*value);
+            }
+        })
+    };
+    // The percentage of the track before the thumb, for CSS.
+    let filled = (position * 100).checked_div(last).unwrap_or(0);
+    html! {
+        <input
+            type="range"
+            class="slider"
+            aria-label={props.name.clone()}
+            min="0"
+            max={last.to_string()}
+            step="1"
+            value={position.to_string()}
+            aria-valuetext={props.words.clone()}
+            style={format!("--filled:{filled}%")}
+            {oninput}
+        />
+    }
+}

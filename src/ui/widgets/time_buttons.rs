@@ -1,0 +1,41 @@
+//! Buttons that seek to an instant, and that zoom a time axis.
+
+use kvorum_determinism::time::Time;
+use kvorum_playground::Input;
+use kvorum_render::format::clock::clock_text;
+use yew::{Callback, Html, html};
+
+use crate::ui::session::Session;
+
+/// A button that shows a time and seeks to it.
+pub(crate) fn moment(session: &Session, at: Time) -> Html {
+    let onclick = session.on_click(Input::Seek(at));
+    html! {
+        <button type="button" class="moment" title="Jump to this moment" {onclick}>
+            { clock_text(at) }
+        </button>
+    }
+}
+
+/// The two zoom buttons. `on_zoom` gets `true` for zooming in.
+pub(crate) fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
+    let button = |(name, sign, closer): (&'static str, &str, bool)| {
+        let onclick = on_zoom.reform(move |_: yew::MouseEvent| closer);
+        html! {
+            <button
+                key={name}
+                type="button"
+                class="button"
+                aria-label={name}
+                title={name}
+                {onclick}
+            >
+                { sign }
+            </button>
+        }
+    };
+    [("Show less time", "+", true), ("Show more time", "−", false)]
+        .map(button)
+        .into_iter()
+        .collect()
+}
