@@ -1,7 +1,7 @@
 //! Prepares the cluster view for printing.
 //!
 //! The cards are positioned for the size of the window, and the app can't lay them out again while
-//! the browser prints. So `styles/print.css` keeps that size and scales the view to fit the paper.
+//! the browser prints. So `styles/app/print.css` keeps that size and scales the view to fit the paper.
 
 use gloo_events::EventListener;
 

@@ -2,7 +2,7 @@
 //!
 //! Start reading at [`Page::update`]. It takes an [`Event`] from the user or the browser and
 //! returns a list of [`Effect`]s for the runtime to carry out. This module never accesses the
-//! browser or a clock, so the native tests in `src/tests/orders` can run it through thousands of
+//! browser or a clock, so the native tests in `src/tests/model` can run it through thousands of
 //! event sequences.
 //!
 //! Components manage their own local state, such as the text in a field, whether a menu is open, or

@@ -4,4 +4,4 @@ mod browser;
 #[cfg(not(target_arch = "wasm32"))]
 mod markup;
 #[cfg(not(target_arch = "wasm32"))]
-mod orders;
+mod model;

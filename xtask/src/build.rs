@@ -150,13 +150,13 @@ mod tests {
     fn every_style_is_linked_once() {
         let root = crate::repository().unwrap();
         let page = fs::read_to_string(root.join("index.html")).unwrap();
-        let styles = test_support::folder::entries(root.join("styles"));
+        let styles = test_support::folder::files_below(root.join("styles"));
         let start = r#"<link data-trunk rel="css""#;
         let links = page.lines().filter(|line| line.trim().starts_with(start)).count();
         assert!(links > 0 && links == styles.len(), "{links} styles are linked");
         for file in styles {
-            let name = file.file_name().unwrap().display();
-            let link = format!(r#"<link data-trunk rel="css" href="styles/{name}">"#);
+            let name = file.strip_prefix(&root).unwrap().to_string_lossy().replace('\\', "/");
+            let link = format!(r#"<link data-trunk rel="css" href="{name}">"#);
             assert_eq!(page.matches(&link).count(), 1, "index.html needs this line once: {link}");
         }
     }

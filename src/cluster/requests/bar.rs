@@ -25,7 +25,7 @@ use crate::ui::widgets::icons::{self, icon};
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::text::marked_text::problem_text;
 
-/// The same as in `styles/request-bar.css`.
+/// The same as in `styles/cluster/request-bar.css`.
 const ROOM_FOR_OPTIONS: &str = "(min-width: 1200px)";
 
 #[derive(Properties, PartialEq)]

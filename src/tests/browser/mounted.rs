@@ -24,17 +24,17 @@ const DEADLINE_MS: f64 = 60_000.0;
 const STYLES: &str = concat!(
     include_str!("../../../styles/tokens.css"),
     include_str!("../../../styles/base.css"),
-    include_str!("../../../styles/layout.css"),
-    include_str!("../../../styles/controls.css"),
-    include_str!("../../../styles/header.css"),
-    include_str!("../../../styles/stage.css"),
-    include_str!("../../../styles/card.css"),
-    include_str!("../../../styles/store.css"),
-    include_str!("../../../styles/log-table.css"),
-    include_str!("../../../styles/request-bar.css"),
-    include_str!("../../../styles/transport.css"),
-    include_str!("../../../styles/modes.css"),
-    include_str!("../../../styles/practice.css"),
+    include_str!("../../../styles/app/layout.css"),
+    include_str!("../../../styles/ui/controls.css"),
+    include_str!("../../../styles/app/header.css"),
+    include_str!("../../../styles/cluster/area.css"),
+    include_str!("../../../styles/cluster/cards.css"),
+    include_str!("../../../styles/cluster/card-store.css"),
+    include_str!("../../../styles/cluster/log-table.css"),
+    include_str!("../../../styles/cluster/request-bar.css"),
+    include_str!("../../../styles/features/timeline.css"),
+    include_str!("../../../styles/app/modes.css"),
+    include_str!("../../../styles/features/practice.css"),
 );
 
 thread_local! {

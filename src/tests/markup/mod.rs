@@ -1,12 +1,12 @@
 //! The page's logic and markup, without a browser.
 
-mod card;
+mod cards;
 mod explore;
 mod link;
 mod logic;
 mod picture;
-mod search;
-mod verdicts;
+mod commands;
+mod checks;
 
 use crate::model::Page;
 use crate::model::startup::Visit;

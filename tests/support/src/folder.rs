@@ -26,6 +26,22 @@ pub fn entries(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     paths
 }
 
+/// The files in a folder and all of its subfolders, sorted.
+///
+/// # Panics
+/// If a folder can't be read.
+pub fn files_below(folder: impl AsRef<Path>) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    for path in entries(folder) {
+        if path.is_dir() {
+            files.extend(files_below(path));
+        } else {
+            files.push(path);
+        }
+    }
+    files
+}
+
 fn is_stray(name: &str) -> bool {
     STRAY_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
         || STRAY_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))

@@ -13,7 +13,7 @@ mod quiz;
 mod store;
 mod store_server;
 mod stories;
-mod terminals;
+mod http_clients;
 mod world;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
