@@ -70,7 +70,7 @@ jobs:
           folder=$(mktemp -d)
           case "$archive" in *.zip) unzip -q "$archive" -d "$folder" ;; *) tar -xzf "$archive" -C "$folder" ;; esac
           PATH=$(echo "$folder"/kvorum-*):$PATH
-          kvorum run tests/scripts/figure-8.kvorum
+          kvorum run tests/data/scripts/figure-8.kvorum
           kvorum swarm --program content/programs/raft.js --seeds 0..4
       - uses: actions/upload-artifact@v6
         with:

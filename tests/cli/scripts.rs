@@ -1,4 +1,4 @@
-//! Every script of `tests/scripts` passes, and its output is the one in `tests/golden`. The same
+//! Every script of `tests/data/scripts` passes, and its output is the one in `tests/data/golden`. The same
 //! holds for every counterexample of `famous`. Every demonstration of `lessons` passes as a script.
 //!
 //! `UPDATE_EXPECT=1 cargo test --test cli scripts` rewrites the golden files; read the difference
@@ -38,7 +38,7 @@ fn name(file: &Path) -> String {
 
 #[test]
 fn every_script_has_its_golden_output() {
-    for file in scripts("tests/scripts") {
+    for file in scripts("tests/data/scripts") {
         has_its_golden_output(&file, &name(&file));
     }
 }
@@ -46,7 +46,7 @@ fn every_script_has_its_golden_output() {
 /// The scripts for both engines, on the simulated one; `kvorum-cli` runs them on real processes.
 #[test]
 fn the_scripts_for_both_engines_pass() {
-    for file in scripts("tests/real") {
+    for file in scripts("tests/data/real") {
         let text = fs::read_to_string(&file).expect("a script can be read");
         let done = Runner::default().run_script(&text);
         assert!(done.is_ok(), "{}: {}", file.display(), done.unwrap_err());
@@ -56,7 +56,7 @@ fn the_scripts_for_both_engines_pass() {
 /// A script that was deleted, or that the test above does not see, leaves its golden file behind.
 #[test]
 fn every_golden_file_has_its_script() {
-    let scripts_told = scripts("tests/scripts").iter().map(|file| name(file)).collect::<Vec<_>>();
+    let scripts_told = scripts("tests/data/scripts").iter().map(|file| name(file)).collect::<Vec<_>>();
     let famous_told = scripts("content/counterexamples")
         .iter()
         .map(|file| format!("famous-{}", name(file)))
@@ -64,7 +64,7 @@ fn every_golden_file_has_its_script() {
     let mut told = [scripts_told, famous_told].concat();
     told.sort();
     let mut golden: Vec<String> =
-        files("tests/golden", "txt").iter().map(|file| name(file)).collect();
+        files("tests/data/golden", "txt").iter().map(|file| name(file)).collect();
     golden.sort();
     assert_eq!(golden, told);
 }
@@ -85,7 +85,7 @@ fn every_famous_run_has_its_golden_output_and_is_offered() {
 /// exempt, since they echo the script.
 #[test]
 fn one_of_something_is_told_in_the_singular() {
-    let told = [files("tests/golden", "txt"), raft_stories()].concat();
+    let told = [files("tests/data/golden", "txt"), raft_stories()].concat();
     for file in told {
         let text = fs::read_to_string(&file).expect("a story can be read");
         for line in text.lines().filter(|line| !line.starts_with('>')) {
@@ -120,7 +120,7 @@ fn says_one_of_many(line: &str) -> bool {
 
 /// The golden scripts of the protocol alone.
 fn raft_stories() -> Vec<PathBuf> {
-    let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/raft_scripts");
+    let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/raft_scripts");
     entries(place)
         .into_iter()
         .filter(|file| file.extension().is_some_and(|name| name == "txt"))
@@ -135,7 +135,7 @@ fn has_its_golden_output(file: &Path, golden: &str) {
     let mut story = runner.take_story().join("\n");
     story.push('\n');
     assert_eq!(result, Ok(()), "{golden}\n{story}");
-    let golden = format!("{}/tests/golden/{golden}.txt", env!("CARGO_MANIFEST_DIR"));
+    let golden = format!("{}/tests/data/golden/{golden}.txt", env!("CARGO_MANIFEST_DIR"));
     expect_file![golden].assert_eq(&story);
 }
 

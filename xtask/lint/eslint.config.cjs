@@ -13,7 +13,7 @@ module.exports = [
   { files: ["crates/js/tests/**/*.js", "tests/cli/**/*.js"], rules: { "no-unused-vars": ["error", { varsIgnorePattern: "^Server$" }] } },
   // The driver joins these scripts with code that calls their helpers and defines `judge`.
   {
-    files: ["tests/driver/src/accessibility.js", "tests/driver/src/states/show.js"],
+    files: ["tests/support/driver/src/accessibility.js", "tests/support/driver/src/states/show.js"],
     languageOptions: { sourceType: "script", globals: { judge: "readonly" } },
     rules: { "no-unused-vars": ["error", { vars: "local" }], "no-redeclare": ["error", { builtinGlobals: false }] },
   },

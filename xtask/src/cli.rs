@@ -126,7 +126,7 @@ enum Command {
         /// Use the existing build in dist/ instead of rebuilding the app
         #[arg(long)]
         no_build: bool,
-        /// Update the reference screenshots in tests/pictures/ instead
+        /// Update the reference screenshots in tests/data/pictures/ instead
         #[arg(long)]
         accept: bool,
     },

@@ -1,6 +1,6 @@
 //! `cargo xtask screenshots`: takes pictures of the release page in known states, in
 //! target/screenshots/, and those for the documents, in docs/. With `--accept` it instead updates
-//! those in tests/pictures/, with which the end-to-end tests compare the page.
+//! those in tests/data/pictures/, with which the end-to-end tests compare the page.
 
 use std::fs;
 use std::path::Path;
@@ -35,7 +35,7 @@ pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
         steps.run("build the app for release in dist/", || release_page(&toolbox))?;
     }
     if accept {
-        steps.run("update the reference screenshots in tests/pictures/", || {
+        steps.run("update the reference screenshots in tests/data/pictures/", || {
             let mut command = driven(&toolbox, &browser)?;
             command.args(["--test", "e2e", "--", "known_states_look", "--nocapture"]);
             run_command(command.env("KVORUM_ACCEPT", "yes"))

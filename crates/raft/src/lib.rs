@@ -32,7 +32,7 @@
 //! | Holding messages until a write is on disk | `node/disk_promises.rs`, `durable.rs` |
 //!
 //! The tests in `tests/library/raft_paper` check the claims made in the paper and the thesis. To
-//! follow the protocol one message at a time, read the scripts in `tests/raft_scripts`.
+//! follow the protocol one message at a time, read the scripts in `tests/data/raft_scripts`.
 //!
 //! # The host's duties
 //!

@@ -50,7 +50,7 @@ const BY_SEED: [(&str, &str, &str, &[&str]); 2] = [
     ),
 ];
 
-/// Scripts of `tests/scripts` with all rules on. Each link opens shortly before the named action.
+/// Scripts of `tests/data/scripts` with all rules on. Each link opens shortly before the named action.
 const BY_THE_RULES: [(&str, &str, &str, &[&str]); 5] = [
     (
         "Two leaders at once",
@@ -185,7 +185,7 @@ fn by_seed((title, says, link, claims): (&str, &str, &str, &[&str])) -> Situatio
 }
 
 fn story((title, name, before, claims): (&str, &str, &str, &[&str])) -> Situation {
-    let script = read(&format!("tests/scripts/{name}.kvorum"));
+    let script = read(&format!("tests/data/scripts/{name}.kvorum"));
     let comments = script.lines().map_while(|line| line.strip_prefix('#')).map(str::trim);
     let says = comments.collect::<Vec<_>>().join(" ");
     let mut playground = play(&script);

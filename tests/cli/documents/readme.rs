@@ -17,7 +17,7 @@ fn code_lines(text: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn the_readmes_curl_commands_are_tested() {
     let readme = read("README.md");
-    let driver = read("tests/driver/src/serve.rs");
+    let driver = read("tests/support/driver/src/serve.rs");
     let curls: Vec<&str> = code_lines(&readme).filter(|line| line.starts_with("curl ")).collect();
     assert!(!curls.is_empty());
     for line in curls {

@@ -1,4 +1,4 @@
-//! Known states look as before. The pictures to compare with are in `tests/pictures`.
+//! Known states look as before. The pictures to compare with are in `tests/data/pictures`.
 //!
 //! An intended change is accepted with `cargo xtask screenshots --accept` (which sets
 //! `KVORUM_ACCEPT`), and the new pictures are reviewed with the change. The cluster is paused, the
@@ -182,7 +182,7 @@ fn kept_names() -> BTreeSet<String> {
 }
 
 fn kept_folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/pictures")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/pictures")
 }
 
 /// Sets the page in the test's own fonts, without hinting, and hides the blinking caret.

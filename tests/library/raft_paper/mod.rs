@@ -16,7 +16,7 @@
 //! Claims about whole runs are tested elsewhere: Figure 3's five properties by the judges in
 //! `crates/sim/src/check`, which `tests/library/swarm.rs` uses, and by
 //! `crates/sim/tests/world/exploration`; Figures 7, 8 and 10, split votes, lost answers and clock
-//! drift by scripts in `tests/scripts`; expiry of sessions (thesis 6.3) in
+//! drift by scripts in `tests/data/scripts`; expiry of sessions (thesis 6.3) in
 //! `crates/raft/src/store/tests.rs`; majorities (thesis 4.1) in `crates/raft/src/quorum.rs`.
 
 mod clients;

@@ -1,4 +1,4 @@
-//! Hosts the Raft nodes for the scripts in `tests/raft_scripts`.
+//! Hosts the Raft nodes for the scripts in `tests/data/raft_scripts`.
 //!
 //! Nothing happens on its own. A script uses the commands below to control when messages arrive,
 //! disk writes finish, and state machines advance.

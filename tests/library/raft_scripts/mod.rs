@@ -18,7 +18,7 @@ use expect_test::expect_file;
 
 /// Runs the script and compares its output with the recorded one.
 fn passes(name: &str) {
-    let folder = Path::new(crate::ROOT).join("tests/raft_scripts");
+    let folder = Path::new(crate::ROOT).join("tests/data/raft_scripts");
     let path = folder.join(name).with_extension("txt");
     let script = fs::read_to_string(&path).expect("a script can be read");
     let told = goldenscript::generate(&mut host::Host::default(), &script);
@@ -38,7 +38,7 @@ macro_rules! scripts {
 
         #[test]
         fn every_script_is_run() {
-            let folder = Path::new(crate::ROOT).join("tests/raft_scripts");
+            let folder = Path::new(crate::ROOT).join("tests/data/raft_scripts");
             let mut found: Vec<String> = test_support::folder::entries(folder)
                 .into_iter()
                 .filter(|path| path.extension().is_some_and(|extension| extension == "txt"))

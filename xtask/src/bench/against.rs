@@ -19,7 +19,7 @@ use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 /// How often each version is measured; the median counts.
 const ROUNDS: usize = 3;
 
-/// The cases of `tests/measure/frames`, each with its number of rounds. The start is already a
+/// The cases of `tests/bench/frames`, each with its number of rounds. The start is already a
 /// median of three visits.
 const CASES: [(&str, usize); 3] = [("5", ROUNDS), ("51", ROUNDS), ("starting", 1)];
 
@@ -98,7 +98,10 @@ fn native(version: &Toolbox) -> Result<Report> {
 
 /// Measures a case on the compressed page of `version`, with the tests of the version `driver`.
 fn frames(version: &Toolbox, driver: &Toolbox, browser: &Browser, case: &str) -> Result<Report> {
-    let mut command = if driver.root().join("tests/measure").exists() {
+    // Version 0.6.0 and earlier call the folder `tests/measure`.
+    let has_single_program =
+        ["tests/bench", "tests/measure"].iter().any(|folder| driver.root().join(folder).exists());
+    let mut command = if has_single_program {
         on_page(driver, browser, "frames")?
     } else {
         // Older versions have a test program for each measurement.

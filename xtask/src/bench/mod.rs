@@ -160,7 +160,7 @@ fn optimized(toolbox: &Toolbox, verb: &str) -> Result<Command> {
     toolbox.cargo(&[verb, "--locked", "--quiet", "--profile", profile])
 }
 
-/// The output of `tests/measure/serve.rs`.
+/// The output of `tests/bench/serve.rs`.
 fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     objects(&output(&mut on_page(toolbox, browser, "serve")?)?)
 }
@@ -215,14 +215,14 @@ fn hub_tests(toolbox: &Toolbox, names: &[&str]) -> Result<Command> {
     Ok(command)
 }
 
-/// The output of `tests/commits`: proposals committed per second by this project and by the crate
+/// The output of `tests/bench/commits`: proposals committed per second by this project and by the crate
 /// `raft`.
 fn commits(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "bench")?;
     objects(&output(command.args(["--package", "commits-bench", "--bench", "commits"]))?)
 }
 
-/// The output of `crates/lab/examples/measure.rs` and `tests/measure/lab.rs`. They have the tests'
+/// The output of `crates/lab/examples/measure.rs` and `tests/bench/lab.rs`. They have the tests'
 /// profile, since the time is spent in the lab's own code.
 fn lab(toolbox: &Toolbox, browser: &Browser, folder: &Path) -> Result<Report> {
     run_command(examples(toolbox)?.arg("--quiet"))?;
@@ -254,7 +254,7 @@ fn wasm(toolbox: &Toolbox) -> Result<Report> {
     Ok(report)
 }
 
-/// A measurement of `tests/measure` that drives a browser.
+/// A measurement of `tests/bench` that drives a browser.
 fn on_page(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Command> {
     let mut command = driven(toolbox, browser)?;
     command.args(measurement(name));
@@ -268,7 +268,7 @@ fn page(toolbox: &Toolbox, browser: &Browser, measurement: &str) -> Result<Repor
     objects(&output(command.env("ETCD", toolbox.file("etcd")?))?)
 }
 
-/// The output of `tests/measure/monkey`: its longest task, and the memory that the page needs.
+/// The output of `tests/bench/monkey`: its longest task, and the memory that the page needs.
 fn monkey(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     objects(&output(on_page(toolbox, browser, "monkey")?.env("KVORUM_MONKEY_BENCH", "yes"))?)
 }
@@ -304,7 +304,7 @@ fn data(toolbox: &Toolbox) -> Result<Report> {
     objects(&output(command.envs(sizes))?)
 }
 
-/// The output of `tests/measure/store.rs` and `tests/store/speed.rs`.
+/// The output of `tests/bench/store.rs` and `tests/store/speed.rs`.
 fn store(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     let program = binary(toolbox)?;
     let mut text = output(on_page(toolbox, browser, "store")?.env("KVORUM_PROGRAM", &program))?;

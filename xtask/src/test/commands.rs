@@ -116,7 +116,7 @@ pub(crate) fn in_browser(toolbox: &Toolbox, profile: &str) -> Result<Command> {
 /// The time for all tests of a target in the browser.
 const BROWSER_TIMEOUT_S: u32 = 600;
 
-/// The arguments of `cargo test` that run a measurement of `tests/measure`.
+/// The arguments of `cargo test` that run a measurement of `tests/bench`.
 pub(crate) fn measurement(name: &str) -> [&str; 5] {
     ["--quiet", "--test", "measure", "--", name]
 }

@@ -155,7 +155,7 @@ impl Step {
     }
 
     /// Whether it does more under `cargo xtask test thorough`, as a sweep does
-    /// (`tests/support/src/sweep.rs`).
+    /// (`tests/support/common/src/sweep.rs`).
     pub(super) fn is_thorough(self) -> bool {
         use Step::{Commands, EndToEnd, Engines, Etcd, Labs, Playground, Processes};
         self.set().is_none()

@@ -61,7 +61,7 @@ pub(super) const REFUSED: [&str; 7] = [
 
 /// Files of the repository, with their names in a working folder.
 const COPIED: [(&str, &str); 10] = [
-    ("tests/scripts/figure-8.kvorum", "figure-8.kvorum"),
+    ("tests/data/scripts/figure-8.kvorum", "figure-8.kvorum"),
     // It runs an included program, whose digest depends on the line endings of the checkout.
     ("content/lessons/paxos.kvorum", "paxos.kvorum"),
     ("content/counterexamples/step-down.kvorum", "step-down.kvorum"),

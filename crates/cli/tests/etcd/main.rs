@@ -3,7 +3,7 @@
 //! Set the `ETCD` environment variable to the path of the etcd executable.
 
 mod endpoints;
-#[path = "../../../../tests/incidents/mod.rs"]
+#[path = "../../../../tests/support/incidents/mod.rs"]
 mod incidents;
 #[cfg(unix)]
 mod lifetime;
@@ -64,7 +64,7 @@ fn port(data: &Path, node: &str, name: &str) -> Option<u16> {
 /// Runs the common scripts on etcd; `tests/cli/scripts.rs` runs them on a simulated cluster.
 #[tokio::test]
 async fn the_common_scripts_pass() {
-    let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/real");
+    let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/real");
     let files = entries(scripts);
     assert!(files.len() > 10);
     for file in sweep::sample(2, files) {

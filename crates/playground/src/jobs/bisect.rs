@@ -326,7 +326,7 @@ mod tests {
         };
         assert_eq!(said(&mut playground, "one-vote"), "one-vote holds at this point.");
         // A fast clock breaks a lease with all rules on.
-        let script = include_str!("../../../../tests/scripts/lease-fast-clock.kvorum");
+        let script = include_str!("../../../../tests/data/scripts/lease-fast-clock.kvorum");
         let mut playground = play_script(script);
         assert!(said(&mut playground, "lease-safety").starts_with("No rule was changed"));
     }

@@ -1,6 +1,6 @@
 //! Runs scripts of the common language on a real cluster, in real time.
 //!
-//! The scripts of `tests/real` pass here and on a simulated cluster.
+//! The scripts of `tests/data/real` pass here and on a simulated cluster.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

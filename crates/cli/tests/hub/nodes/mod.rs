@@ -5,7 +5,7 @@ mod incidents;
 #[cfg(target_os = "linux")]
 mod lifetime;
 mod requests_and_faults;
-#[path = "../../../../../tests/incidents/mod.rs"]
+#[path = "../../../../../tests/support/incidents/mod.rs"]
 mod scripts;
 mod storms;
 mod support;

@@ -13,7 +13,7 @@ mod mixed;
 mod mutants;
 mod names;
 mod protocols;
-#[path = "../../../../../tests/incidents/mod.rs"]
+#[path = "../../../../../tests/support/incidents/mod.rs"]
 mod scripts;
 mod senders;
 mod snapshots;

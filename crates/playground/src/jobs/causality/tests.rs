@@ -71,7 +71,7 @@ fn a_learner_is_one_by_the_entry_that_says_so() {
 /// The text of a script in the folder of scripts.
 macro_rules! script {
     ($name:literal) => {
-        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/scripts/", $name, ".kvorum"))
+        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/scripts/", $name, ".kvorum"))
     };
 }
 
@@ -306,7 +306,7 @@ fn the_console_explains_too() {
 /// The answer to any question in any script is causally closed and leads to roots.
 #[test]
 fn every_answer_is_causally_closed() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/scripts");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/scripts");
     for script in sweep::sample(2, test_support::folder::entries(folder)) {
         let mut playground = play_script(&std::fs::read_to_string(&script).unwrap());
         for node in playground.view().nodes {

@@ -11,7 +11,7 @@ use thirtyfour::error::WebDriverResult;
 
 use crate::{Outcome, Page, stories};
 
-pub const RAFT: &str = include_str!("../../../content/programs/raft.js");
+pub const RAFT: &str = include_str!("../../../../content/programs/raft.js");
 
 /// The comment in the line of [`RAFT`] that keeps a node from voting twice.
 pub const VOTE_RULE: &str = "// one vote a term";

@@ -6,7 +6,7 @@
 //! controls that the page currently offers, by name. The monkey rarely waits in real time, so that
 //! a seed visits the same states as far as a browser allows.
 //!
-//! `cargo xtask monkey` (`tests/measure/monkey`) runs long sessions, and replays them.
+//! `cargo xtask monkey` (`tests/bench/monkey`) runs long sessions, and replays them.
 
 pub mod executor;
 mod lines;

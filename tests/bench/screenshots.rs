@@ -1,6 +1,6 @@
 //! Pictures of the release page in known states, to look at and for the documents.
 //!
-//! `cargo xtask screenshots` runs it. The states are in `tests/driver/src/states`.
+//! `cargo xtask screenshots` runs it. The states are in `tests/support/driver/src/states`.
 //! `KVORUM_STATE=charts,walls` takes pictures of those only.
 
 use std::path::{Path, PathBuf};

@@ -32,7 +32,7 @@ impl Lab {
         let folder = files::output_path(&format!("lab-{test}"));
         // An earlier run may have left a copy.
         let _ = fs::remove_dir_all(&folder);
-        copy(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../labs").join(name), &folder);
+        copy(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../labs").join(name), &folder);
         edits.iter().for_each(|[file, old, new]| replace(&folder.join(file), old, new));
         let mut command = Command::new(kvorum);
         command.env("KVORUM_CACHE", cache()).arg("nodes").arg(&folder);

@@ -1,5 +1,5 @@
 //! End-to-end stories for every browser engine. Chromium runs each in its own browser; the other
-//! engines run all in one (`tests/engines`).
+//! engines run all in one (`tests/browsers`).
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
 //! A table of the page's known states, for the tests of layout, accessibility and appearance
-//! (`tests/e2e/looks`), and for screenshots (`tests/measure/screenshots.rs`).
+//! (`tests/e2e/looks`), and for screenshots (`tests/bench/screenshots.rs`).
 //!
 //! Each state belongs to a [`Run`]. The page is opened once for each of these, and then shows its
 //! states one after the other.
