@@ -5,20 +5,19 @@
 //! browser. The app itself also compiles for native targets, so `src/tests` can check its logic and
 //! markup in ordinary tests.
 //!
-//! Start reading at `Page::update` in `model`, and then see how `app` connects it to the browser. A
-//! module may import only from earlier rows of the table below, so modules in the same row can't
-//! import each other. `tests/library/layers.rs` enforces this rule.
+//! Start reading at `Page::update` in `model`, and then see how `app` connects it to the browser.
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `model` | Holds and updates the app's state, without accessing the browser |
-//! | `browser` | Wraps the browser's APIs for the URL, saved settings, focus, and animation frames |
-//! | `canvas` | Draws on a canvas |
-//! | `state` | Provides shared access to the session, highlight, stored values, and frame scheduler |
-//! | `widgets` | Provides reusable components |
-//! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `practice`, `explore`, `class`, `observed` | Implement the individual parts of the interface |
-//! | `code` | Implements *Code* mode, which builds on the search and file handling |
-//! | `app` | Assembles all the other modules into the app |
+//! | `cluster` | The node cards, the request bar, the animation, the faults, and the log table |
+//! | `features` | Everything else that users can do, such as lessons, practice, and saving runs |
+//! | `model` | The app's state and the function that updates it, without access to the browser |
+//! | `app` | The root component, the header, and the dialogs |
+//! | `ui` | Shared components, hooks, and canvas helpers |
+//! | `browser` | Wrappers for the browser's APIs, such as the URL, storage, and focus |
+//!
+//! `ARCHITECTURE.md` lists which modules may import which, and `tests/library/layers.rs` enforces
+//! that list.
 //!
 //! Two folders in `src/` aren't part of the app. `library/` defines Kvorum's public Rust API, and
 //! `bin/` contains the entry point for the command-line tool.

@@ -22,25 +22,23 @@ type Module = Vec<String>;
 const PACKAGES: [(&str, &str); 3] =
     [("sim", "crates/sim/src"), ("playground", "crates/playground/src"), ("page", "src")];
 
-/// The listed modules by path, each with its height within the enclosing one.
+/// The listed modules by path, each with the number of its line in the list.
 struct Layers(BTreeMap<Module, usize>);
 
 impl Layers {
     /// Parses the list in the map: one layer per line, bottom first; indented lines are inside
-    /// of the line above.
+    /// of the line above. A name can be a path, such as `features::course`.
     fn parse(map: &str) -> Self {
         let block = map.split("```layers\n").nth(1).and_then(|rest| rest.split("```").next());
         let (mut layers, mut outer) = (BTreeMap::new(), None);
         for (height, line) in block.expect("the map's list").lines().enumerate() {
             for name in line.split_whitespace() {
-                let name = name.to_owned();
-                let path = match (&outer, line.starts_with(' ')) {
-                    (Some(outer), true) => vec![String::clone(outer), name],
-                    _ => {
-                        outer = Some(name.clone());
-                        vec![name]
-                    }
-                };
+                let mut path: Module = name.split("::").map(str::to_owned).collect();
+                if line.starts_with(' ') {
+                    path.insert(0, outer.clone().expect("an indented line follows another line"));
+                } else {
+                    outer = Some(name.to_owned());
+                }
                 assert!(layers.insert(path, height).is_none(), "a module is listed once: {line}");
             }
         }
@@ -56,13 +54,16 @@ impl Layers {
     /// Why an import between these two modules is forbidden, if it is.
     fn fault(&self, from: &[String], to: &[String]) -> Option<&'static str> {
         let (from, to) = (self.listed(from), self.listed(to));
-        let common = from.iter().zip(to).take_while(|(one, other)| one == other).count();
-        // The files beside the inner modules come after all of them.
-        let height = |listed: &[String]| {
-            if listed.len() == common { usize::MAX } else { self.0[&listed[..=common]] }
-        };
-        match height(from).cmp(&height(to)) {
-            _ if from == to => None,
+
+        // A module may use the listed modules inside it, but they may not use it.
+        if to.starts_with(from) {
+            return None;
+        }
+        if from.starts_with(to) {
+            return Some("runs up");
+        }
+
+        match self.0[from].cmp(&self.0[to]) {
             std::cmp::Ordering::Greater => None,
             std::cmp::Ordering::Less => Some("runs up"),
             std::cmp::Ordering::Equal => Some("runs to a sibling"),
@@ -287,7 +288,9 @@ fn the_map_has_each_module_and_no_other() {
     let none: Vec<_> = layers.keys().filter(|listed| !is_there(listed)).collect();
     assert!(none.is_empty(), "the map names modules that don't exist: {none:?}");
     let is_named = |module: &Module| {
-        let length = 2;
+        // Each of the app's features has its own place in the list.
+        let is_feature = module.get(1).is_some_and(|folder| folder == "features");
+        let length = if is_feature { 3 } else { 2 };
         let is_folder = |path: &[String]| {
             files.iter().any(|(file, module)| module == path && file.ends_with("mod.rs"))
         };
@@ -336,4 +339,20 @@ fn tests_may_use_the_module_around_theirs_and_nothing_higher() {
     let tests = "#[cfg(test)]\nmod tests {\n    use crate::ui::right;\n}\n";
     assert_eq!(planted("tests", "", tests), [""; 0]);
     assert_eq!(planted("tests-upwards", tests, ""), ["low.rs:3: crate::ui::right runs up"]);
+}
+
+#[test]
+fn a_module_inside_a_feature_can_be_listed_below_the_model() {
+    let layers = Layers::parse("```layers\napp\n    quiz::state\n    model\n    quiz\n```");
+    let fault = |from: &str, to: &str| {
+        let module = |path: &str| path.split("::").map(str::to_owned).collect::<Module>();
+        layers.fault(&module(from), &module(to))
+    };
+
+    assert_eq!(fault("app::model", "app::quiz::state"), None);
+    assert_eq!(fault("app::quiz::menu", "app::quiz::state"), None);
+    assert_eq!(fault("app::quiz::menu", "app::model"), None);
+    assert_eq!(fault("app::model", "app::quiz::menu"), Some("runs up"));
+    assert_eq!(fault("app::quiz::state", "app::model"), Some("runs up"));
+    assert_eq!(fault("app::quiz::state", "app::quiz::menu"), Some("runs up"));
 }

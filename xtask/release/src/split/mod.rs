@@ -281,6 +281,14 @@ mod tests {
     }
 
     #[test]
+    fn an_exception_can_have_exceptions() {
+        let list = LaterList::read("a::\n!a::state::\na::state::update\n");
+        assert!(list.is_later("a::menu::view"));
+        assert!(!list.is_later("a::state::is_open"));
+        assert!(list.is_later("a::state::update"));
+    }
+
+    #[test]
     fn a_line_or_an_exception_that_matches_nothing_is_an_error() {
         let list = LaterList::read("a::T>::\n!a::T>::near\n!a::T>::renamed\ngone::\n");
         let lines = list.unmatched(&["<a::T>::far", "<a::T>::near"]);
