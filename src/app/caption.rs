@@ -12,14 +12,14 @@ use yew::{Callback, Html, html};
 use crate::app::view_cache::Snapshot;
 use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::Popup;
-use crate::model::{Event, Page};
+use crate::model::{Event, AppState};
 use crate::app::try_next::{Suggestion, demonstration_button, is_untouched};
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 pub(super) struct CaptionLine<'a> {
-    pub(super) page: &'a Page,
+    pub(super) page: &'a AppState,
     pub(super) snapshot: &'a Snapshot,
 }
 

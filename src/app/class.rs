@@ -10,7 +10,7 @@ use crate::features::class::bar::{ClassBar, HostQuestion};
 use crate::features::course::bar::GuideBar;
 use crate::features::course::guide;
 use crate::features::course::guide::GuideContent;
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::blackboard::BoardView;
 use crate::model::class::HostFocus;
 use crate::model::class::participant::Connection;
@@ -50,7 +50,7 @@ impl App {
     }
 
     /// The bar of the guide or, for a participant, of the class.
-    pub(super) fn bar(&self, page: &Page) -> Html {
+    pub(super) fn bar(&self, page: &AppState) -> Html {
         let shown = self.guide.shown();
         let session = self.session().clone();
         if shown.is_none()
@@ -80,7 +80,7 @@ impl App {
     }
 
     /// The host's button, with the number of participants who are present or have answered.
-    pub(super) fn class_button(&self, page: &Page) -> Html {
+    pub(super) fn class_button(&self, page: &AppState) -> Html {
         let Some(class) = page.hub.class().cloned() else { return html! { <span hidden=true /> } };
         let (here, answered) = class.counts();
         let is_open =

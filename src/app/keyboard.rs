@@ -10,7 +10,7 @@ use crate::browser::page::has_sheets;
 use crate::browser::{focus, offline, page};
 use crate::features::course::guide;
 use crate::model::keys::{Focus, Shortcut};
-use crate::model::{Event, Page};
+use crate::model::{Event, AppState};
 use crate::ui::handles::{Handles, Keys};
 
 /// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so
@@ -112,7 +112,7 @@ fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> 
 }
 
 /// In a lecture, the remote also works in a challenge and in a text field, but not in the editor.
-fn takes_remote(page: &Page) -> bool {
+fn takes_remote(page: &AppState) -> bool {
     page.is_lecturing() && !page.shows_code()
 }
 

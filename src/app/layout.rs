@@ -23,7 +23,7 @@ use crate::features::code::panel::CodePanel;
 use crate::features::code::props::Props as CodeProps;
 use crate::features::course::guide;
 use crate::features::course::guide::GuideContent;
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::layout::main_view::{Popup, ViewMode};
 use crate::model::notice::{Notice, Offer};
 use crate::model::layout::panels::{Panels, Sheet, Tab};
@@ -53,7 +53,7 @@ use crate::ui::widgets::text::glossary_term::GlossaryPopovers;
 const MARK_DURATION: Duration = Duration::from_millis(300);
 
 impl App {
-    pub(super) fn page(&self, page: &Page) -> Html {
+    pub(super) fn page(&self, page: &AppState) -> Html {
         let (session, screen, shown) =
             (self.session(), &page.appearance.screen, self.guide.shown());
         let (view, follows) = (&self.snapshot.view, page.follows());
@@ -127,11 +127,11 @@ impl App {
         }
     }
 
-    fn shows_lesson_history(&self, page: &Page) -> bool {
+    fn shows_lesson_history(&self, page: &AppState) -> bool {
         page.middle.view_mode == ViewMode::Clients && self.guide.shows_history()
     }
 
-    fn request_bar(&self, page: &Page) -> Html {
+    fn request_bar(&self, page: &AppState) -> Html {
         let view = &self.snapshot.view;
         let latest = self.request_traces(page).into_iter().next();
         let latest_node =
@@ -151,7 +151,7 @@ impl App {
         }
     }
 
-    fn transport(&self, page: &Page) -> Html {
+    fn transport(&self, page: &AppState) -> Html {
         let view = &self.snapshot.view;
         html! {
             <Transport
@@ -169,7 +169,7 @@ impl App {
 
     /// The page's notice, or else the offer of a new version, unless a reload would interrupt
     /// something.
-    fn notice(&self, page: &Page) -> Option<Notice> {
+    fn notice(&self, page: &AppState) -> Option<Notice> {
         let is_occupied = || {
             let is_guided =
                 !matches!(self.guide.shown(), None | Some(GuideContent::AfterLesson(..)));
@@ -181,7 +181,7 @@ impl App {
         page.notice().or_else(|| (offline::has_new_version() && !is_occupied()).then(new_version))
     }
 
-    fn header(&self, page: &Page, menu: Menu) -> Html {
+    fn header(&self, page: &AppState, menu: Menu) -> Html {
         let (view, screen, observed) =
             (&self.snapshot.view, &page.appearance.screen, page.observed());
         let sides: Vec<usize> = view.sides.iter().map(Vec::len).collect();
@@ -213,7 +213,7 @@ impl App {
         }
     }
 
-    fn middle(&self, page: &Page) -> Html {
+    fn middle(&self, page: &AppState) -> Html {
         let (view_mode, handles) = (page.middle.view_mode, &self.handles);
         match view_mode {
             _ if page.practice.is_open() => practice::screen(page, self.session()),
@@ -234,7 +234,7 @@ impl App {
         }
     }
 
-    fn cluster_view(&self, page: &Page) -> Html {
+    fn cluster_view(&self, page: &AppState) -> Html {
         let (stage, screen) = (self.stage(page), &page.appearance.screen);
         html! {
             <ClusterView
@@ -246,7 +246,7 @@ impl App {
         }
     }
 
-    fn stage(&self, page: &Page) -> area::Props {
+    fn stage(&self, page: &AppState) -> area::Props {
         let Snapshot { view, nodes, requests, keys, failed_checks, .. } = &self.snapshot;
         let subject = self.subject(page);
         let host_names = page.participant().map(|view| view.host.named.clone());
@@ -279,16 +279,16 @@ impl App {
     }
 
     /// The subject of the caption, or of the lesson that takes its place.
-    fn subject(&self, page: &Page) -> Subject {
+    fn subject(&self, page: &AppState) -> Subject {
         self.caption(page).subject().unwrap_or_else(|| guide::subject(self.guide.shown()))
     }
 
-    fn caption<'a>(&'a self, page: &'a Page) -> CaptionLine<'a> {
+    fn caption<'a>(&'a self, page: &'a AppState) -> CaptionLine<'a> {
         CaptionLine { page, snapshot: &self.snapshot }
     }
 
     /// The bar of a watched practice problem, which takes the place of Manual mode's buttons.
-    fn manual_controls(&self, page: &Page, menu: Menu) -> Html {
+    fn manual_controls(&self, page: &AppState, menu: Menu) -> Html {
         if page.practice.is_watching() {
             watch_bar(page, self.session())
         } else if menu.is_by_hand {
@@ -299,13 +299,13 @@ impl App {
     }
 
     #[inline(never)]
-    fn held(&self, page: &Page) -> Html {
+    fn held(&self, page: &AppState) -> Html {
         let events = page.playground.held_events().unwrap_or_default();
         html! { <Held session={self.session().clone()} {events} /> }
     }
 
     #[inline(never)]
-    fn controls(&self, page: &Page) -> Html {
+    fn controls(&self, page: &AppState) -> Html {
         let view = &self.snapshot.view;
         html! {
             <Controls
@@ -322,7 +322,7 @@ impl App {
     }
 
     #[inline(never)]
-    fn tools(&self, page: &Page) -> Html {
+    fn tools(&self, page: &AppState) -> Html {
         let view = &self.snapshot.view;
         html! {
             <Tools
@@ -341,7 +341,7 @@ impl App {
     }
 
     #[inline(never)]
-    fn code(&self, page: &Page) -> Html {
+    fn code(&self, page: &AppState) -> Html {
         let props = CodeProps {
             session: self.session().clone(),
             pool: self.runtime.pool.clone(),
@@ -365,7 +365,7 @@ impl App {
 
     /// The panels beside the stage.
     #[inline(never)]
-    fn side(&self, page: &Page) -> Html {
+    fn side(&self, page: &AppState) -> Html {
         let (view, feed) = (&self.snapshot.view, self.snapshot.feed);
         let Panels { tab, sheet, selected, .. } = page.panels;
         // Hidden tabs get constant properties, so that they are not rendered again.
@@ -404,7 +404,7 @@ impl App {
     }
 
     /// The latest requests of this page's user.
-    fn request_traces(&self, page: &Page) -> Vec<RequestTraceView> {
+    fn request_traces(&self, page: &AppState) -> Vec<RequestTraceView> {
         let mut request_traces = self.snapshot.view.request_traces.clone();
         if let Some(own) = page.own_client() {
             request_traces.retain(|trace| trace.client == MessageEnd::Named(own));
@@ -425,13 +425,13 @@ fn notice_key(notice: &Notice) -> &'static str {
 }
 
 /// The value of `data-practice`.
-fn practice_key(page: &Page) -> Option<&'static str> {
+fn practice_key(page: &AppState) -> Option<&'static str> {
     let watching = page.practice.is_watching().then_some("watching");
     page.practice.is_open().then_some("open").or(watching)
 }
 
 /// The kind of observed cluster, as the value of `data-observed` for CSS.
-fn observed_key(page: &Page) -> Option<&'static str> {
+fn observed_key(page: &AppState) -> Option<&'static str> {
     page.observation().map(|observation| match observation.source() {
         Source::Live if observation.system().is_endpoints() => "asked",
         Source::Live => "live",

@@ -4,7 +4,7 @@ use kvorum_playground::view::Subject;
 use yew::{Html, html};
 
 use crate::app::view_cache::Snapshot;
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::layout::main_view::ViewMode;
 use crate::features::search::laboratory::Laboratory;
 use crate::features::search::worker_pool::WorkerPool;
@@ -22,7 +22,7 @@ use crate::app::view_switcher;
 
 #[inline(never)]
 pub(super) fn any_view(
-    page: &Page,
+    page: &AppState,
     stage: &dyn Fn() -> Html,
     (snapshot, subject): (&Snapshot, &Subject),
     handles: &Handles,
@@ -68,7 +68,7 @@ pub(super) fn any_view(
     view_switcher::view(view_mode, handles, body)
 }
 
-fn data(page: &Page, Snapshot { view, nodes, .. }: &Snapshot, session: Session) -> Html {
+fn data(page: &AppState, Snapshot { view, nodes, .. }: &Snapshot, session: Session) -> Html {
     let minorities = view.sides.iter().filter(|side| side.len() < view.summary.quorum);
     let cut_off: Vec<_> = minorities.flatten().copied().collect();
     let marked = page.middle.key.clone();
@@ -76,7 +76,7 @@ fn data(page: &Page, Snapshot { view, nodes, .. }: &Snapshot, session: Session) 
 }
 
 /// The cluster's logs, or the blackboard. A lesson of the course is not distracted by it.
-fn logs(page: &Page, snapshot: &Snapshot, subject: &Subject, session: Session) -> Html {
+fn logs(page: &AppState, snapshot: &Snapshot, subject: &Subject, session: Session) -> Html {
     let is_free = !page.activity.is_course() && page.appearance.screen.embed.is_none();
     let (is_open, body) = match (page.board_view(), page.played_board()) {
         (Some(board), _) if page.follows() => return html! { <FollowedBoard {board} /> },

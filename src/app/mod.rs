@@ -1,6 +1,6 @@
-//! The root component, which renders the [`Page`] and connects it to the browser.
+//! The root component, which renders the [`AppState`] and connects it to the browser.
 //!
-//! The only state that this component modifies is the data it derives from the `Page` for
+//! The only state that this component modifies is the data it derives from the `AppState` for
 //! rendering. It passes plain, cheaply compared values to its children, so Yew can skip the ones
 //! that haven't changed.
 
@@ -39,7 +39,7 @@ use crate::app::view_cache::Snapshot;
 use crate::app::sounds::Sounds;
 use crate::browser::{deferred, idle_loop, page};
 use crate::features::course::guide::Guide;
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::screen::Drawer;
 use crate::features::observed::HeldMessages;
@@ -98,7 +98,7 @@ impl Component for App {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let session = Session::new(Page::new(visit::read(ctx.props().saves_runs)));
+        let session = Session::new(AppState::new(visit::read(ctx.props().saves_runs)));
         let handles = Handles::new(session.clone());
         if page::server_kind() == page::ServerKind::Real {
             // A real cluster is slower than a simulated one.

@@ -1,4 +1,4 @@
-//! Carries out the effects that `Page::update` returns.
+//! Carries out the effects that `AppState::update` returns.
 //!
 //! The model does no I/O, so it relies on this module for work that needs the browser, such as
 //! triggering a render, saving a run, or sending a message to the server.

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::{MiddleMessage, ViewMode};
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 
 /// A longer text does not fit into the message to followers, who then get only its logs.
 const MAX_SHARED_BYTES: usize = 2_000;
@@ -122,7 +122,7 @@ pub(crate) enum BoardEvent {
     Tell(Option<(Ending, Square)>),
 }
 
-impl Page {
+impl AppState {
     pub(crate) fn shows_blackboard(&self) -> bool {
         let is_open = match self.followed_focus() {
             Some(host) => host.board.is_some(),

@@ -15,7 +15,7 @@ use crate::model::notice::Notice;
 use crate::model::run::previous::LeftRun;
 use crate::model::layout::screen::Mode;
 use crate::model::startup::{StorageKey, Visit};
-use crate::model::{Effect, LoadState, Page};
+use crate::model::{Effect, LoadState, AppState};
 
 pub(crate) enum EditorEvent {
     /// Runs a program that the user has not edited. An exercise has its own cluster, which begins
@@ -85,7 +85,7 @@ impl Editor {
     }
 }
 
-impl Page {
+impl AppState {
     /// Whether the page shows the user's own simulated cluster, outside of a lesson and not
     /// embedded.
     pub(crate) fn can_code(&self) -> bool {

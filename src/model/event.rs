@@ -1,4 +1,4 @@
-//! The inputs and outputs of `Page::update`.
+//! The inputs and outputs of `AppState::update`.
 //!
 //! An [`Event`] reports something that the user or the browser did, and an [`Effect`] asks the
 //! runtime to do something in response.

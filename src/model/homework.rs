@@ -3,7 +3,7 @@
 
 use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, PracticeSubmission, Submissions};
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::layout::panels::Dialog;
 use crate::rc_by_pointer::RcByPointer;
 use crate::model::startup::{StorageKey, Visit};
@@ -37,7 +37,7 @@ impl HomeworkState {
     }
 }
 
-impl Page {
+impl AppState {
     /// Answers may arrive one by one, so later ones are added to the class that is already open.
     #[inline(never)]
     pub(super) fn receive_homework(&mut self, arrival: Arrival) {

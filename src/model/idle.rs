@@ -4,10 +4,10 @@
 //! running in every unusual mode, such as a class, a store, or a real cluster.
 
 use crate::model::run::origin::Origin;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
-impl Page {
-    /// Like [`Page::update`], but also returns whether the timers have to run again. That is the
+impl AppState {
+    /// Like [`AppState::update`], but also returns whether the timers have to run again. That is the
     /// case after every event except a timer's own event that changed nothing.
     pub(crate) fn update_and_detect_activity(&mut self, event: Event) -> (Vec<Effect>, bool) {
         let is_from_timer = matches!(event, Event::Tick(_) | Event::Upkeep(_));

@@ -1,12 +1,12 @@
 //! The app's state and the function that updates it.
 //!
-//! Start reading at [`Page::update`]. It takes an [`Event`] from the user or the browser and
+//! Start reading at [`AppState::update`]. It takes an [`Event`] from the user or the browser and
 //! returns a list of [`Effect`]s for the runtime to carry out. This module never accesses the
 //! browser or a clock, so the native tests in `src/tests/model` can run it through thousands of
 //! event sequences.
 //!
 //! Components manage their own local state, such as the text in a field, whether a menu is open, or
-//! the progress of an export. The `Page` saves its state through effects, but some data is written
+//! the progress of an export. The `AppState` saves its state through effects, but some data is written
 //! to storage directly. This applies to course progress and walkthroughs (see
 //! `src/ui/stored_value.rs`), as well as drafts, exercises, keys, and settings.
 //!
@@ -70,8 +70,8 @@ use startup::{StorageKey, Visit};
 pub(crate) use event::{Effect, Event};
 pub(crate) use run::programs::LoadState;
 
-/// Only [`Page::update`] gets it as `&mut`, so everybody else can just read its fields.
-pub(crate) struct Page {
+/// Only [`AppState::update`] gets it as `&mut`, so everybody else can just read its fields.
+pub(crate) struct AppState {
     pub(crate) visit: Visit,
     pub(crate) playground: Playground,
     /// Where the shown run comes from.
@@ -112,7 +112,7 @@ pub(crate) struct Page {
     effects: Vec<Effect>,
 }
 
-/// The state of the run after an event, by which [`Page::settle`] notices the next one's changes.
+/// The state of the run after an event, by which [`AppState::settle`] notices the next one's changes.
 #[derive(Clone, Copy)]
 struct RunStamp {
     run: RunId,
@@ -121,7 +121,7 @@ struct RunStamp {
     remark: u64,
 }
 
-impl Page {
+impl AppState {
     pub(crate) fn update(&mut self, event: Event) -> Vec<Effect> {
         self.admit(event);
         self.settle();

@@ -13,7 +13,7 @@ use crate::model::homework::HomeworkState;
 use crate::model::run::origin::Origin;
 use crate::model::run::saving::{Saving, TabRun};
 use crate::model::layout::screen::{Mode, Screen};
-use crate::model::{Page, RunStamp};
+use crate::model::{AppState, RunStamp};
 
 /// The values that the page keeps in the browser's storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -221,7 +221,7 @@ impl Visit {
     }
 }
 
-impl Page {
+impl AppState {
     /// A page that shows a new cluster. Its first event must be
     /// [`Event::Start`](super::Event::Start).
     pub(crate) fn new(visit: Visit) -> Self {

@@ -20,7 +20,7 @@ use crate::browser::idle_loop;
 use crate::model::notice::Notice;
 use crate::model::run::observed::ObservedCluster;
 use crate::rc_by_pointer::RcByPointer;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 /// Clones share the page.
 #[derive(Clone, PartialEq)]
@@ -33,7 +33,7 @@ pub(crate) struct SessionProps {
 }
 
 struct Shared {
-    page: RefCell<Page>,
+    page: RefCell<AppState>,
     effects: RefCell<VecDeque<Effect>>,
     /// Carries an effect out. It is taken while it does, so that the effects of its own events
     /// queue up.
@@ -41,7 +41,7 @@ struct Shared {
 }
 
 impl Session {
-    pub(crate) fn new(page: Page) -> Self {
+    pub(crate) fn new(page: AppState) -> Self {
         let (effects, perform) = (RefCell::default(), RefCell::default());
         Self(RcByPointer::new(Shared { page: page.into(), effects, perform }))
     }
@@ -125,7 +125,7 @@ impl Session {
         self.send(Event::Notice(None));
     }
 
-    pub(crate) fn page(&self) -> Ref<'_, Page> {
+    pub(crate) fn page(&self) -> Ref<'_, AppState> {
         self.0.page.borrow()
     }
 
@@ -135,11 +135,11 @@ impl Session {
     }
 
     pub(crate) fn shown(&self) -> Ref<'_, dyn ViewSource> {
-        Ref::map(self.page(), Page::shown)
+        Ref::map(self.page(), AppState::shown)
     }
 
     pub(crate) fn exported(&self) -> Ref<'_, dyn Exportable> {
-        Ref::map(self.page(), Page::exported)
+        Ref::map(self.page(), AppState::exported)
     }
 
     pub(crate) fn observed(&self) -> Option<ObservedCluster> {

@@ -10,7 +10,7 @@ use kvorum_render::format::glossary::{all_entries, entry_of};
 use kvorum_render::format::sentences::{nodes_in, sentence};
 use kvorum_script::GRAMMAR;
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::keys::Shortcut;
 use crate::model::keys::keymap::Keymap;
 use crate::app::commands::list::{Command, CommandAction, commands, completion_rows, line, matching_commands};
@@ -27,7 +27,7 @@ const NOT_FOUND: &str = "No results found. Try a question about Raft, such as â€
 
 /// The rows for the typed text, or a sentence that says why there are none.
 pub(crate) fn search(
-    page: &Page,
+    page: &AppState,
     nodes: &[Rc<NodeView>],
     keymap: &Keymap,
     text: &str,
@@ -80,7 +80,7 @@ fn reads_like_question(text: &str) -> bool {
 }
 
 /// Adds the commands that depend on the page's state, and removes those that it would refuse.
-fn offered(page: &Page, mut all: Vec<Command>) -> Vec<Command> {
+fn offered(page: &AppState, mut all: Vec<Command>) -> Vec<Command> {
     if page.offers_way_back() || page.can_code() && page.playground.program().is_some() {
         all.insert(0, Command::key("Back to your cluster", "", Shortcut::Back));
     }

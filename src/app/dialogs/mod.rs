@@ -16,7 +16,7 @@ use crate::features::course::walkthrough::editor::TalkEditor;
 use crate::features::explore::ExploreDialog;
 use crate::model::homework::Homework;
 use crate::model::layout::panels::Dialog;
-use crate::model::{LoadState, Page};
+use crate::model::{LoadState, AppState};
 use crate::app::commands::palette::CommandPalette;
 use crate::app::dialogs::basic::{HelpDialog, NewCluster};
 use crate::app::dialogs::settings::Settings;
@@ -29,7 +29,7 @@ impl App {
     /// The open dialog, and those that keep unsaved work or count the answers of a class while they
     /// are closed.
     #[inline(never)]
-    pub(super) fn dialogs(&self, page: &Page) -> Html {
+    pub(super) fn dialogs(&self, page: &AppState) -> Html {
         let session = || self.session().clone();
         let opening = |dialog| (page.panels.dialog == Some(dialog)).then_some(page.panels.opening);
         let of_homework = |homework| opening(Dialog::Homework(homework));
@@ -72,7 +72,7 @@ impl App {
         }
     }
 
-    fn open_dialog(&self, page: &Page, has_engine: bool) -> Option<Html> {
+    fn open_dialog(&self, page: &AppState, has_engine: bool) -> Option<Html> {
         let (key, session) = (page.panels.opening, self.session().clone());
         let (handles, keys) = (self.handles.clone(), self.handles.keys.clone());
         let (progress, solutions) = (self.guide.progress.clone(), self.guide.solutions.clone());

@@ -9,7 +9,7 @@ use crate::browser::focus;
 use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::keys::Shortcut;
 use crate::model::layout::screen::{Drawer, Mode};
-use crate::model::{Event, Page};
+use crate::model::{Event, AppState};
 use crate::ui::session::Session;
 
 /// The items that the menu offers, and the switches that are on.
@@ -28,7 +28,7 @@ pub(crate) struct Menu {
 }
 
 impl Menu {
-    pub(crate) fn of(page: &Page) -> Self {
+    pub(crate) fn of(page: &AppState) -> Self {
         let is_simulated = page.observation().is_none();
         let is_in_control = is_simulated && !page.follows();
         let is_projector = page.appearance.screen.projector;

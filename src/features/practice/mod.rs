@@ -19,7 +19,7 @@ pub(crate) mod watch_bar;
 use kvorum_practice::Progress;
 use yew::{Html, Properties, component, html};
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::features::practice::state::round::Round;
 use crate::features::practice::state::{PracticeEvent, PracticeView};
 use crate::ui::session::Session;
@@ -37,7 +37,7 @@ struct Props {
 }
 
 #[inline(never)]
-pub(crate) fn screen(page: &Page, session: &Session) -> Html {
+pub(crate) fn screen(page: &AppState, session: &Session) -> Html {
     html! {
         <PracticeScreen
             session={session.clone()}
@@ -70,7 +70,7 @@ fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -
 
 /// The line that replaces the cluster's status in the header.
 #[inline(never)]
-pub(crate) fn heading(page: &Page) -> String {
+pub(crate) fn heading(page: &AppState) -> String {
     let round = page.practice.round.as_ref().filter(|_| page.practice.view == PracticeView::Round);
     let Some(round) = round else { return "Practice".to_string() };
     let mode = match &round.review {

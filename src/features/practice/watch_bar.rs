@@ -5,13 +5,13 @@ use kvorum_practice::Variable;
 use yew::{Html, html};
 
 use super::button;
-use crate::model::Page;
+use crate::model::AppState;
 use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::state::round::Attempt;
 use crate::ui::session::Session;
 
 #[inline(never)]
-pub(crate) fn watch_bar(page: &Page, session: &Session) -> Html {
+pub(crate) fn watch_bar(page: &AppState, session: &Session) -> Html {
     let node = page.practice.attempt().and_then(Attempt::node);
     let can_deliver = page.can_deliver_watched_message();
     let text = match node {

@@ -22,7 +22,7 @@ use web_sys::{CanvasRenderingContext2d, Document};
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs::{SignStyle, draw_at, draw_crowd};
-use crate::model::Page;
+use crate::model::AppState;
 use crate::features::timeline::label_row::LabelRow;
 use crate::features::timeline::scale::Scale;
 
@@ -106,7 +106,7 @@ impl Strip {
         &mut self,
         document: &Document,
         palette: &Rc<Palette>,
-        page: &Page,
+        page: &AppState,
         of: &Scale,
     ) {
         let playground = page.shown();

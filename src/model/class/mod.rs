@@ -12,7 +12,7 @@ use kvorum_playground::view::MessageEnd;
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::blackboard::BoardView;
 use crate::model::layout::main_view::{Highlight, ViewMode};
 use crate::model::layout::panels::Tab;
@@ -48,7 +48,7 @@ pub(crate) enum Followers {
     Windows,
 }
 
-impl Page {
+impl AppState {
     /// Whether a class or a second window follows this page.
     pub(crate) fn is_followed(&self) -> bool {
         self.hub.class().is_some() || self.windows.is_open()

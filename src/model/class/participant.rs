@@ -15,7 +15,7 @@ use crate::model::run::origin::RunSource;
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::layout::screen::Mode;
 use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 /// The interval of the attempts to reconnect, and of a second window's heartbeats.
 const RETRY_INTERVAL_MS: f64 = 2_000.0;
@@ -156,7 +156,7 @@ impl Participant {
     }
 }
 
-impl Page {
+impl AppState {
     pub(crate) fn participant(&self) -> Option<&Rc<ParticipantView>> {
         self.participant.as_ref().map(|participant| &participant.view)
     }

@@ -6,7 +6,7 @@ use kvorum_hub_protocol::{ClassView, Extent, ToParticipant, UpdateTracker};
 
 use crate::model::class::Followers;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 
 /// After this much silence, the other window counts as closed.
 pub(super) const HEARTBEAT_TIMEOUT_MS: f64 = 7_000.0;
@@ -39,7 +39,7 @@ impl Windows {
     }
 }
 
-impl Page {
+impl AppState {
     /// Reconnects to the windows that this tab had before a reload. A participant has none: the id
     /// that it finds is the opener's, because the browser copies session storage into a new window.
     pub(in crate::model) fn resume_windows(&mut self) {

@@ -11,7 +11,7 @@ use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::Action;
 
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 
 pub(crate) enum Activity {
     /// A first visit is offered the tour.
@@ -135,7 +135,7 @@ fn stop_at(playground: &mut Playground, position: RunPosition) {
     let _ = playground.apply(Input::Pause);
 }
 
-impl Page {
+impl AppState {
     pub(crate) fn has_or_resumes_course(&self) -> bool {
         self.activity.is_course() || self.upcoming.left.is_some() || self.upcoming.next.is_some()
     }

@@ -7,7 +7,7 @@ use kvorum_course::{Entry, LECTURE_PLANS, LecturePart};
 use kvorum_hub_protocol::Command;
 use kvorum_playground::Input;
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide::request::GuideRequest;
@@ -55,7 +55,7 @@ impl PlanPosition {
     }
 }
 
-impl Page {
+impl AppState {
     /// Whether the remote has more to steer than a lesson.
     pub(crate) fn is_lecturing(&self) -> bool {
         self.plan.is_some()

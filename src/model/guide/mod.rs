@@ -27,7 +27,7 @@ use crate::model::notice::Notice;
 use crate::model::layout::panels::Dialog;
 use crate::model::layout::screen::Mode;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Event, LoadState, Page};
+use crate::model::{Effect, Event, LoadState, AppState};
 
 /// The pieces of a challenge's setup that may block the page, before it goes on in the background.
 const BLOCKING_PIECES: u32 = 40;
@@ -37,7 +37,7 @@ pub(crate) fn is_over(caption: &Caption) -> bool {
     caption.is_last() && !caption.is_waiting && !caption.asks()
 }
 
-impl Page {
+impl AppState {
     /// Resumes what this tab was in before the reload, or else begins what the address names, as in
     /// `?lesson=split-vote&step=3`. Returns whether it resumes.
     pub(super) fn start_guide(&mut self, has_saved_run: bool) -> bool {

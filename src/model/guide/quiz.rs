@@ -4,13 +4,13 @@
 
 use kvorum_course::{Lesson, Quiz, QuizScore};
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::is_over;
 use crate::model::guide::request::GuideRequest;
 use crate::model::startup::StorageKey;
 
-impl Page {
+impl AppState {
     /// The student's score in the active lesson. When a teacher answers for a whole room, there's
     /// no score.
     pub(crate) fn score(&self) -> Option<QuizScore> {

@@ -11,7 +11,7 @@ use crate::model::homework::Homework;
 use crate::model::layout::main_view::{MiddleMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 /// A problem's script needs only a few batches of events. The limit prevents a hang if it's stuck.
 const MAX_SCRIPT_BATCHES: usize = 1_000;
@@ -31,7 +31,7 @@ impl Event {
     }
 }
 
-impl Page {
+impl AppState {
     /// Restores the tab's set after a reload, or else opens the practice link in the URL.
     #[inline(never)]
     pub(in crate::model) fn start_practice(&mut self) {

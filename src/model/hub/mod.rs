@@ -26,7 +26,7 @@ use crate::model::event::Visibility;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::RunSource;
 use crate::model::startup::Role;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 /// How long the user's actions wait for the hub's answer, which may replace the run.
 const ANSWER_TIMEOUT_MS: f64 = 5_000.0;
@@ -157,7 +157,7 @@ fn lost_class() -> Notice {
     )
 }
 
-impl Page {
+impl AppState {
     /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so
     /// that others can take over.
     pub(crate) fn can_be_left(&self) -> bool {

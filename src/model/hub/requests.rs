@@ -6,7 +6,7 @@ use kvorum_playground::{Chain, Playground};
 use kvorum_script::CurlAnswer;
 
 use super::Player;
-use crate::model::Page;
+use crate::model::AppState;
 
 /// A stream has at least this many requests of terminals, with no longer gap after an answer. A
 /// `set` and its `get` are still told.
@@ -65,7 +65,7 @@ impl Requests {
     }
 }
 
-impl Page {
+impl AppState {
     /// Passes a request to the cluster, or declines it if this page doesn't play the run.
     pub(super) fn answer(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
         if self.hub.shows_store() || !matches!(self.hub.player, Player::Here(_)) {

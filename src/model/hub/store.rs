@@ -18,7 +18,7 @@ use crate::model::run::inputs::is_action;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::RunSource;
 use crate::model::startup::Role;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 /// How long the user's actions wait for the store's run.
 const RUN_TIMEOUT_MS: f64 = 30_000.0;
@@ -128,7 +128,7 @@ impl Hub {
     }
 }
 
-impl Page {
+impl AppState {
     /// The store's location, and the status of the shown cluster.
     #[inline(never)]
     pub(crate) fn store_status(&self) -> Option<(Rc<StoreLocation>, StoreStatus)> {

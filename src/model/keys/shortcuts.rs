@@ -19,9 +19,9 @@ use crate::model::notice::Notice;
 use crate::model::layout::panels::{Dialog, PanelMessage, Sheet, Tab};
 use crate::features::practice::state::PracticeEvent;
 use crate::features::timeline::state::{SPEEDS, TimelineMessage, fixed_speed};
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
-impl Page {
+impl AppState {
     pub(in crate::model) fn run_shortcut(&mut self, shortcut: Shortcut) {
         if self.observation().is_some() && !shortcut.is_for_observed() {
             return self.show_problem(

@@ -10,7 +10,7 @@ use crate::model::layout::main_view::{MiddleMessage, Note, Popup, PopupChange, V
 use crate::model::layout::panels::{PanelMessage, Sheet, Tab};
 use crate::model::layout::screen::{Drawer, Mode, Screen};
 use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AppearanceMessage {
@@ -105,7 +105,7 @@ impl Appearance {
     }
 }
 
-impl Page {
+impl AppState {
     pub(in crate::model) fn change_appearance(&mut self, message: AppearanceMessage) {
         let (mode, with_lesson) = (self.appearance.screen.mode, self.appearance.has_lesson());
         match message {

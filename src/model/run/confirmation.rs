@@ -5,7 +5,7 @@ use kvorum_playground::{Input, ServedStore, demonstrations};
 
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 /// The question of [`Dialog::TakeBack`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub(crate) enum TakeBack {
     Majority,
 }
 
-impl Page {
+impl AppState {
     /// The open question. Requests to this page wait for its answer, so that its number stays true.
     pub(crate) fn take_back(&self) -> Option<TakeBack> {
         if !self.asks_to_take_back() {

@@ -4,11 +4,11 @@ use kvorum_playground::director::Demonstration;
 use kvorum_playground::{Input, demonstrations};
 use kvorum_render::format::sentences::sentence;
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::notice::Notice;
 
-impl Page {
+impl AppState {
     /// Whether the user is free to break this cluster. Check this before calling anything in
     /// [`demonstrations`], because that code loads after the first cards appear.
     pub(crate) fn offers_demonstrations(&self) -> bool {

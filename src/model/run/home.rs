@@ -3,7 +3,7 @@
 //!
 //! The tab stores the user's last own run, and whether the course has replaced it since.
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::startup::{Role, StorageKey, Visit};
 
 impl Visit {
@@ -16,7 +16,7 @@ impl Visit {
     }
 }
 
-impl Page {
+impl AppState {
     /// Records whether the shown run is one of the course that the user has not made their own.
     pub(in crate::model) fn set_away(&mut self, is_away: bool) {
         if self.saving.is_on() && self.saving.is_away != is_away {

@@ -10,14 +10,14 @@ use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::Note;
 use crate::model::notice::{Expiry, Notice};
 use crate::model::run::origin::Origin;
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 
 /// Whether an input may do something to the cluster, and not just to its playback.
 pub(in crate::model) fn is_action(input: &Input) -> bool {
     matches!(input, Input::Act(_) | Input::Together(_) | Input::Console(_))
 }
 
-impl Page {
+impl AppState {
     /// The ids of the run that is shown and of the run that is being opened.
     pub(crate) fn run_ids(&self) -> (RunId, Option<RunId>) {
         (self.playground.run_id(), self.playground.opening_id())

@@ -11,7 +11,7 @@ use kvorum_trace::Observation;
 use crate::model::notice::Notice;
 use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::{Opening, Origin, RunSource};
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 
 const MISSING: &str = "This run needs its Go module, which isn't included in links or saved runs. \
     Drop the module file onto this page to open the run. To create that file, click “Save module” \
@@ -44,7 +44,7 @@ impl MissingModules {
     }
 }
 
-impl Page {
+impl AppState {
     /// Whether the run that is being opened or mirrored lacks a module.
     pub(crate) fn awaits_module(&self) -> bool {
         let is_coming = self.playground.opening_id().is_some() || self.playground.is_mirror();

@@ -14,7 +14,7 @@ use kvorum_trace::{
 use crate::model::layout::main_view::Popup;
 use crate::model::notice::Notice;
 use crate::model::run::origin::Origin;
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 use crate::model::run::introductions;
 
 pub(in crate::model) struct Observed {
@@ -56,7 +56,7 @@ pub(crate) enum HoldRequest {
     Release,
 }
 
-impl Page {
+impl AppState {
     pub(crate) fn observation(&self) -> Option<&Observation> {
         let Origin::Observed(observed) = &self.origin else { return None };
         Some(&observed.observation)

@@ -9,7 +9,7 @@ use crate::model::run::observed::Observed;
 use crate::model::run::previous::{LeftRun, PreviousRun};
 use crate::model::run::programs::is_javascript;
 use crate::model::run::saving::TabRun;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 use crate::model::run::introductions;
 
 pub(in crate::model) enum Origin {
@@ -74,7 +74,7 @@ impl Event {
     }
 }
 
-impl Page {
+impl AppState {
     /// Whether the shown run is a placeholder for one that the storage or the hub is about to
     /// bring.
     pub(crate) fn is_loading(&self) -> bool {

@@ -18,7 +18,7 @@ use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::RunSource;
 use crate::features::practice::state::PracticeEvent;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 /// Separates the stored actions, which may be scripts of several lines.
 const SEPARATOR: char = '\0';
@@ -58,7 +58,7 @@ impl Event {
     }
 }
 
-impl Page {
+impl AppState {
     /// Whether something that the user has asked for is waiting.
     pub(crate) fn is_waiting(&self) -> bool {
         self.waiting.iter().any(|event| !matches!(event, Event::Background(_)))

@@ -4,7 +4,7 @@ use kvorum_hub_protocol::StorageEntry;
 use kvorum_playground::{Chain, Input, RunId, SavedRun, ServedStore};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MiddleMessage, ViewMode};
@@ -74,8 +74,8 @@ pub(in crate::model) struct Departure {
     run: Option<LeftRun>,
 }
 
-impl Page {
-    /// Saves the run, since another one may replace it. Pass the result to [`Page::offer_way_back`]
+impl AppState {
+    /// Saves the run, since another one may replace it. Pass the result to [`AppState::offer_way_back`]
     /// afterwards.
     pub(in crate::model) fn leave_run(&mut self) -> Departure {
         let is_own = self.way_back().is_none_or(|way| way == WayBack::Withdrawn);

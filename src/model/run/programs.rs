@@ -13,7 +13,7 @@ use kvorum_sim::program::module::ModuleRef;
 use crate::model::guide::activity::Next;
 use crate::model::run::modules::MissingModules;
 use crate::model::notice::{Expiry, Notice};
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
 const PROGRAM_WAITS: &str =
     "The JavaScript engine is still being built. Your program will start as soon as it's ready.";
@@ -99,7 +99,7 @@ impl Programs {
     }
 }
 
-impl Page {
+impl AppState {
     /// The module of the shown run.
     pub(crate) fn module(&self) -> Option<ModuleRef> {
         self.playground.program()?.source.module()

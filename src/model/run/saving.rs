@@ -19,7 +19,7 @@ use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::Origin;
 use crate::model::layout::screen::Screen;
 use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Page};
+use crate::model::{Effect, AppState};
 
 /// The size limit for the text of a run.
 const MAX_RUN_BYTES: usize = 4_000_000;
@@ -129,7 +129,7 @@ impl Saving {
     }
 }
 
-impl Page {
+impl AppState {
     /// Whether the user can browse the saved runs.
     pub(crate) fn lists_runs(&self) -> bool {
         self.saving.is_on()

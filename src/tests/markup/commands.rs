@@ -6,12 +6,12 @@ use kvorum_course::{CommonQuestion, Entry, Lesson};
 
 use crate::model::keys::keymap::Keymap;
 use crate::model::startup::Visit;
-use crate::model::{Event, Page};
+use crate::model::{Event, AppState};
 use crate::app::commands::search::search;
 use crate::app::commands::list::{Command, CommandAction};
 
-fn page() -> Page {
-    let mut page = Page::new(Visit { has_deferred: true, ..Visit::default() });
+fn page() -> AppState {
+    let mut page = AppState::new(Visit { has_deferred: true, ..Visit::default() });
     page.update(Event::Start);
     page
 }

@@ -1,7 +1,7 @@
 //! The page's logic that needs no drawing: the pump's pace, the keys, completion and announcements.
 
 use crate::model::startup::Visit;
-use crate::model::{Event, Page};
+use crate::model::{Event, AppState};
 use std::rc::Rc;
 
 use kvorum_course::{CHALLENGES, LESSONS};
@@ -116,7 +116,7 @@ fn when_the_cluster_pauses_the_event_log_is_updated_first() {
 
 #[test]
 fn a_step_handles_one_event_and_pauses() {
-    let session = Session::new(Page::new(Visit {
+    let session = Session::new(AppState::new(Visit {
         query: "?nodes=3&seed=1".into(),
         has_deferred: true,
         ..Visit::default()
@@ -128,7 +128,7 @@ fn a_step_handles_one_event_and_pauses() {
 
 #[test]
 fn a_postponed_input_of_a_form_is_refused_in_a_notice() {
-    let session = Session::new(Page::new(Visit::default()));
+    let session = Session::new(AppState::new(Visit::default()));
     let input = Input::Act(Action::Kill(NodeId(9)));
     let why = session.apply(input.clone()).expect_err("there is no n9");
     assert_eq!(session.page().notice(), None);

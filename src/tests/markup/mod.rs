@@ -8,7 +8,7 @@ mod picture;
 mod commands;
 mod checks;
 
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::startup::Visit;
 use crate::ui::session::Session;
 use kvorum_playground::view::Summary;
@@ -29,7 +29,7 @@ async fn header_markup(summary: Summary) -> String {
         chaos: 0,
         past: None,
         children: yew::Html::default(),
-        session: Session::new(Page::new(Visit::default())),
+        session: Session::new(AppState::new(Visit::default())),
         screen: Default::default(),
         is_own: true,
         shows_data: false,

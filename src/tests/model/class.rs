@@ -10,9 +10,9 @@ use crate::model::class::participant::{Connection, ParticipantEvent};
 use crate::model::class::windows::WindowEvent;
 use crate::model::event::Visibility;
 use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Event, Page};
+use crate::model::{Effect, Event, AppState};
 
-fn start(role: Role, stored: &[Effect]) -> Page {
+fn start(role: Role, stored: &[Effect]) -> AppState {
     let last = |wanted: StorageKey| {
         stored.iter().rev().find_map(|effect| match effect {
             Effect::Store(key, value) if *key == wanted => Some(value.clone()),
@@ -20,24 +20,24 @@ fn start(role: Role, stored: &[Effect]) -> Page {
         })
     };
     let stored = StorageKey::ALL.map(|(key, _)| last(key).flatten());
-    let mut page = Page::new(Visit { role, stored, has_deferred: true, ..Visit::default() });
+    let mut page = AppState::new(Visit { role, stored, has_deferred: true, ..Visit::default() });
     page.update(Event::Start);
     page
 }
 
 /// Delivers a message, and lets the cluster catch up with it.
-fn hear(page: &mut Page, message: ToParticipant) -> Vec<Effect> {
+fn hear(page: &mut AppState, message: ToParticipant) -> Vec<Effect> {
     let effects = page.update(ParticipantEvent::Message { message, has_sheets: false }.into());
     (0..10).for_each(|_| drop(page.update(Event::Tick(RealTime::from_millis(16)))));
     effects
 }
 
-fn status(page: &Page) -> Connection {
+fn status(page: &AppState) -> Connection {
     page.participant().expect("a participant").status.clone()
 }
 
 /// A participant in a class whose paused cluster has lost n2.
-fn participant() -> Page {
+fn participant() -> AppState {
     let mut host = Playground::new(3, 1);
     for input in [Input::Pause, Input::Step, Input::Act(action("kill n2"))] {
         host.apply(input).expect("it is allowed");

@@ -36,7 +36,7 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::panels::{Dialog, PanelMessage};
 use crate::model::layout::screen::Drawer;
-use crate::model::{Event, Page};
+use crate::model::{Event, AppState};
 
 const STEPS: usize = 24;
 
@@ -55,7 +55,7 @@ const DIALOGS: [(Shortcut, Dialog); 11] = [
 ];
 
 /// What looking must not change: the branch, its instant, and whether it plays.
-fn sight(page: &Page) -> (Recording, Time, bool) {
+fn sight(page: &AppState) -> (Recording, Time, bool) {
     let playground = &page.playground;
     (playground.recording().clone(), playground.now(), playground.is_playing())
 }
@@ -222,7 +222,7 @@ impl Order {
             let is_saved = world.database.values().any(|run| run.text.contains(action));
             assert!(is_saved, "`{action}` is in no saved run");
         }
-        let shown = |page: &Page| {
+        let shown = |page: &AppState| {
             let panels = (page.appearance.screen.mode, page.middle.view_mode, page.panels.tab);
             (sight(page), panels, page.offers_way_back())
         };

@@ -1,4 +1,4 @@
-//! A browser tab around a [`Page`], with storage, a second module, an engine and a hub that all
+//! A browser tab around a [`AppState`], with storage, a second module, an engine and a hub that all
 //! answer when the test says so.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -16,7 +16,7 @@ use crate::model::hub::HubEvent;
 use crate::model::run::programs::ProgramEvent;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Event, LoadState, Page};
+use crate::model::{Effect, Event, LoadState, AppState};
 
 /// The parts of the world that answer late, each in its own order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,7 +36,7 @@ enum Task {
 }
 
 pub(super) struct World {
-    pub(super) page: Page,
+    pub(super) page: AppState,
     visit: Visit,
     stored: BTreeMap<StorageKey, String>,
     pub(super) database: BTreeMap<String, Rc<StoredRun>>,
@@ -74,7 +74,7 @@ impl World {
         let visit =
             Visit { query: query.into(), role, saves_runs: true, random, ..Visit::default() };
         let mut world = Self {
-            page: Page::new(visit.clone()),
+            page: AppState::new(visit.clone()),
             visit,
             stored: BTreeMap::new(),
             database: BTreeMap::new(),
@@ -97,7 +97,7 @@ impl World {
             .any(|name| visit.query.contains(name));
         visit.has_deferred = !visit.is_plain();
         self.now_ms = 0.0;
-        self.page = Page::new(visit.clone());
+        self.page = AppState::new(visit.clone());
         if !self.visit.has_deferred {
             self.later(Part::Network, Task::Send(Event::Deferred { is_loaded: true }));
         }

@@ -13,7 +13,7 @@ use crate::features::course::homework::part_row::{PartKind, PartRow};
 use crate::features::course::homework::parts::{choice, file_name};
 use crate::features::course::homework::student_name::use_name_field;
 use crate::features::course::homework::student_work::{StudentWork, practice_in};
-use crate::model::Page;
+use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
@@ -89,7 +89,7 @@ fn unsolved_attempt(student: &StudentProps) -> Option<Answer> {
 }
 
 /// The challenge or exercise behind the dialog.
-fn open_task(page: &Page) -> Option<Slug> {
+fn open_task(page: &AppState) -> Option<Slug> {
     if let Activity::Challenge(challenge) = &page.activity {
         return Some(challenge.view.challenge.id().clone());
     }
