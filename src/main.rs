@@ -22,15 +22,15 @@
 //! Two folders in `src/` aren't part of the app. `library/` defines Kvorum's public Rust API, and
 //! `bin/` contains the entry point for the command-line tool.
 
-mod features;
-mod rc_by_pointer;
-mod ui;
-mod cluster;
 mod app;
 mod browser;
+mod cluster;
+mod features;
 mod model;
+mod rc_by_pointer;
 #[cfg(test)]
 mod tests;
+mod ui;
 
 use web_sys::Element;
 

@@ -12,24 +12,24 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::EventTarget;
 use yew::html::Scope;
 
-use crate::cluster::animation::detail_scheduler::DetailScheduler;
 use crate::app::painter::Painter;
 use crate::app::{App, Message, keyboard, projector, warm_up};
 use crate::browser::focus_guard::FocusGuard;
 use crate::browser::idle_loop::{self, IdleLoop, Schedule};
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, focus, go, history, offline, page, print};
+use crate::cluster::animation::detail_scheduler::DetailScheduler;
+use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
+use crate::cluster::animation::ticker;
+use crate::features::practice::state::{PracticeEvent, PracticeView};
+use crate::features::programs::lab_follower;
+use crate::features::runs::files;
 use crate::model::Event;
-use crate::model::guide::activity::Activity;
 use crate::model::event::Visibility;
+use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
-use crate::features::practice::state::{PracticeEvent, PracticeView};
-use crate::features::runs::files;
-use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::ui::handles::Handles;
-use crate::features::programs::lab_follower;
-use crate::cluster::animation::ticker;
 use crate::ui::session::Session;
 
 /// How often the page saves its run and tells the hub of it, in milliseconds.

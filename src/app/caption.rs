@@ -9,18 +9,18 @@ use kvorum_script::Question;
 use kvorum_trace::trace::System;
 use yew::{Callback, Html, html};
 
-use crate::app::view_cache::Snapshot;
+use crate::app::try_next::{Suggestion, demonstration_button, is_untouched};
+use crate::app::view_cache::ViewCache;
 use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::Popup;
-use crate::model::{Event, AppState};
-use crate::app::try_next::{Suggestion, demonstration_button, is_untouched};
+use crate::model::{AppState, Event};
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 pub(super) struct CaptionLine<'a> {
     pub(super) page: &'a AppState,
-    pub(super) snapshot: &'a Snapshot,
+    pub(super) view_cache: &'a ViewCache,
 }
 
 impl CaptionLine<'_> {
@@ -29,7 +29,7 @@ impl CaptionLine<'_> {
         if !page.appearance.has_caption() {
             return html! { <div hidden=true /> };
         }
-        let words = brief(&page.with_client_name(self.snapshot.beat.as_ref(), "You"));
+        let words = brief(&page.with_client_name(self.view_cache.beat.as_ref(), "You"));
         let words = match words.as_str() {
             // An empty placeholder would look like a loss of the data.
             _ if page.is_loading() => "Opening your cluster…",
@@ -87,7 +87,7 @@ impl CaptionLine<'_> {
     }
 
     fn suggestion(&self, session: &Session) -> Option<Html> {
-        let Self { page, snapshot: Snapshot { view, nodes, .. } } = self;
+        let Self { page, view_cache: ViewCache { view, nodes, .. } } = self;
         let Activity::Free { offers_tour } = page.activity else { return None };
         if page.shows_code() {
             return None;
@@ -124,7 +124,7 @@ impl CaptionLine<'_> {
 
     /// The next step of the path that introduces a newcomer to the cluster.
     fn path_step(&self) -> Option<PathStep> {
-        let Self { page, snapshot: Snapshot { view, nodes, .. } } = self;
+        let Self { page, view_cache: ViewCache { view, nodes, .. } } = self;
         // The suggested write sets the key `city`. It does not suit a program that speaks
         // Maelstrom's protocol, and must not end up among a cluster's real data.
         let system = page.observation().map(|observation| observation.system());
@@ -151,7 +151,7 @@ impl CaptionLine<'_> {
     /// `is_at_rest`, so that it doesn't distract from the captions.
     fn demonstration_offer(&self, is_at_rest: bool) -> Option<Demonstration> {
         // The leader's menu and the answer to *Why?* have their own buttons with the same names.
-        let is_offered_elsewhere = matches!(self.page.middle.opened, Some(Popup::Menu(_)))
+        let is_offered_elsewhere = matches!(self.page.main_view.opened, Some(Popup::Menu(_)))
             || self.page.appearance.reason().is_some();
         if !self.page.offers_demonstrations() || is_offered_elsewhere {
             return None;
@@ -166,22 +166,22 @@ impl CaptionLine<'_> {
     /// What the caption is about, or the answer to *Why?* while that is open. `None` while a
     /// lesson's text takes the caption's place.
     pub(super) fn subject(&self) -> Option<Subject> {
-        let beat = self.snapshot.beat.as_ref().filter(|_| self.page.appearance.has_caption())?;
+        let beat = self.view_cache.beat.as_ref().filter(|_| self.page.appearance.has_caption())?;
         Some(match self.page.appearance.reason() {
-            Some(_) => beat.reason_subject(&self.snapshot.nodes),
+            Some(_) => beat.reason_subject(&self.view_cache.nodes),
             None => beat.subject.clone(),
         })
     }
 
     fn main_node(&self) -> Option<NodeId> {
-        let named = self.snapshot.beat.as_ref()?.node;
-        named.filter(|node| self.page.appearance.has_caption() && self.snapshot.has(*node))
+        let named = self.view_cache.beat.as_ref()?.node;
+        named.filter(|node| self.page.appearance.has_caption() && self.view_cache.has(*node))
     }
 
     /// If the caption has no main node, the question is about the leader, or else about any node.
     fn question(&self) -> Option<(NodeId, Question)> {
-        let Snapshot { beat, nodes, .. } = self.snapshot;
-        let id = self.main_node().or(self.snapshot.leader());
+        let ViewCache { beat, nodes, .. } = self.view_cache;
+        let id = self.main_node().or(self.view_cache.leader());
         let node = nodes.iter().find(|node| id.is_none_or(|id| id == node.id))?;
         Some((node.id, beat.as_ref()?.question(node.id, node.log_len)))
     }

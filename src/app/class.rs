@@ -23,7 +23,7 @@ impl App {
     pub(super) fn host_focus(&self) -> HostFocus {
         let page = self.session().page();
         let shown = self.guide.shown();
-        let opened = match page.middle.opened {
+        let opened = match page.main_view.opened {
             Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => vec![node],
             Some(Popup::Link(a, b)) => vec![a, b],
             Some(Popup::Messages | Popup::Message(_)) | None => Vec::new(),
@@ -33,11 +33,11 @@ impl App {
             Some(GuideContent::AfterLesson(..)) => page.plan_prompt().unwrap_or_default().into(),
             Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
             _ if !page.appearance.has_caption() || page.shows_blackboard() => String::new(),
-            _ => page.with_client_name(self.snapshot.beat.as_ref(), "The host"),
+            _ => page.with_client_name(self.view_cache.beat.as_ref(), "The host"),
         };
         HostFocus {
             mode: page.appearance.screen.mode.for_followers(),
-            view_mode: page.middle.view_mode,
+            view_mode: page.main_view.view_mode,
             tab: page.panels.tab,
             inspected: page.panels.inspected(),
             named: if opened.is_empty() { guide::subject(shown).nodes } else { opened },

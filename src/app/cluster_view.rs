@@ -4,11 +4,11 @@ use kvorum_raft::NodeId;
 use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
 use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref, use_state_eq};
 
+use crate::cluster::area::{self, ClusterArea};
+use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs, use_throttled};
 use crate::features::course::guide::TableNeeds;
 use crate::model::layout::appearance::AppearanceMessage;
-use crate::model::layout::main_view::{CardPart, MiddleMessage, Popup};
-use crate::cluster::area::{self, Stage};
-use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs, use_throttled};
+use crate::model::layout::main_view::{CardPart, MainViewMessage, Popup};
 use crate::ui::widgets::size::use_size;
 
 #[derive(Properties, PartialEq)]
@@ -51,11 +51,11 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     // A new callback would make the table render again.
     let on_click =
         use_callback(props.stage.callbacks.on_card_click.clone(), |(node, index), on_click| {
-            on_click.emit(MiddleMessage::Open(Some(Popup::Part(node, CardPart::Entry(index)))));
+            on_click.emit(MainViewMessage::Open(Some(Popup::Part(node, CardPart::Entry(index)))));
         });
     html! {
         <div class="cluster" ref={area} data-logs={placement}>
-            <Stage has_log_table={has_table} ..props.stage.clone() />
+            <ClusterArea has_log_table={has_table} ..props.stage.clone() />
             { panel.map(|panel| log_panel(props, (panel, rows), &logs, on_click)) }
         </div>
     }

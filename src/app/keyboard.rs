@@ -10,7 +10,7 @@ use crate::browser::page::has_sheets;
 use crate::browser::{focus, offline, page};
 use crate::features::course::guide;
 use crate::model::keys::{Focus, Shortcut};
-use crate::model::{Event, AppState};
+use crate::model::{AppState, Event};
 use crate::ui::handles::{Handles, Keys};
 
 /// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so

@@ -1,5 +1,5 @@
 //! The parts of the page, from top to bottom. The views that can replace the stage are in
-//! `middle.rs`.
+//! `main_view.rs`.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Chain;
@@ -12,39 +12,39 @@ use yew::{Html, html};
 
 use crate::app::caption::CaptionLine;
 use crate::app::cluster_view::ClusterView;
+use crate::app::header::bar::Header;
+use crate::app::header::menu::Menu;
 use crate::app::main_view::any_view;
+use crate::app::notices::Notices;
 use crate::app::placeholders::{controls_placeholder, dialog_placeholder, side_placeholder};
-use crate::app::view_cache::Snapshot;
+use crate::app::view_cache::ViewCache;
+use crate::app::view_switcher::{self, ViewModes};
 use crate::app::{App, projector};
 use crate::browser::{deferred, offline};
+use crate::cluster::area::{self, ClusterArea};
+use crate::cluster::faults::Controls;
+use crate::cluster::faults::held::Held;
+use crate::cluster::props::{MarkedNodes, Overlay, StageView};
+use crate::cluster::requests::bar::RequestBar;
+use crate::cluster::requests::draft::example_overwrites;
+use crate::cluster::requests::traces::RequestTraces;
 use crate::features::code::consent::ConsentDialog;
 use crate::features::code::module_panel::ModulePanel;
 use crate::features::code::panel::CodePanel;
 use crate::features::code::props::Props as CodeProps;
 use crate::features::course::guide;
 use crate::features::course::guide::GuideContent;
-use crate::model::AppState;
-use crate::model::layout::main_view::{Popup, ViewMode};
-use crate::model::notice::{Notice, Offer};
-use crate::model::layout::panels::{Panels, Sheet, Tab};
-use crate::features::observed::ObservedButtons;
-use crate::cluster::faults::Controls;
-use crate::app::header::bar::Header;
-use crate::cluster::faults::held::Held;
-use crate::app::header::menu::Menu;
-use crate::app::notices::Notices;
-use crate::cluster::requests::bar::RequestBar;
-use crate::cluster::requests::draft::example_overwrites;
-use crate::cluster::requests::traces::RequestTraces;
 use crate::features::details::Tabs;
 use crate::features::details::tools::Tools;
-use crate::features::practice::{self};
+use crate::features::observed::ObservedButtons;
 use crate::features::practice::watch_bar::watch_bar;
-use crate::cluster::area::{self, Stage};
-use crate::cluster::props::{MarkedNodes, Overlay, StageView};
+use crate::features::practice::{self};
 use crate::features::timeline::navigation::Navigation;
 use crate::features::timeline::transport::Transport;
-use crate::app::view_switcher::{self, ViewModes};
+use crate::model::AppState;
+use crate::model::layout::main_view::{Popup, ViewMode};
+use crate::model::layout::panels::{Panels, Sheet, Tab};
+use crate::model::notice::{Notice, Offer};
 use crate::ui::widgets::note::note;
 use crate::ui::widgets::placeholder::placeholder;
 use crate::ui::widgets::text::glossary_term::GlossaryPopovers;
@@ -56,13 +56,14 @@ impl App {
     pub(super) fn page(&self, page: &AppState) -> Html {
         let (session, screen, shown) =
             (self.session(), &page.appearance.screen, self.guide.shown());
-        let (view, follows) = (&self.snapshot.view, page.follows());
+        let (view, follows) = (&self.view_cache.view, page.follows());
         // While only the stage is shown, CSS would hide them anyway, and rendering them would block
         // a phone for half a second.
         let shows_panels = deferred::is_loaded() && self.has_panels;
         let notice = self.notice(page);
         let menu = Menu::of(page);
-        let is_staged = page.middle.view_mode == ViewMode::Stage && page.played_board().is_some();
+        let is_staged =
+            page.main_view.view_mode == ViewMode::Cluster && page.played_board().is_some();
         let notice_kind = notice.as_ref().map(notice_key);
         let controls =
             if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) };
@@ -80,14 +81,14 @@ impl App {
                 data-mode={screen.mode_of_styles()}
                 data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")}
                 data-code={(self.has_code && page.shows_code()).then_some("")}
-                data-view={page.middle.view_mode.is_stage().then_some("stage")}
+                data-view={page.main_view.view_mode.is_stage().then_some("stage")}
                 data-embed={screen.embed.clone()}
                 data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
                 data-tour={guide::act(shown)}
                 data-follows={follows.then_some("")}
                 data-observed={observed_key(page)}
                 data-notice={notice_kind}
-                data-table={(page.middle.view_mode == ViewMode::Data).then_some("")}
+                data-table={(page.main_view.view_mode == ViewMode::Data).then_some("")}
                 data-history={self.shows_lesson_history(page).then_some("")}
                 data-staged={is_staged.then_some("")}
                 data-board={page.shows_blackboard().then_some("")}
@@ -100,10 +101,10 @@ impl App {
                 <ViewModes
                     session={session.clone()}
                     observed={page.observed()}
-                    view_mode={page.middle.view_mode}
+                    view_mode={page.main_view.view_mode}
                 />
-                { self.middle(page) }
-                { note(session, &page.middle.note) }
+                { self.main_view(page) }
+                { note(session, &page.main_view.note) }
                 { self.manual_controls(page, menu) }
                 { self.caption(page).html(&self.handles) }
                 { self.request_bar(page) }
@@ -128,18 +129,18 @@ impl App {
     }
 
     fn shows_lesson_history(&self, page: &AppState) -> bool {
-        page.middle.view_mode == ViewMode::Clients && self.guide.shows_history()
+        page.main_view.view_mode == ViewMode::Clients && self.guide.shows_history()
     }
 
     fn request_bar(&self, page: &AppState) -> Html {
-        let view = &self.snapshot.view;
+        let view = &self.view_cache.view;
         let latest = self.request_traces(page).into_iter().next();
         let latest_node =
             latest.as_ref().and_then(|latest| last_node(page.shown().request(latest.id)?));
         html! {
             <RequestBar
                 session={self.session().clone()}
-                nodes={self.snapshot.node_ids()}
+                nodes={self.view_cache.node_ids()}
                 {latest}
                 {latest_node}
                 is_paused={!view.clock.playing && !page.appearance.has_caption()}
@@ -152,7 +153,7 @@ impl App {
     }
 
     fn transport(&self, page: &AppState) -> Html {
-        let view = &self.snapshot.view;
+        let view = &self.view_cache.view;
         html! {
             <Transport
                 session={self.session().clone()}
@@ -183,25 +184,25 @@ impl App {
 
     fn header(&self, page: &AppState, menu: Menu) -> Html {
         let (view, screen, observed) =
-            (&self.snapshot.view, &page.appearance.screen, page.observed());
+            (&self.view_cache.view, &page.appearance.screen, page.observed());
         let sides: Vec<usize> = view.sides.iter().map(Vec::len).collect();
-        let unasked = self.snapshot.nodes.iter().filter(|node| is_unasked(node)).count();
+        let unasked = self.view_cache.nodes.iter().filter(|node| is_unasked(node)).count();
         html! {
             <Header
                 session={self.session().clone()}
                 summary={view.summary.clone()}
-                violated={self.snapshot.violated}
+                violated={self.view_cache.violated}
                 engine={observed.as_ref().map(|observed| observed.engine.clone())}
                 {sides}
                 chaos={view.network.chaos}
                 past={(view.clock.past && !page.hub.shows_store()).then_some(view.clock.end)}
                 screen={screen.clone()}
                 is_own={page.can_code()}
-                shows_data={page.middle.view_mode == ViewMode::Data}
+                shows_data={page.main_view.view_mode == ViewMode::Data}
                 {menu}
                 store={page.hub.is_store().then(|| page.store_status()).flatten()}
                 {unasked}
-                nodes={self.snapshot.nodes.len()}
+                nodes={self.view_cache.nodes.len()}
                 heading={page.practice.is_open().then(|| practice::heading(page))}
             >
                 if page.practice.is_open() { { practice::exit_button(self.session()) } }
@@ -213,19 +214,19 @@ impl App {
         }
     }
 
-    fn middle(&self, page: &AppState) -> Html {
-        let (view_mode, handles) = (page.middle.view_mode, &self.handles);
+    fn main_view(&self, page: &AppState) -> Html {
+        let (view_mode, handles) = (page.main_view.view_mode, &self.handles);
         match view_mode {
             _ if page.practice.is_open() => practice::screen(page, self.session()),
             // Handled outside of `any_view`, so that the browser compiles the other views only when
             // one is shown.
-            ViewMode::Stage if page.played_board().is_none() => self.cluster_view(page),
+            ViewMode::Cluster if page.played_board().is_none() => self.cluster_view(page),
             _ if deferred::is_loaded() => {
-                let stage = || html! { <Stage ..self.stage(page) /> };
+                let stage = || html! { <ClusterArea ..self.stage(page) /> };
                 any_view(
                     page,
                     &stage,
-                    (&self.snapshot, &self.subject(page)),
+                    (&self.view_cache, &self.subject(page)),
                     handles,
                     &self.runtime.pool,
                 )
@@ -247,7 +248,7 @@ impl App {
     }
 
     fn stage(&self, page: &AppState) -> area::Props {
-        let Snapshot { view, nodes, requests, keys, failed_checks, .. } = &self.snapshot;
+        let ViewCache { view, nodes, requests, keys, failed_checks, .. } = &self.view_cache;
         let subject = self.subject(page);
         let host_names = page.participant().map(|view| view.host.named.clone());
         let named = host_names
@@ -256,9 +257,9 @@ impl App {
         let marked = MarkedNodes {
             selected: page.panels.inspected(),
             named,
-            tallies: self.snapshot.tallies.clone(),
+            tallies: self.view_cache.tallies.clone(),
         };
-        let opened = page.middle.opened;
+        let opened = page.main_view.opened;
         let lists_messages = opened.is_some_and(Popup::wants_a_pause);
         let overlay =
             Overlay { opened, revision: if lists_messages { page.shown().revision() } else { 0 } };
@@ -284,7 +285,7 @@ impl App {
     }
 
     fn caption<'a>(&'a self, page: &'a AppState) -> CaptionLine<'a> {
-        CaptionLine { page, snapshot: &self.snapshot }
+        CaptionLine { page, view_cache: &self.view_cache }
     }
 
     /// The bar of a watched practice problem, which takes the place of Manual mode's buttons.
@@ -306,16 +307,16 @@ impl App {
 
     #[inline(never)]
     fn controls(&self, page: &AppState) -> Html {
-        let view = &self.snapshot.view;
+        let view = &self.view_cache.view;
         html! {
             <Controls
                 session={self.session().clone()}
                 network={view.network}
-                nodes={self.snapshot.node_ids()}
-                leader={self.snapshot.leader()}
+                nodes={self.view_cache.node_ids()}
+                leader={self.view_cache.leader()}
                 sides={view.sides.clone()}
                 is_cut={!view.cuts.is_empty()}
-                is_broken={self.snapshot.is_broken}
+                is_broken={self.view_cache.is_broken}
                 is_open={page.panels.sheet == Some(Sheet::Controls)}
             />
         }
@@ -323,7 +324,7 @@ impl App {
 
     #[inline(never)]
     fn tools(&self, page: &AppState) -> Html {
-        let view = &self.snapshot.view;
+        let view = &self.view_cache.view;
         html! {
             <Tools
                 session={self.session().clone()}
@@ -366,10 +367,10 @@ impl App {
     /// The panels beside the stage.
     #[inline(never)]
     fn side(&self, page: &AppState) -> Html {
-        let (view, feed) = (&self.snapshot.view, self.snapshot.feed);
+        let (view, feed) = (&self.view_cache.view, self.view_cache.feed);
         let Panels { tab, sheet, selected, .. } = page.panels;
         // Hidden tabs get constant properties, so that they are not rendered again.
-        let nodes = if tab == Tab::Inspector { self.snapshot.nodes.clone() } else { Vec::new() };
+        let nodes = if tab == Tab::Inspector { self.view_cache.nodes.clone() } else { Vec::new() };
         let reason = page.explanation();
         let events = reason.as_ref().map_or(0, |_| view.clock.events);
         let now = if view.comparison.is_some() { view.clock.now } else { Time::ZERO };
@@ -405,7 +406,7 @@ impl App {
 
     /// The latest requests of this page's user.
     fn request_traces(&self, page: &AppState) -> Vec<RequestTraceView> {
-        let mut request_traces = self.snapshot.view.request_traces.clone();
+        let mut request_traces = self.view_cache.view.request_traces.clone();
         if let Some(own) = page.own_client() {
             request_traces.retain(|trace| trace.client == MessageEnd::Named(own));
             for trace in &mut request_traces {

@@ -4,27 +4,27 @@
 //! rendering. It passes plain, cheaply compared values to its children, so Yew can skip the ones
 //! that haven't changed.
 
-pub(crate) mod commands;
-pub(crate) mod view_switcher;
-pub(crate) mod try_next;
-pub(crate) mod notices;
-pub(crate) mod header;
-pub(crate) mod startup;
-pub(crate) mod view_cache;
-mod main_view;
 pub(crate) mod announcer;
 mod background;
 mod caption;
 mod class;
 mod cluster_view;
+pub(crate) mod commands;
 mod dialogs;
+pub(crate) mod header;
 mod keyboard;
 mod layout;
+mod main_view;
+pub(crate) mod notices;
 pub(crate) mod painter;
 mod placeholders;
 pub(crate) mod projector;
 mod runtime;
 mod sounds;
+pub(crate) mod startup;
+pub(crate) mod try_next;
+pub(crate) mod view_cache;
+pub(crate) mod view_switcher;
 mod warm_up;
 
 use std::rc::Rc;
@@ -35,16 +35,16 @@ use yew::{Callback, Component, Context, ContextProvider, Html, Properties, html}
 use crate::app::announcer::Announcer;
 use crate::app::background::Background;
 use crate::app::runtime::Runtime;
-use crate::app::view_cache::Snapshot;
 use crate::app::sounds::Sounds;
+use crate::app::view_cache::ViewCache;
 use crate::browser::{deferred, idle_loop, page};
+use crate::cluster::props::ClusterCallbacks;
 use crate::features::course::guide::Guide;
+use crate::features::observed::HeldMessages;
+use crate::features::runs::files;
 use crate::model::AppState;
 use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::screen::Drawer;
-use crate::features::observed::HeldMessages;
-use crate::features::runs::files;
-use crate::cluster::props::StageCallbacks;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::PermissionContext;
@@ -73,14 +73,14 @@ pub(crate) struct App {
     handles: Handles,
     runtime: Rc<Runtime>,
     background: Background,
-    snapshot: Snapshot,
+    view_cache: ViewCache,
     announcer: Announcer,
     sounds: Sounds,
     guide: Guide,
     holding: HeldMessages,
     /// The callbacks of components that render often. They are kept, because a callback equals only
     /// itself.
-    on_stage: StageCallbacks,
+    on_stage: ClusterCallbacks,
     on_save: Callback<()>,
     on_settings: Callback<()>,
     /// The title of the run, which is also the window's title.
@@ -109,12 +109,12 @@ impl Component for App {
         let styles = runtime.styles.clone();
         let mut app = Self {
             background: Background::listen(&handles),
-            snapshot: Snapshot::default(),
+            view_cache: ViewCache::default(),
             announcer: Announcer::default(),
             sounds: Sounds::default(),
             guide: Guide::new(session.clone()),
             holding: HeldMessages::default(),
-            on_stage: StageCallbacks::new(&session),
+            on_stage: ClusterCallbacks::new(&session),
             on_save: Callback::from(move |()| files::save(&session, &session.playground().title())),
             on_settings: ctx.link().callback(move |()| {
                 styles.note();
@@ -181,8 +181,8 @@ impl App {
         if session.page().is_live() {
             self.holding.follow(session);
         }
-        self.snapshot.feed += 1;
-        self.announcer.follow(&*session.shown(), &self.snapshot.view, page::now());
+        self.view_cache.feed += 1;
+        self.announcer.follow(&*session.shown(), &self.view_cache.view, page::now());
     }
 
     /// Derives from the page what is rendered, heard and drawn.
@@ -190,25 +190,25 @@ impl App {
         self.guide.look();
         let session = &self.handles.session;
         let page = session.page();
-        let (screen, view_mode) = (&page.appearance.screen, page.middle.view_mode);
+        let (screen, view_mode) = (&page.appearance.screen, page.main_view.view_mode);
         let other = if view_mode == ViewMode::SplitView { page.other_view() } else { None };
-        self.snapshot.take(page.shown(), other.map(|view| (view, page.other_requests())));
-        self.snapshot.keys =
+        self.view_cache.take(page.shown(), other.map(|view| (view, page.other_requests())));
+        self.view_cache.keys =
             kvorum_playground::card_keys(&page.playground).filter(|_| page.observation().is_none());
-        self.snapshot.failed_checks = match page.observation() {
+        self.view_cache.failed_checks = match page.observation() {
             Some(_) => Vec::new(),
             None => kvorum_playground::failed_checks(&page.playground),
         };
         if let Some(beat) = page.appearance.explained() {
-            self.snapshot.beat = Some(beat.clone());
+            self.view_cache.beat = Some(beat.clone());
         }
-        self.sounds.listen(page.shown(), self.snapshot.leader(), page::now());
+        self.sounds.listen(page.shown(), self.view_cache.leader(), page::now());
         // Closed dialogs have work to do too: they count the answers of a class.
         self.has_panels |= page.panels.dialog.is_some()
             || !screen.shows_only_the_stage()
             || page.hub.class().is_some();
         self.has_code |= page.shows_code() && deferred::is_loaded();
-        if self.has_panels || !view_mode.is_stage() || self.snapshot.leader().is_some() {
+        if self.has_panels || !view_mode.is_stage() || self.view_cache.leader().is_some() {
             deferred::ask();
         }
         let title = page.observation().map_or(page.playground.introduction().title(), |_| "");
@@ -216,7 +216,7 @@ impl App {
             page::set_window_title(title);
             self.title = title.to_string();
         }
-        let clock = self.snapshot.view.clock;
+        let clock = self.view_cache.view.clock;
         let span = page.timeline.span(clock.now, clock.end);
         self.handles.frame.change(|rendered| {
             rendered.span = span;

@@ -14,12 +14,12 @@ use web_sys::{Element, FocusEvent, HtmlElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
 use crate::browser::{focus, offline, page};
+use crate::features::course::walkthrough::stored;
 use crate::model::Event;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::notice::{Notice, Offer};
 use crate::ui::session::Session;
-use crate::features::course::walkthrough::stored;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
@@ -106,7 +106,7 @@ fn offer_button(
         Offer::AtTheLastAction => {
             ("Last action", "Jump to just before the last action", on_click(at_the_last_action))
         }
-        Offer::Verdicts => {
+        Offer::Checks => {
             ("Checks", "See how and why the property was violated", on_click(verdicts))
         }
         Offer::BeginTalk => ("Run it", "", on_click(begin_talk)),
@@ -190,7 +190,7 @@ fn give_up(session: &Session) {
 
 fn verdicts(session: &Session) {
     session.forget_notice();
-    session.send(Shortcut::Verdicts);
+    session.send(Shortcut::Checks);
 }
 
 fn begin_talk(session: &Session) {

@@ -15,20 +15,22 @@ use kvorum_playground::view::Traffic;
 use kvorum_render::format::clock::clock_text;
 use web_sys::{Document, Node};
 
-use crate::cluster::animation::detail_scheduler::Detail;
 use crate::browser::preferences::wants_less_motion;
 use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, page};
-use crate::ui::canvas::palette::{Palette, Probes};
-use crate::cluster::animation::renderer::{DrawContext, Interaction, OTHER_STAGE_PREFIX, StageRenderer};
-use crate::ui::handles::Handles;
-use crate::ui::highlight::Marker;
-use crate::features::timeline::scale::Scale;
-use crate::features::timeline::scrubber::ScrubberThumb;
-use crate::features::timeline::strip;
+use crate::cluster::animation::detail_scheduler::Detail;
+use crate::cluster::animation::renderer::{
+    ClusterRenderer, DrawContext, Interaction, OTHER_STAGE_PREFIX,
+};
 use crate::features::diagrams::charts::Veil;
 use crate::features::diagrams::clients::OperationsRenderer;
 use crate::features::diagrams::spacetime::SpaceTimeRenderer;
+use crate::features::timeline::scale::Scale;
+use crate::features::timeline::scrubber::ScrubberThumb;
+use crate::features::timeline::strip;
+use crate::ui::canvas::palette::{Palette, Probes};
+use crate::ui::handles::Handles;
+use crate::ui::highlight::Marker;
 
 /// The state that is kept from one frame to the next.
 pub(crate) struct Painter {
@@ -43,9 +45,9 @@ pub(crate) struct Painter {
     clock: Option<Node>,
     /// The time that the clock shows.
     shown_millis: Option<u64>,
-    stage: StageRenderer,
+    stage: ClusterRenderer,
     /// The second stage of the split view.
-    other: StageRenderer,
+    other: ClusterRenderer,
     /// The motion of both stages in the last frame.
     motions: [Option<Rc<Traffic>>; 2],
     strip: strip::Strip,
@@ -70,8 +72,8 @@ impl Painter {
             is_still: false,
             clock: None,
             shown_millis: None,
-            stage: StageRenderer::new("stage-canvas", ""),
-            other: StageRenderer::new("other-canvas", OTHER_STAGE_PREFIX),
+            stage: ClusterRenderer::new("stage-canvas", ""),
+            other: ClusterRenderer::new("other-canvas", OTHER_STAGE_PREFIX),
             motions: [None, None],
             strip: strip::Strip::default(),
             thumb: ScrubberThumb::default(),

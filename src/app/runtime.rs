@@ -16,17 +16,17 @@ use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, deferred_styles, dev_server, focus, history, page};
 use crate::features::class::connections::{Connections, open_window};
 use crate::features::class::lost_tab;
-use crate::model::layout::main_view::{MiddleMessage, PopupChange, ViewMode};
-use crate::model::startup::StorageKey;
-use crate::model::{Effect, Event};
+use crate::features::course::walkthrough::stored;
 use crate::features::observed::Observer;
+use crate::features::programs::program_loader;
 use crate::features::runs::backup;
 use crate::features::runs::storage::Storage;
 use crate::features::search::worker_pool::WorkerPool;
+use crate::model::layout::main_view::{MainViewMessage, PopupChange, ViewMode};
+use crate::model::startup::StorageKey;
+use crate::model::{Effect, Event};
 use crate::ui::handles::Handles;
 use crate::ui::practice_responses;
-use crate::features::programs::program_loader;
-use crate::features::course::walkthrough::stored;
 
 /// The connections to the world outside of the page.
 pub(super) struct Runtime {
@@ -48,7 +48,7 @@ impl Runtime {
     pub(super) fn start(handles: &Handles, app: &Scope<App>) -> Rc<Self> {
         let session = &handles.session;
         session.send(Event::Start);
-        let on_found = session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage));
+        let on_found = session.sender().reform(|()| MainViewMessage::View(ViewMode::Cluster));
         let is_live = session.page().is_live();
         let runtime = Rc::new(Self {
             handles: handles.clone(),
@@ -94,10 +94,10 @@ impl Runtime {
             }
             Effect::Refused(_) => {}
             Effect::NewRun => self.app.send_message(Message::NewRun),
-            Effect::Focus(selector) => focus::soon(selector),
+            Effect::Focus(selector) => focus::set_when_rendered(selector),
             Effect::EnterGuide => history::enter_lesson(),
             Effect::LeaveGuide if page::has(".guide :focus") || focus::current().is_none() => {
-                focus::soon("#lessons");
+                focus::set_when_rendered("#lessons");
             }
             Effect::LeaveGuide => {}
             Effect::Popup(change) => self.move_focus(change),

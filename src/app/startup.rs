@@ -4,14 +4,14 @@ use crate::browser::page::ServerKind;
 use crate::browser::preferences::preferred_speed;
 use crate::browser::{deferred, dev_server, handout, page};
 use crate::features::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
-use crate::model::startup::{Role, StorageKey, Visit};
+use crate::model::startup::{Role, StartupContext, StorageKey};
 
-pub(super) fn read(saves_runs: bool) -> Visit {
+pub(super) fn read(saves_runs: bool) -> StartupContext {
     let window = page::parameter(FOLLOW_PARAMETER);
     let role = if window.is_some() { Role::Participant { window } } else { role() };
     let is_new_host = saves_runs && matches!(role, Role::Host { is_back: false, .. });
     let continues_lost_tab = is_new_host && lost_tab::adopt();
-    let mut visit = Visit { role, saves_runs, ..of_address() };
+    let mut visit = StartupContext { role, saves_runs, ..of_address() };
     visit.is_reload |= continues_lost_tab;
     if handout::shows_example() {
         // All local files may share one storage, in which the student has left *Code* open.
@@ -22,11 +22,11 @@ pub(super) fn read(saves_runs: bool) -> Visit {
     visit
 }
 
-fn of_address() -> Visit {
+fn of_address() -> StartupContext {
     let get = |(key, name): (StorageKey, &str)| {
         if key.is_of_tab() { page::session_get(name) } else { page::local_get(name) }
     };
-    Visit {
+    StartupContext {
         query: page::query(),
         link: page::link(),
         asks_for_content: page::address_asks_for_content(),
@@ -36,7 +36,7 @@ fn of_address() -> Visit {
         stored: StorageKey::ALL.map(get),
         random: page::random(),
         now_ms: page::now(),
-        ..Visit::default()
+        ..StartupContext::default()
     }
 }
 

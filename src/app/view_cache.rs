@@ -1,6 +1,6 @@
 //! A copy of the playground's latest views, which the components use for rendering.
 //!
-//! Despite its name, a [`Snapshot`] has nothing to do with Raft's snapshots.
+//! Despite its name, a [`ViewCache`] has nothing to do with Raft's snapshots.
 
 use std::rc::Rc;
 
@@ -14,7 +14,7 @@ use kvorum_sim::check::Property;
 use crate::cluster::split_view::OtherBranch;
 
 #[derive(Default)]
-pub(crate) struct Snapshot {
+pub(crate) struct ViewCache {
     /// The view without its nodes, which are moved to `nodes`.
     pub(crate) view: View,
     pub(crate) nodes: Vec<Rc<NodeView>>,
@@ -37,7 +37,7 @@ pub(crate) struct Snapshot {
     pub(crate) feed: u64,
 }
 
-impl Snapshot {
+impl ViewCache {
     /// Reads the playground again. `other` describes the second stage, if that is visible.
     pub(crate) fn take(
         &mut self,

@@ -6,7 +6,7 @@ use yew::{Callback, Html, Properties, TargetCast, component, html};
 
 use crate::browser::focus;
 use crate::model::layout::main_view::Highlight;
-use crate::model::layout::main_view::MiddleMessage;
+use crate::model::layout::main_view::MainViewMessage;
 use crate::model::layout::main_view::ViewMode;
 use crate::model::run::observed::ObservedCluster;
 use crate::ui::handles::Handles;
@@ -16,9 +16,9 @@ use crate::ui::widgets::events::callback;
 /// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a
 /// drop-down list.
 const MAIN_VIEWS: [(ViewMode, &str, &str); 4] = [
-    (ViewMode::Stage, "Cluster", "The nodes and their messages (v)"),
+    (ViewMode::Cluster, "Cluster", "The nodes and their messages (v)"),
     (ViewMode::Data, "Data", "Every key on every node (Shift+k)"),
-    (ViewMode::Matrix, "Logs", "Every node's log, entry by entry (w)"),
+    (ViewMode::Logs, "Logs", "Every node's log, entry by entry (w)"),
     (ViewMode::Spacetime, "Space-time", "A diagram of recent messages (d)"),
 ];
 const MORE_VIEWS: [(ViewMode, &str, &str); 5] = [
@@ -53,7 +53,7 @@ pub(crate) struct Props {
 pub(crate) fn ViewModes(props: &Props) -> Html {
     let radio = |(of, label, title): &(ViewMode, &'static str, &'static str)| {
         let of = *of;
-        let onchange = props.session.sender().reform(move |_: Event| MiddleMessage::View(of));
+        let onchange = props.session.sender().reform(move |_: Event| MainViewMessage::View(of));
         html! {
             <label key={*label} class="view-mode" title={*title}>
                 <input type="radio" name="view-mode" checked={of == props.view_mode} {onchange} />
@@ -84,9 +84,9 @@ fn others(props: &Props) -> Html {
         let chosen = others.iter().find(|(_, name, _)| *name == select.value());
         select.set_selected_index(0);
         if let Some((of, ..)) = chosen {
-            session.send(MiddleMessage::View(*of));
+            session.send(MainViewMessage::View(*of));
             // Move the focus away, or the list would swallow the page's shortcuts.
-            focus::soon(".stage");
+            focus::set_when_rendered(".stage");
         }
     });
     let onkeydown = Callback::from(|event: KeyboardEvent| {

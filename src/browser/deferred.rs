@@ -46,7 +46,7 @@ pub(crate) fn load_state() -> LoadState {
     let state = LOAD_STATE.get().unwrap_or_else(|| {
         // Native tests contain all the code.
         let is_split = cfg!(target_arch = "wasm32") && source().is_some();
-        if is_split { LoadState::NotAsked } else { LoadState::Here }
+        if is_split { LoadState::NotRequested } else { LoadState::Loaded }
     });
     LOAD_STATE.set(Some(state));
     state
@@ -56,11 +56,11 @@ pub(crate) fn load_state() -> LoadState {
 /// first picture.
 #[cfg(all(test, not(target_arch = "wasm32")))]
 pub(crate) fn pretend_not_loaded() {
-    LOAD_STATE.set(Some(LoadState::NotAsked));
+    LOAD_STATE.set(Some(LoadState::NotRequested));
 }
 
 pub(crate) fn is_loaded() -> bool {
-    load_state() == LoadState::Here
+    load_state() == LoadState::Loaded
 }
 
 /// Sets the callback that runs when the deferred module has failed to load.
@@ -100,15 +100,15 @@ pub(crate) fn load_then(action: impl FnOnce() + 'static) {
 
 /// Loads the deferred module, unless it was requested before.
 pub(crate) fn ask() {
-    if load_state() == LoadState::NotAsked {
+    if load_state() == LoadState::NotRequested {
         load_or_retry();
     }
 }
 
 /// Loads the deferred module, even if an earlier attempt has failed.
 pub(crate) fn load_or_retry() {
-    if !is_loaded() && load_state() != LoadState::OnItsWay {
-        LOAD_STATE.set(Some(LoadState::OnItsWay));
+    if !is_loaded() && load_state() != LoadState::Loading {
+        LOAD_STATE.set(Some(LoadState::Loading));
         load();
     }
 }
@@ -132,7 +132,7 @@ fn load() {
         page::next_task().await;
         IS_LOADING.set(false);
         if linked.is_ok() || is_loaded() {
-            LOAD_STATE.set(Some(LoadState::Here));
+            LOAD_STATE.set(Some(LoadState::Loaded));
             return arrived();
         }
         drop(PENDING_ACTIONS.take());
@@ -198,7 +198,7 @@ pub(crate) fn load_now() {
     let Some(source) = source().filter(|_| !is_loaded()) else { return };
     let linked = fetch_now(&source).and_then(|module| link(&module));
     assert!(linked.is_ok(), "the rest of the program can't be loaded");
-    LOAD_STATE.set(Some(LoadState::Here));
+    LOAD_STATE.set(Some(LoadState::Loaded));
     spawn_local(async {
         let styles = deferred_styles::ask().await;
         drop(styles.await);

@@ -54,7 +54,7 @@ pub(crate) fn restore(had_it: Option<HtmlElement>) {
     note_moved();
 }
 
-/// Records that the page, not the user, has moved the focus, so that a pending [`soon`] is not
+/// Records that the page, not the user, has moved the focus, so that a pending [`set_when_rendered`] is not
 /// canceled.
 pub(crate) fn note_moved() {
     FOCUS_REQUEST.with_borrow_mut(|request| request.had_it = current());
@@ -85,7 +85,7 @@ thread_local! {
 
 /// Focuses an element as soon as it is rendered, which takes several frames on a slow machine. The
 /// request is canceled by a newer one, or if the user moves the focus meanwhile.
-pub(crate) fn soon(selector: impl Into<String>) {
+pub(crate) fn set_when_rendered(selector: impl Into<String>) {
     const MAX_FRAMES: u32 = 120;
 
     let selector = selector.into();

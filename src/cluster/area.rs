@@ -17,20 +17,20 @@ use kvorum_render::geometry::layout::{Density, Layout};
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref};
 
-use crate::model::layout::main_view::Popup;
 use crate::cluster::buttons::Buttons;
 use crate::cluster::callouts::callouts;
 use crate::cluster::cards::card::Card;
-use crate::cluster::clients::clients;
 use crate::cluster::cards::explanation::Explanation;
+use crate::cluster::cards::menu::{self, Menu};
+use crate::cluster::cards::staggered_updates::{Content, use_staggered_updates};
+use crate::cluster::clients::clients;
 use crate::cluster::gestures::{Gesture, StageContent, use_gestures};
 use crate::cluster::network::link_card::{LinkCard, LinkList, direction_of};
 use crate::cluster::network::links::Links;
-use crate::cluster::cards::menu::{self, Menu};
 use crate::cluster::network::message_card::{MessageCard, MessageList};
 use crate::cluster::placement::{Placement, use_placement};
-use crate::cluster::props::{MarkedNodes, Overlay, StageCallbacks, StageView};
-use crate::cluster::cards::staggered_updates::{Content, use_turns};
+use crate::cluster::props::{ClusterCallbacks, MarkedNodes, Overlay, StageView};
+use crate::model::layout::main_view::Popup;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
 
@@ -41,7 +41,7 @@ pub(crate) struct Props {
     pub(crate) view: StageView,
     pub(crate) marked: MarkedNodes,
     pub(crate) overlay: Overlay,
-    pub(crate) callbacks: StageCallbacks,
+    pub(crate) callbacks: ClusterCallbacks,
     /// Whether the inspector is beside the stage, so that a click on a card's name can lead there.
     pub(crate) has_inspector: bool,
     /// Whether the nodes run a program that the user can leave.
@@ -55,7 +55,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Stage(props: &Props) -> Html {
+pub(crate) fn ClusterArea(props: &Props) -> Html {
     let Props { session, frame, view, overlay, callbacks, .. } = props;
     let stage = use_node_ref();
     let is_readable = props.has_log_table || props.is_projector;
@@ -64,7 +64,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
     frame.change(|rendered| rendered.stage = placement.output(view));
     let latest =
         view.nodes.iter().cloned().zip(view.stores(&layout, props.has_log_table)).collect();
-    let contents = use_turns(latest, view.takes_turns());
+    let contents = use_staggered_updates(latest, view.takes_turns());
     let on_act =
         use_callback(session.clone(), |action: Action, session| session.send(Input::Act(action)));
     // Recreate the callback only when the popup changes, since a new callback makes every card
@@ -226,8 +226,8 @@ fn popup(
 }
 
 /// The callback that turns a gesture into an action or a popup.
-fn on_gesture(callbacks: &StageCallbacks, on_act: &Callback<Action>) -> Callback<Gesture> {
-    let (on_act, StageCallbacks { on_open, on_note, .. }) = (on_act.clone(), callbacks.clone());
+fn on_gesture(callbacks: &ClusterCallbacks, on_act: &Callback<Action>) -> Callback<Gesture> {
+    let (on_act, ClusterCallbacks { on_open, on_note, .. }) = (on_act.clone(), callbacks.clone());
     let nobody =
         "That line doesn't split the network, because every node is on the same side of it.";
     Callback::from(move |gesture| match gesture {

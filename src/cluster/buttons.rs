@@ -6,8 +6,8 @@ use kvorum_render::geometry::layout::Rect;
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html};
 
-use crate::model::keys::Shortcut;
 use crate::cluster::cards::buttons::on_single_click;
+use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 

@@ -18,10 +18,10 @@ use kvorum_render::geometry::layout::{Density, Layout};
 use yew::Callback;
 
 use crate::browser::deferred;
-use crate::model::keys::Shortcut;
-use crate::model::layout::main_view::{MiddleMessage, Popup};
-use crate::model::layout::panels::PanelMessage;
 use crate::cluster::cards::log_blocks::MAX_BLOCKS;
+use crate::model::keys::Shortcut;
+use crate::model::layout::main_view::{MainViewMessage, Popup};
+use crate::model::layout::panels::PanelMessage;
 use crate::ui::frame_context::StageData;
 use crate::ui::session::Session;
 
@@ -180,22 +180,22 @@ pub(crate) struct Overlay {
 
 /// The stage's callbacks for user actions.
 #[derive(Clone, PartialEq)]
-pub(crate) struct StageCallbacks {
+pub(crate) struct ClusterCallbacks {
     pub(crate) on_inspect: Callback<NodeId>,
     pub(crate) on_open: Callback<Option<Popup>>,
-    pub(crate) on_card_click: Callback<MiddleMessage>,
+    pub(crate) on_card_click: Callback<MainViewMessage>,
     pub(crate) on_note: Callback<String>,
     /// The user wants to send a request.
     pub(crate) on_request: Callback<()>,
 }
 
-impl StageCallbacks {
+impl ClusterCallbacks {
     pub(crate) fn new(session: &Session) -> Self {
         Self {
             on_inspect: session.sender().reform(PanelMessage::Inspect),
-            on_open: session.sender().reform(MiddleMessage::Open),
+            on_open: session.sender().reform(MainViewMessage::Open),
             on_card_click: session.sender(),
-            on_note: session.sender().reform(|note: String| MiddleMessage::Note(note.into())),
+            on_note: session.sender().reform(|note: String| MainViewMessage::Note(note.into())),
             on_request: session.sender().reform(|()| Shortcut::Key),
         }
     }

@@ -10,9 +10,9 @@ use kvorum_script::recording::Recording;
 use serde::{Deserialize, Serialize};
 
 use crate::model::guide::activity::Activity;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, AppState};
+use crate::model::{AppState, Effect};
 
 /// A longer text does not fit into the message to followers, who then get only its logs.
 const MAX_SHARED_BYTES: usize = 2_000;
@@ -128,7 +128,7 @@ impl AppState {
             Some(host) => host.board.is_some(),
             None => self.blackboard.is_open && self.offers_blackboard(),
         };
-        is_open && self.middle.view_mode == ViewMode::Matrix
+        is_open && self.main_view.view_mode == ViewMode::Logs
     }
 
     /// The user's or the host's blackboard, if it is shown.
@@ -147,7 +147,7 @@ impl AppState {
             return host.played_board.as_deref();
         }
         if let Activity::Lesson(lesson) = &self.activity {
-            return self.tells_of_board().then(|| lesson.player.heading().about.as_str());
+            return self.is_board_walkthrough().then(|| lesson.player.heading().about.as_str());
         }
         let staged = self.blackboard.staged.as_ref().filter(|_| self.offers_blackboard())?;
         staged.is_start_of(self.playground.recording()).then_some(&staged.text)
@@ -169,7 +169,7 @@ impl AppState {
     }
 
     /// Whether the active lesson is a talk about the board.
-    pub(crate) fn tells_of_board(&self) -> bool {
+    pub(crate) fn is_board_walkthrough(&self) -> bool {
         let Activity::Lesson(lesson) = &self.activity else { return false };
         lesson.player.heading().id.as_str() == TALK_ID
     }
@@ -219,7 +219,7 @@ impl AppState {
             BoardEvent::Hide(hidden) => self.blackboard.hidden = hidden,
             BoardEvent::ChooseEntry(label) => self.blackboard.entry = label,
             BoardEvent::Stage => self.stage_board(),
-            BoardEvent::Tell(ending) => self.tell_of_board(ending),
+            BoardEvent::Tell(ending) => self.start_board_walkthrough(ending),
         }
         let Blackboard { is_open, text, hidden, .. } = &self.blackboard;
         let flags: String =
@@ -241,22 +241,22 @@ impl AppState {
         {
             self.blackboard =
                 Blackboard::of(true, logs, [hides_answers || self.visit.leads_class(); 3]);
-            self.admit(BoardEvent::Migrate.into());
+            self.handle_or_queue(BoardEvent::Migrate.into());
         }
         if self.blackboard.is_open && (!self.visit.is_reload || self.visit.tab_run().is_none()) {
-            self.middle.view_mode = ViewMode::Matrix;
+            self.main_view.view_mode = ViewMode::Logs;
         }
     }
 
     fn open_board(&mut self, text: String, focus: &str) {
-        if self.tells_of_board() {
+        if self.is_board_walkthrough() {
             self.leave_activity();
             self.emit(Effect::BeginsLesson(None));
         }
         self.blackboard.text = text;
         if !self.shows_blackboard() {
             self.blackboard.is_open = true;
-            self.change_middle(MiddleMessage::View(ViewMode::Matrix));
+            self.change_main_view(MainViewMessage::View(ViewMode::Logs));
             self.focus(focus);
         }
     }
@@ -280,9 +280,9 @@ impl AppState {
         }
         self.blackboard.is_open = false;
         self.emit(Effect::BeginsLesson(None));
-        self.change_middle(MiddleMessage::View(ViewMode::Stage));
+        self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         self.focus(".stage");
-        self.settle();
+        self.reconcile();
         self.blackboard.staged = StagedBoard::new(&board, self.playground.recording());
         self.store(
             StorageKey::StagedBoard,
@@ -296,7 +296,7 @@ impl AppState {
         });
     }
 
-    fn tell_of_board(&mut self, ending: Option<(Ending, Square)>) {
+    fn start_board_walkthrough(&mut self, ending: Option<(Ending, Square)>) {
         let Some(explanation) = self.possible_board().map(|board| board.explain()) else { return };
         let story = match ending {
             Some((ending, square)) => explanation.story_with(ending, square),

@@ -11,11 +11,11 @@ use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::Source;
 
 use crate::model::guide::request::GuideRequest;
+use crate::model::layout::screen::Mode;
 use crate::model::notice::Notice;
 use crate::model::run::previous::LeftRun;
-use crate::model::layout::screen::Mode;
-use crate::model::startup::{StorageKey, Visit};
-use crate::model::{Effect, LoadState, AppState};
+use crate::model::startup::{StartupContext, StorageKey};
+use crate::model::{AppState, Effect, LoadState};
 
 pub(crate) enum EditorEvent {
     /// Runs a program that the user has not edited. An exercise has its own cluster, which begins
@@ -63,7 +63,7 @@ struct Synced {
 impl Editor {
     /// The exercise is the one that the address names, or else the last one worked on, which also
     /// wins after a reload.
-    pub(super) fn of(visit: &Visit) -> Self {
+    pub(super) fn of(visit: &StartupContext) -> Self {
         let asked = visit.parameter("stage");
         let stored =
             visit.stored(StorageKey::Exercise).filter(|_| asked.is_none() || visit.is_reload);
@@ -100,7 +100,7 @@ impl AppState {
     /// Whether the editor is shown, and has the engine and the run that it is to follow.
     pub(crate) fn is_editor_ready(&self) -> bool {
         let is_settled = self.run_ids().1.is_none() && !self.is_loading() && !self.is_waiting();
-        is_settled && self.shows_code() && self.programs.engine() == LoadState::Here
+        is_settled && self.shows_code() && self.programs.engine() == LoadState::Loaded
     }
 
     /// Whether the editor may run its program without a click. An untouched cluster gives way to an
@@ -131,7 +131,7 @@ impl AppState {
 
     /// Tells the editor of the changes that concern it.
     #[inline(never)]
-    pub(super) fn settle_editor(&mut self) {
+    pub(super) fn reconcile_editor(&mut self) {
         if !self.shows_code() {
             self.editor.is_edited = false;
             self.editor.synced = None;
@@ -249,7 +249,7 @@ impl AppState {
     /// Starts a new cluster with the program that has this weakness, opens the editor, and searches
     /// for a counterexample.
     #[inline(never)]
-    pub(super) fn refute(&mut self, weakness: &'static Weakness) {
+    pub(super) fn start_counterexample_search(&mut self, weakness: &'static Weakness) {
         self.build(None);
         self.ask_guide(GuideRequest::Leave);
         let source = Source::new(Example::program(weakness.example).unwrap_or_default());

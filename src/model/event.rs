@@ -16,26 +16,26 @@ use kvorum_raft::NodeId;
 use kvorum_script::Question;
 use kvorum_trace::HubCommand;
 
-use crate::model::guide::activity::GuidePosition;
-use crate::model::layout::appearance::AppearanceMessage;
+use crate::features::practice::state::PracticeEvent;
+use crate::features::timeline::state::TimelineMessage;
 use crate::model::blackboard::BoardEvent;
 use crate::model::class::Followers;
 use crate::model::class::participant::ParticipantEvent;
 use crate::model::class::windows::WindowEvent;
 use crate::model::editor::EditorEvent;
+use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::GuideRequest;
 use crate::model::homework::Arrival;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
-use crate::model::layout::main_view::{Highlight, MiddleMessage, PopupChange};
+use crate::model::layout::appearance::AppearanceMessage;
+use crate::model::layout::main_view::{Highlight, MainViewMessage, PopupChange};
+use crate::model::layout::panels::PanelMessage;
 use crate::model::notice::Notice;
 use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::Opening;
-use crate::model::layout::panels::PanelMessage;
-use crate::features::practice::state::PracticeEvent;
 use crate::model::run::programs::ProgramEvent;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
-use crate::features::timeline::state::TimelineMessage;
 use crate::model::startup::StorageKey;
 
 pub(crate) enum Event {
@@ -63,7 +63,7 @@ pub(crate) enum Event {
     RepairStore,
     Appearance(AppearanceMessage),
     Panels(PanelMessage),
-    Middle(MiddleMessage),
+    MainView(MainViewMessage),
     Timeline(TimelineMessage),
     /// Shows a notice, or takes the last one away.
     Notice(Option<Notice>),
@@ -129,7 +129,7 @@ events_from!(
     Demonstrate(Demonstration),
     Appearance(AppearanceMessage),
     Panels(PanelMessage),
-    Middle(MiddleMessage),
+    MainView(MainViewMessage),
     Timeline(TimelineMessage),
     Notice(Notice),
     Board(BoardEvent),

@@ -5,8 +5,8 @@ use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, PracticeSubmission, Sub
 
 use crate::model::AppState;
 use crate::model::layout::panels::Dialog;
+use crate::model::startup::{StartupContext, StorageKey};
 use crate::rc_by_pointer::RcByPointer;
-use crate::model::startup::{StorageKey, Visit};
 
 pub(crate) enum Arrival {
     /// The link of an assignment or of an answer.
@@ -31,7 +31,7 @@ pub(crate) struct HomeworkState {
 }
 
 impl HomeworkState {
-    pub(super) fn of(visit: &Visit) -> Self {
+    pub(super) fn of(visit: &StartupContext) -> Self {
         let assignment = visit.stored(StorageKey::Assignment).unwrap_or_default().to_string();
         Self { assignment, ..Self::default() }
     }

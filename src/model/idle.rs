@@ -4,7 +4,7 @@
 //! running in every unusual mode, such as a class, a store, or a real cluster.
 
 use crate::model::run::origin::Origin;
-use crate::model::{Effect, Event, AppState};
+use crate::model::{AppState, Effect, Event};
 
 impl AppState {
     /// Like [`AppState::update`], but also returns whether the timers have to run again. That is the

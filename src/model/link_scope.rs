@@ -5,14 +5,14 @@
 const FILE_ADDRESS: &str = "kvorum.html";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reach {
+pub(crate) enum LinkScope {
     Nobody,
     ThisComputer,
     ThisNetwork,
     Everybody,
 }
 
-impl Reach {
+impl LinkScope {
     pub(crate) fn of(link: &str) -> Self {
         let link = link.to_ascii_lowercase();
         let Some(rest) = link.strip_prefix("http://").or(link.strip_prefix("https://")) else {
@@ -47,7 +47,7 @@ impl Reach {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkBase {
     pub(crate) address: String,
-    pub(crate) reach: Reach,
+    pub(crate) reach: LinkScope,
     /// The public address as the user has typed it; `None` on a public host, which needs none.
     pub(crate) typed: Option<String>,
 }
@@ -56,20 +56,20 @@ impl LinkBase {
     /// `own` is the page's address, unless it is a handout. The address of a hub does not last.
     pub(crate) fn new(own: Option<&str>, has_hub: bool, typed: String) -> Self {
         let address = own.unwrap_or(FILE_ADDRESS).to_string();
-        let reach = match Reach::of(&address) {
-            Reach::Everybody if has_hub => Reach::ThisNetwork,
+        let reach = match LinkScope::of(&address) {
+            LinkScope::Everybody if has_hub => LinkScope::ThisNetwork,
             reach => reach,
         };
         match web_address(&typed) {
-            _ if reach == Reach::Everybody => Self { address, reach, typed: None },
-            Some(address) => Self { reach: Reach::of(&address), address, typed: Some(typed) },
+            _ if reach == LinkScope::Everybody => Self { address, reach, typed: None },
+            Some(address) => Self { reach: LinkScope::of(&address), address, typed: Some(typed) },
             None => Self { address, reach, typed: Some(typed) },
         }
     }
 
     /// Whether frames would point at a Kvorum server on this computer, which rejects them.
     pub(crate) fn blocks_frames(&self, has_hub: bool) -> bool {
-        has_hub && self.reach == Reach::ThisComputer
+        has_hub && self.reach == LinkScope::ThisComputer
     }
 
     /// Whether the user has typed something that is no address of a website.
@@ -86,13 +86,13 @@ fn web_address(typed: &str) -> Option<String> {
     let (scheme, rest) = typed.split_once("://").unwrap_or(("https", typed));
     let address = format!("{scheme}://{rest}");
     let has_host = rest.starts_with(|letter: char| letter.is_alphanumeric() || letter == '[');
-    (has_host && !rest.contains([' ', '\\']) && Reach::of(&address) != Reach::Nobody)
+    (has_host && !rest.contains([' ', '\\']) && LinkScope::of(&address) != LinkScope::Nobody)
         .then_some(address)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Reach::{Everybody, Nobody, ThisComputer, ThisNetwork};
+    use super::LinkScope::{Everybody, Nobody, ThisComputer, ThisNetwork};
     use super::*;
 
     #[test]

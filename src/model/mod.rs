@@ -23,11 +23,6 @@
 //! separate from `Origin` because a tab can display a trace while it continues to run the server's
 //! cluster.
 
-pub(crate) mod hosts;
-pub(crate) mod layout;
-pub(crate) mod run;
-pub(crate) mod startup;
-pub(crate) mod link_scope;
 pub(crate) mod blackboard;
 pub(crate) mod class;
 pub(crate) mod editor;
@@ -35,10 +30,15 @@ pub(crate) mod event;
 pub(crate) mod explore;
 pub(crate) mod guide;
 pub(crate) mod homework;
+pub(crate) mod hosts;
 pub(crate) mod hub;
 mod idle;
 pub(crate) mod keys;
+pub(crate) mod layout;
+pub(crate) mod link_scope;
 pub(crate) mod notice;
+pub(crate) mod run;
+pub(crate) mod startup;
 
 use std::fmt::Display;
 
@@ -47,32 +47,32 @@ use kvorum_playground::view::Remark;
 use kvorum_playground::{Playground, RunId, branch_to_compare};
 use kvorum_render::format::sentences::sentence;
 
-use guide::activity::{Activity, Upcoming};
-use layout::appearance::Appearance;
+use crate::features::practice::state::{Practice, PracticeView};
+use crate::features::timeline::state::Timeline;
 use blackboard::Blackboard;
 use class::participant::Participant;
 use class::windows::Windows;
 use editor::Editor;
-use homework::HomeworkState;
-use hub::Hub;
+use guide::activity::{Activity, Upcoming};
 use guide::lecture::PlanPosition;
-use layout::main_view::{Middle, Note};
+use homework::HomeworkState;
+use hub::ServerSession;
+use layout::appearance::Appearance;
+use layout::main_view::{MainView, Note};
+use layout::panels::Panels;
 use notice::Notice;
 use run::origin::Origin;
-use layout::panels::Panels;
-use crate::features::practice::state::{Practice, PracticeView};
 use run::previous::PreviousRun;
 use run::programs::Programs;
 use run::saving::Saving;
-use crate::features::timeline::state::Timeline;
-use startup::{StorageKey, Visit};
+use startup::{StartupContext, StorageKey};
 
 pub(crate) use event::{Effect, Event};
 pub(crate) use run::programs::LoadState;
 
 /// Only [`AppState::update`] gets it as `&mut`, so everybody else can just read its fields.
 pub(crate) struct AppState {
-    pub(crate) visit: Visit,
+    pub(crate) visit: StartupContext,
     pub(crate) playground: Playground,
     /// Where the shown run comes from.
     origin: Origin,
@@ -84,7 +84,7 @@ pub(crate) struct AppState {
     previous: Option<PreviousRun>,
     pub(crate) appearance: Appearance,
     pub(crate) panels: Panels,
-    pub(crate) middle: Middle,
+    pub(crate) main_view: MainView,
     pub(crate) timeline: Timeline,
     pub(crate) blackboard: Blackboard,
     pub(crate) editor: Editor,
@@ -99,7 +99,7 @@ pub(crate) struct AppState {
     pub(crate) has_deferred: bool,
     pub(crate) programs: Programs,
     saving: Saving,
-    pub(crate) hub: Hub,
+    pub(crate) hub: ServerSession,
     /// Present if the page follows another one.
     participant: Option<Participant>,
     pub(crate) windows: Windows,
@@ -112,7 +112,7 @@ pub(crate) struct AppState {
     effects: Vec<Effect>,
 }
 
-/// The state of the run after an event, by which [`AppState::settle`] notices the next one's changes.
+/// The state of the run after an event, by which [`AppState::reconcile`] notices the next one's changes.
 #[derive(Clone, Copy)]
 struct RunStamp {
     run: RunId,
@@ -123,19 +123,20 @@ struct RunStamp {
 
 impl AppState {
     pub(crate) fn update(&mut self, event: Event) -> Vec<Effect> {
-        self.admit(event);
-        self.settle();
+        self.handle_or_queue(event);
+        self.reconcile();
         std::mem::take(&mut self.effects)
     }
 
     fn handle(&mut self, event: Event) {
-        let event = if self.hub.is_served_here() { self.ask_before(event) } else { Some(event) };
+        let event =
+            if self.hub.is_served_here() { self.require_confirmation(event) } else { Some(event) };
         if let Some(event) = event {
-            self.perform(event);
+            self.dispatch(event);
         }
     }
 
-    fn perform(&mut self, event: Event) {
+    fn dispatch(&mut self, event: Event) {
         if event.is_visible() {
             self.emit(Effect::Render);
         }
@@ -163,7 +164,7 @@ impl AppState {
             Event::RepairStore => self.repair_store(),
             Event::Appearance(message) => self.change_appearance(message),
             Event::Panels(message) => self.change_panels(message),
-            Event::Middle(message) => self.change_middle(message),
+            Event::MainView(message) => self.change_main_view(message),
             Event::Timeline(message) => {
                 let (now, end) = (self.shown().now(), self.shown().end());
                 self.timeline.update(message, self.timeline.span(now, end), end);
@@ -209,12 +210,12 @@ impl AppState {
 
     /// Restores what must hold between any two events, whichever part of the state the last one has
     /// changed.
-    fn settle(&mut self) {
-        let was_loading = self.is_stand_in();
+    fn reconcile(&mut self) {
+        let was_loading = self.is_placeholder_run();
         loop {
-            self.settle_origin();
+            self.reconcile_origin();
             if self.hub.exists() {
-                self.settle_hub();
+                self.reconcile_hub();
             }
             if !self.release_next() {
                 break;
@@ -229,22 +230,22 @@ impl AppState {
             if !was_loading {
                 self.panels.selected = None;
             }
-            self.middle.forget_opened();
+            self.main_view.forget_opened();
             self.emit(Effect::NewRun);
         }
         if revision != before.revision {
             self.close_what_is_gone();
         }
-        self.settle_activity(revision != before.revision);
+        self.reconcile_activity(revision != before.revision);
         if self.activity.is_course() || run != before.run && !was_loading {
             self.set_away(self.activity.is_course());
         }
         self.follow_lesson();
         if self.shows_code() || self.editor.is_synced() {
-            self.settle_editor();
+            self.reconcile_editor();
         }
         if self.practice.view != PracticeView::Closed {
-            self.settle_practice();
+            self.reconcile_practice();
         }
         if remark != before.remark {
             self.show_remark();
@@ -260,7 +261,7 @@ impl AppState {
         if compare.is_none() && self.appearance.has_caption() {
             self.playground.say(text);
         } else {
-            self.middle.note = Note { text, compare };
+            self.main_view.note = Note { text, compare };
         }
     }
 

@@ -31,7 +31,7 @@ pub(crate) enum Offer {
     /// Goes to just before the last action.
     AtTheLastAction,
     /// Opens the verdicts, where a property is broken.
-    Verdicts,
+    Checks,
     /// Reloads the page into its next version.
     NewVersion,
     /// Begins the talk in the address, although it has a program.

@@ -6,13 +6,13 @@ use kvorum_playground::{Input, Playground, Speed};
 use kvorum_render::format::address::{StartOptions, parameter};
 use kvorum_sim::cluster::Action;
 
-use crate::model::guide::activity::{Activity, Upcoming};
-use crate::model::layout::appearance::Appearance;
 use crate::model::editor::Editor;
+use crate::model::guide::activity::{Activity, Upcoming};
 use crate::model::homework::HomeworkState;
+use crate::model::layout::appearance::Appearance;
+use crate::model::layout::screen::{Mode, Screen};
 use crate::model::run::origin::Origin;
 use crate::model::run::saving::{Saving, TabRun};
-use crate::model::layout::screen::{Mode, Screen};
 use crate::model::{AppState, RunStamp};
 
 /// The values that the page keeps in the browser's storage.
@@ -161,7 +161,7 @@ pub(crate) enum Role {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Visit {
+pub(crate) struct StartupContext {
     /// The query of the address, with its `?`.
     pub(crate) query: String,
     /// The link to a run or a trace in the address.
@@ -182,7 +182,7 @@ pub(crate) struct Visit {
     pub(crate) now_ms: f64,
 }
 
-impl Visit {
+impl StartupContext {
     pub(crate) fn stored(&self, key: StorageKey) -> Option<&str> {
         self.stored[key as usize].as_deref()
     }
@@ -224,7 +224,7 @@ impl Visit {
 impl AppState {
     /// A page that shows a new cluster. Its first event must be
     /// [`Event::Start`](super::Event::Start).
-    pub(crate) fn new(visit: Visit) -> Self {
+    pub(crate) fn new(visit: StartupContext) -> Self {
         let start = visit.start_options(visit.random % 1_000_000);
         let mut playground = Playground::new(start.nodes, start.seed);
         let mut inputs = vec![Input::Speed(start.speed.unwrap_or(visit.preferred_speed))];
@@ -252,7 +252,7 @@ impl AppState {
             previous: None,
             appearance,
             panels: Default::default(),
-            middle: Default::default(),
+            main_view: Default::default(),
             timeline: Default::default(),
             blackboard: Default::default(),
             editor: Editor::of(&visit),

@@ -1,7 +1,6 @@
 //! What the parts of the page share: the session, the marked item, stored values, the frame
 //! scheduler.
 
-pub(crate) mod widgets;
 pub(crate) mod canvas;
 pub(crate) mod frame_context;
 pub(crate) mod handles;
@@ -12,3 +11,4 @@ pub(crate) mod stored_document;
 pub(crate) mod stored_value;
 pub(crate) mod versions;
 pub(crate) mod view_choices;
+pub(crate) mod widgets;

@@ -19,8 +19,8 @@ use crate::browser::download::download;
 use crate::browser::idle_loop;
 use crate::model::notice::Notice;
 use crate::model::run::observed::ObservedCluster;
+use crate::model::{AppState, Effect, Event};
 use crate::rc_by_pointer::RcByPointer;
-use crate::model::{Effect, Event, AppState};
 
 /// Clones share the page.
 #[derive(Clone, PartialEq)]

@@ -56,7 +56,8 @@ fn the_scripts_for_both_engines_pass() {
 /// A script that was deleted, or that the test above does not see, leaves its golden file behind.
 #[test]
 fn every_golden_file_has_its_script() {
-    let scripts_told = scripts("tests/data/scripts").iter().map(|file| name(file)).collect::<Vec<_>>();
+    let scripts_told =
+        scripts("tests/data/scripts").iter().map(|file| name(file)).collect::<Vec<_>>();
     let famous_told = scripts("content/counterexamples")
         .iter()
         .map(|file| format!("famous-{}", name(file)))

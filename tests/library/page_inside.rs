@@ -44,9 +44,9 @@ fn no_package_here_depends_on_the_program() {
     let root = Path::new(crate::ROOT);
     let crates = test_support::folder::entries(root.join("crates"));
     let crates = crates.into_iter().filter(|path| path.is_dir());
-    for package in
-        crates.chain(["tests/support/driver", "tests/support/similarity", "xtask"].map(|it| root.join(it)))
-    {
+    for package in crates.chain(
+        ["tests/support/driver", "tests/support/similarity", "xtask"].map(|it| root.join(it)),
+    ) {
         let text = fs::read_to_string(package.join("Cargo.toml")).expect("a package");
         let is_root = |line: &str| line.starts_with("kvorum ") || line.starts_with("kvorum.");
         assert!(!text.lines().any(is_root), "{} uses the root package", package.display());

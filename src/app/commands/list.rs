@@ -72,7 +72,7 @@ impl Command {
             Shortcut::End => "now, end of the branch",
             Shortcut::AutomaticSpeed => "automatic speed",
             Shortcut::Messages => "read messages",
-            Shortcut::Verdicts => "verdicts, property, properties",
+            Shortcut::Checks => "verdicts, property, properties",
             Shortcut::TakeOver => "terminals",
             Shortcut::Undo => "revert, take back, oops",
             Shortcut::Faster => "speed, speed up, fast, quicker, fast forward",

@@ -1,6 +1,5 @@
 //! The command palette, which finds commands and answers to questions as you type.
 
 pub(crate) mod list;
-pub(crate) mod search;
 pub(crate) mod palette;
-
+pub(crate) mod search;

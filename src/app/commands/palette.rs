@@ -16,9 +16,9 @@ use yew::{
     use_mut_ref, use_node_ref,
 };
 
-use crate::browser::page;
-use crate::app::commands::search::search;
 use crate::app::commands::list::{Command, CommandAction};
+use crate::app::commands::search::search;
+use crate::browser::page;
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};

@@ -10,10 +10,12 @@ use kvorum_render::format::glossary::{all_entries, entry_of};
 use kvorum_render::format::sentences::{nodes_in, sentence};
 use kvorum_script::GRAMMAR;
 
+use crate::app::commands::list::{
+    Command, CommandAction, commands, completion_rows, line, matching_commands,
+};
 use crate::model::AppState;
 use crate::model::keys::Shortcut;
 use crate::model::keys::keymap::Keymap;
-use crate::app::commands::list::{Command, CommandAction, commands, completion_rows, line, matching_commands};
 
 const MAX_ROWS: usize = 60;
 

@@ -8,11 +8,11 @@ use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state
 
 use crate::browser::page;
 use crate::browser::release::Release;
+use crate::features::programs::module_runs;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::keymap::key_name;
 use crate::model::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::ui::handles::Keys;
-use crate::features::programs::module_runs;
 use crate::ui::session::{Session, SessionProps};
 use crate::ui::widgets::dialog::{Dialog, close_button, close_then, closer};
 use crate::ui::widgets::events::{field_value, set_state};

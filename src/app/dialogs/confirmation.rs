@@ -4,14 +4,14 @@ use kvorum_sim::counts::counted;
 use yew::{Html, Properties, component, html};
 
 use crate::model::Event;
-use crate::model::run::confirmation::TakeBack;
+use crate::model::run::confirmation::Confirmation;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, closer};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) question: TakeBack,
+    pub(crate) question: Confirmation,
 }
 
 struct Words {
@@ -87,9 +87,9 @@ fn of_majority() -> Words {
 #[component]
 pub(crate) fn TakeBackDialog(Props { session, question }: &Props) -> Html {
     let Words { title, paragraphs: [first, second], meanwhile, keep, confirm } = match *question {
-        TakeBack::Writes { writes, replaces_cluster } => of_writes(writes, replaces_cluster),
-        TakeBack::Store { is_undo, has_folder } => of_store(is_undo, has_folder),
-        TakeBack::Majority => of_majority(),
+        Confirmation::Writes { writes, replaces_cluster } => of_writes(writes, replaces_cluster),
+        Confirmation::Store { is_undo, has_folder } => of_store(is_undo, has_folder),
+        Confirmation::Majority => of_majority(),
     };
     html! {
         <Dialog class="dialog small take-back" title={title.clone()} on_close={closer(session)}>

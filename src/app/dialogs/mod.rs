@@ -1,29 +1,29 @@
 //! The page's dialogs.
 
+pub(crate) mod basic;
 pub(crate) mod confirmation;
 pub(crate) mod settings;
-pub(crate) mod basic;
 
 use yew::{Html, html};
 
 use crate::app::App;
+use crate::app::commands::palette::CommandPalette;
+use crate::app::dialogs::basic::{HelpDialog, NewCluster};
+use crate::app::dialogs::confirmation::TakeBackDialog;
+use crate::app::dialogs::settings::Settings;
 use crate::features::class::panel::{ClassButton, ClassPanel, Invitation};
 use crate::features::course::comparison::ProtocolComparison;
 use crate::features::course::contents::CourseContents;
 use crate::features::course::homework::{self};
 use crate::features::course::plan_homework::PlanHomeworkDialog;
-use crate::features::course::walkthrough::editor::TalkEditor;
+use crate::features::course::walkthrough::editor::WalkthroughEditor;
 use crate::features::explore::ExploreDialog;
-use crate::model::homework::Homework;
-use crate::model::layout::panels::Dialog;
-use crate::model::{LoadState, AppState};
-use crate::app::commands::palette::CommandPalette;
-use crate::app::dialogs::basic::{HelpDialog, NewCluster};
-use crate::app::dialogs::settings::Settings;
-use crate::app::dialogs::confirmation::TakeBackDialog;
 use crate::features::runs::dialog::RunsDialog;
 use crate::features::runs::share::Share;
 use crate::features::runs::share_trace::ShareTrace;
+use crate::model::homework::Homework;
+use crate::model::layout::panels::Dialog;
+use crate::model::{AppState, LoadState};
 
 impl App {
     /// The open dialog, and those that keep unsaved work or count the answers of a class while they
@@ -36,7 +36,7 @@ impl App {
         let class = page.hub.class().cloned();
         let addresses =
             class.iter().filter(|class| !class.has_ended).flat_map(|class| class.addresses.clone());
-        let has_engine = page.programs.engine() == LoadState::Here;
+        let has_engine = page.programs.engine() == LoadState::Loaded;
         let dialog = self.open_dialog(page, has_engine);
         html! {
             <>
@@ -52,7 +52,7 @@ impl App {
                     addresses={addresses.collect::<Vec<_>>()}
                     has_lesson={page.has_or_resumes_course()}
                 />
-                <TalkEditor session={session()} opening={opening(Dialog::Talk)} {has_engine} />
+                <WalkthroughEditor session={session()} opening={opening(Dialog::Talk)} {has_engine} />
                 <homework::NewAssignmentDialog
                     session={session()}
                     opening={of_homework(Homework::Give)}
@@ -110,10 +110,10 @@ impl App {
             }
             Dialog::Commands => {
                 html! {
-                    <CommandPalette {key} {session} {keys} nodes={self.snapshot.nodes.clone()} />
+                    <CommandPalette {key} {session} {keys} nodes={self.view_cache.nodes.clone()} />
                 }
             }
-            Dialog::TakeBack => {
+            Dialog::Confirmation => {
                 let question = page.take_back()?;
                 html! { <TakeBackDialog {key} {session} {question} /> }
             }

@@ -13,13 +13,13 @@ use kvorum_sim::check::Property;
 use kvorum_sim::counts::noun;
 use yew::{Callback, Html, Properties, component, html};
 
+use crate::app::header::drawers::drawer_buttons;
+use crate::app::header::menu::Menu;
+use crate::app::header::rare_chips;
 use crate::model::hub::store::StoreStatus;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::screen::Screen;
-use crate::app::header::drawers::drawer_buttons;
-use crate::app::header::menu::Menu;
-use crate::app::header::rare_chips;
 use crate::ui::session::Session;
 use crate::ui::widgets::icons;
 use crate::ui::widgets::start_over::start_over;
@@ -99,7 +99,7 @@ fn chips(props: &Props) -> Html {
         rare_chips::deviation(&props.session, modified)
     };
     let past = props.past.map_or_else(|| html! { <li hidden=true /> }, rare_chips::past);
-    let on_verdicts = props.screen.has_tabs().then(|| props.session.on_click(Shortcut::Verdicts));
+    let on_verdicts = props.screen.has_tabs().then(|| props.session.on_click(Shortcut::Checks));
     html! {
         <ul role="list" class="chips" aria-label="The cluster now">
             if let Some(engine) = &props.engine { { rare_chips::engine(engine) } }
@@ -139,7 +139,7 @@ fn chips(props: &Props) -> Html {
 
 fn buttons(props: &Props) -> Html {
     let key = |shortcut: Shortcut| props.session.on_click(shortcut);
-    let other_view = if props.shows_data { ViewMode::Stage } else { ViewMode::Data };
+    let other_view = if props.shows_data { ViewMode::Cluster } else { ViewMode::Data };
     html! {
         <div class="top-buttons">
             { props.children.clone() }

@@ -6,10 +6,10 @@ use kvorum_playground::director::raft_words;
 use yew::{Callback, Html, MouseEvent, html};
 
 use crate::browser::focus;
-use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::keys::Shortcut;
+use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::screen::{Drawer, Mode};
-use crate::model::{Event, AppState};
+use crate::model::{AppState, Event};
 use crate::ui::session::Session;
 
 /// The items that the menu offers, and the switches that are on.

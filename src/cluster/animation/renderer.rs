@@ -19,14 +19,14 @@ use kvorum_render::geometry::{Point, partition_line};
 use wasm_bindgen::JsValue;
 use web_sys::{CanvasRenderingContext2d, CanvasWindingRule, Document, Element};
 
+use crate::cluster::animation::sprite_cache::SpriteCache;
+use crate::cluster::callouts::Callouts;
+use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs;
 use crate::ui::canvas::signs::SignStyle;
-use crate::cluster::animation::sprite_cache::SpriteCache;
 use crate::ui::canvas::surface::place;
-use crate::model::layout::main_view::Highlight;
-use crate::cluster::callouts::Callouts;
 use crate::ui::frame_context::{Mark, StageData, StageOutput};
 
 /// The circumference of the rings that cards draw.
@@ -36,7 +36,7 @@ pub(crate) const RING_LENGTH: f64 = 100.0;
 pub(crate) const OTHER_STAGE_PREFIX: &str = "other-";
 
 /// Animates one stage, and keeps its state from one frame to the next.
-pub(crate) struct StageRenderer {
+pub(crate) struct ClusterRenderer {
     /// The prefix of the names of this stage's rings.
     rings_of: &'static str,
     picture: CachedCanvas<Scene>,
@@ -108,7 +108,7 @@ struct Burst {
 
 const BURST_MS: f64 = 450.0;
 
-impl StageRenderer {
+impl ClusterRenderer {
     /// For the stage with this canvas and these rings.
     pub(crate) fn new(canvas: &'static str, rings_of: &'static str) -> Self {
         Self {

@@ -27,14 +27,14 @@ use yew::{
 };
 
 use crate::browser::keyboard::key_press;
-use crate::model::keys::{NodeKey, node_key};
-use crate::model::layout::main_view::MiddleMessage;
 use crate::cluster::cards::buttons::Buttons;
 use crate::cluster::cards::header::Head;
 use crate::cluster::cards::log_blocks::{LogSpace, log};
 use crate::cluster::cards::store::{self, LostValues};
 use crate::cluster::cards::tally::tally;
 use crate::cluster::cards::{click, process, program};
+use crate::model::keys::{NodeKey, node_key};
+use crate::model::layout::main_view::MainViewMessage;
 use crate::ui::widgets::events::callback;
 
 // Estimated widths in pixels, for deciding what fits without measuring the DOM.
@@ -85,7 +85,7 @@ pub(crate) struct Props {
     #[prop_or_default]
     pub(crate) on_menu: Callback<NodeId>,
     #[prop_or_default]
-    pub(crate) on_click: Callback<MiddleMessage>,
+    pub(crate) on_click: Callback<MainViewMessage>,
     #[prop_or_default]
     pub(crate) on_inspect: Callback<NodeId>,
 }

@@ -3,20 +3,20 @@
 use kvorum_raft::NodeId;
 use web_sys::Element;
 
-use crate::model::layout::main_view::{CardPart, MiddleMessage, Popup};
+use crate::model::layout::main_view::{CardPart, MainViewMessage, Popup};
 
 /// A key leads to the data, a drawn part to its explanation, and the rest to the menu. Buttons have
 /// clicks of their own.
-pub(super) fn meaning(node: NodeId, target: &Element) -> Option<MiddleMessage> {
+pub(super) fn meaning(node: NodeId, target: &Element) -> Option<MainViewMessage> {
     let within = |selector| target.closest(selector).ok().flatten();
     if within("button").is_some() {
         return None;
     }
     if within(".pairs-more").is_some() {
-        return Some(MiddleMessage::ShowKey(None));
+        return Some(MainViewMessage::ShowKey(None));
     }
     if let Some(key) = within(".pair-key") {
-        return Some(MiddleMessage::ShowKey(key.get_attribute("title")));
+        return Some(MainViewMessage::ShowKey(key.get_attribute("title")));
     }
     let rows = || std::iter::successors(within(".pairs li"), Element::previous_element_sibling);
     // A card has a few rows.
@@ -34,7 +34,7 @@ pub(super) fn meaning(node: NodeId, target: &Element) -> Option<MiddleMessage> {
     } else if within(".badge").is_some() {
         CardPart::Timer
     } else {
-        return Some(MiddleMessage::Open(Some(Popup::Menu(node))));
+        return Some(MainViewMessage::Open(Some(Popup::Menu(node))));
     };
-    Some(MiddleMessage::Open(Some(Popup::Part(node, part))))
+    Some(MainViewMessage::Open(Some(Popup::Part(node, part))))
 }

@@ -14,10 +14,10 @@ use kvorum_render::geometry::signs;
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html};
 
-use crate::ui::canvas::palette::hue;
+use crate::cluster::animation::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
 use crate::cluster::cards::buttons::action_button;
 use crate::cluster::cards::process;
-use crate::cluster::animation::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
+use crate::ui::canvas::palette::hue;
 use crate::ui::widgets::icons;
 
 #[derive(Properties)]

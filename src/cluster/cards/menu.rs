@@ -135,7 +135,7 @@ fn explain_item(node: &NodeView, on_inspect: &Callback<yew::MouseEvent>) -> Html
     };
     let on_why = callback(on_inspect.clone(), move |on_inspect, click| {
         on_inspect.emit(click);
-        focus::soon(".inspector .why");
+        focus::set_when_rendered(".inspector .why");
     });
     html! {
         <button type="button" class="menu-item" aria-description={explains} onclick={on_why}>

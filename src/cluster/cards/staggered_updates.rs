@@ -19,7 +19,7 @@ pub(super) type Content = (Rc<NodeView>, StoreRows);
 /// The contents to render now, in the order of `latest`. Without `take_turns` they are the latest
 /// ones.
 #[yew::hook]
-pub(super) fn use_turns(latest: Vec<Content>, take_turns: bool) -> Vec<Content> {
+pub(super) fn use_staggered_updates(latest: Vec<Content>, take_turns: bool) -> Vec<Content> {
     let (turns, render) = (use_mut_ref(Turns::default), use_force_update());
     if take_turns {
         return next_turn(&turns, latest, render);

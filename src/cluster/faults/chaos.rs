@@ -5,8 +5,8 @@ use kvorum_playground::Input;
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
-use crate::model::keys::Shortcut;
 use crate::cluster::faults::act;
+use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::settings::{CHANCES, chance, percent, single};

@@ -44,7 +44,7 @@ pub(crate) fn Held(props: &Props) -> Html {
     let handle = |ids: Vec<MessageId>, handling| -> Callback<MouseEvent> {
         session.sender().reform(move |_| {
             if let Some(handled) = ids.first() {
-                focus::soon(first_button_after(*handled));
+                focus::set_when_rendered(first_button_after(*handled));
             }
             let mail = |id: &MessageId| Action::Mail { which: MessageRef::Numbered(*id), handling };
             Input::Together(ids.iter().map(mail).collect())

@@ -3,8 +3,8 @@
 //! Every change is an action like any other. If the cluster refuses one, the reason appears beside
 //! the control.
 
-pub(crate) mod held;
 pub(crate) mod chaos;
+pub(crate) mod held;
 pub(crate) mod partition;
 
 use kvorum_determinism::rng::Chance;
@@ -17,9 +17,9 @@ use kvorum_sim::cluster::{Action, Consistency, LinkChange, Timing, Workload};
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
-use crate::model::keys::Shortcut;
 use crate::cluster::faults::chaos::Chaos;
 use crate::cluster::faults::partition::Partition;
+use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::settings::{CHANCES, LATENCIES, chance, percent, range, single, span};

@@ -31,7 +31,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Matrix(props: &Props) -> Html {
+pub(crate) fn LogsView(props: &Props) -> Html {
     let Props { nodes, subject, sides, failed_checks, initial_size, naming } = props;
     let pointed = use_state_eq(|| None::<(NodeId, u64)>);
     if let Some(words) = no_logs(nodes) {

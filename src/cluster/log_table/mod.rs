@@ -8,9 +8,9 @@
 //! With many nodes, only the visible rows and a few around them are rendered, because fifty logs
 //! have thousands of entries and a browser is slow to lay them out.
 
-mod logs_view;
 mod legend;
 mod logs;
+mod logs_view;
 mod row;
 
 use std::ops::Range;
@@ -34,7 +34,7 @@ use crate::ui::widgets::text::entry_words;
 
 pub(crate) use self::legend::legend;
 pub(crate) use self::logs::{Logs, use_throttled};
-pub(crate) use logs_view::Matrix;
+pub(crate) use logs_view::LogsView;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

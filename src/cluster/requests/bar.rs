@@ -12,10 +12,10 @@ use yew::{
     use_state_eq,
 };
 
-use crate::cluster::requests::response::answer;
 use super::draft::{Draft, Field, Verb, edit, sample_request, send};
 use super::options::options;
 use crate::browser::{deferred, focus, page};
+use crate::cluster::requests::response::answer;
 use crate::model::Event;
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::startup::StorageKey;

@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use yew::{Callback, TargetCast, UseStateHandle};
 
 use crate::browser::focus;
-use crate::model::startup::{StorageKey, Visit};
+use crate::model::startup::{StartupContext, StorageKey};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
 
@@ -79,7 +79,7 @@ impl Draft {
     }
 
     /// The example, or after a reload the key and the value that were typed.
-    pub(super) fn first(visit: &Visit) -> Self {
+    pub(super) fn first(visit: &StartupContext) -> Self {
         let mut draft = Self::example(false);
         if visit.is_reload
             && let Some(typed) = visit.stored(StorageKey::Typed)

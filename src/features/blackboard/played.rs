@@ -7,9 +7,9 @@ use kvorum_playground::view::NodeView;
 use yew::{Html, html};
 
 use super::squares::size_style;
+use crate::cluster::log_table::LogsView;
 use crate::model::blackboard::BoardEvent;
 use crate::ui::session::Session;
-use crate::cluster::log_table::Matrix;
 
 /// A card has room for only the end of its log.
 pub(crate) fn beside_stage(
@@ -23,7 +23,7 @@ pub(crate) fn beside_stage(
         <div class="staged-board" style={size_style(&draft)}>
             { stage }
             <aside class="played-logs" aria-label="Logs from the blackboard">
-                <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
+                <LogsView nodes={nodes.to_vec()} naming={draft.naming()} />
                 <div class="board-back">{ way_back(session) }</div>
             </aside>
         </div>
@@ -35,7 +35,7 @@ pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> H
     let draft = Draft::parse(board);
     html! {
         <div class="played-logs" style={size_style(&draft)}>
-            <Matrix nodes={nodes.to_vec()} naming={draft.naming()} />
+            <LogsView nodes={nodes.to_vec()} naming={draft.naming()} />
             <div class="board-back">
                 <p class="quiet">
                     { "A square is filled once the node knows that the entry is committed. After a \

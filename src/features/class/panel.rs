@@ -12,12 +12,14 @@ use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
 use crate::browser::page;
 use crate::features::class::bar::question_buttons;
-use crate::features::class::questions::{PreparedQuestions, save_class, tally_buttons, use_tallies};
+use crate::features::class::questions::{
+    PreparedQuestions, save_class, tally_buttons, use_tallies,
+};
 use crate::model::Event;
 use crate::model::class::windows::WindowEvent;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
-use crate::model::link_scope::Reach;
+use crate::model::link_scope::LinkScope;
 use crate::model::startup::StorageKey;
 use crate::ui::session::{Session, SessionProps};
 use crate::ui::widgets::confirm::ConfirmButton;
@@ -174,7 +176,7 @@ fn Address(props: &AddressProps) -> Html {
             <button type="button" class="button primary" onclick={toggle(&shows_code)}>
                 { "Show QR code" }
             </button>
-            if Reach::of(address) == Reach::ThisComputer {
+            if LinkScope::of(address) == LinkScope::ThisComputer {
                 <p class="problem">
                     { "This address works only on this computer. To let students join, start \
                        Kvorum without --listen." }

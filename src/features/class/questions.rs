@@ -236,7 +236,7 @@ pub(super) fn tally_buttons(tallies: &StoredValue<Tallies>, render: UseForceUpda
     let on_confirm = move |()| {
         forgotten.set(Tallies::default());
         render.force_update();
-        focus::soon(".class-panel .dialog-foot button");
+        focus::set_when_rendered(".class-panel .dialog-foot button");
     };
     let questions = counted(count as u64, "question", "questions");
     html! {

@@ -15,8 +15,8 @@ use crate::features::code::listing::{Marks, SourceFile};
 use crate::features::code::props::Props;
 use crate::features::code::report::Report;
 use crate::features::code::search::Search;
-use crate::model::notice::Notice;
 use crate::features::programs::module_runs;
+use crate::model::notice::Notice;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::selected_index;
 
@@ -59,7 +59,7 @@ impl Component for ModulePanel {
             Message::File(file) => self.file = file,
             Message::GoTo(line) => {
                 self.reveal(line);
-                focus::soon(".listing");
+                focus::set_when_rendered(".listing");
             }
             Message::Sync => {
                 let pool = &ctx.props().pool;

@@ -106,12 +106,12 @@ impl Component for CodePanel {
         match message {
             Message::Load => {
                 session.send(ProgramEvent::LoadEngine);
-                if matches!(self.script, LoadState::NotAsked | LoadState::Failed) {
-                    self.script = LoadState::OnItsWay;
+                if matches!(self.script, LoadState::NotRequested | LoadState::Failed) {
+                    self.script = LoadState::Loading;
                     editor::load(ctx.link().callback(Message::Loaded));
                 }
             }
-            Message::Loaded(true) => self.script = LoadState::Here,
+            Message::Loaded(true) => self.script = LoadState::Loaded,
             Message::Loaded(false) => self.script = LoadState::Failed,
             Message::Typed => {
                 let Some(text) = self.editor.text() else { return false };
@@ -162,17 +162,16 @@ impl Component for CodePanel {
         }
         let has_begun = self.is_in_editor && std::mem::take(&mut self.is_new_exercise);
         if has_begun && !page::has(".workbench-stages:focus") {
-            focus::soon(".workbench-task");
+            focus::set_when_rendered(".workbench-task");
         }
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let parts = [self.script, ctx.props().session.page().programs.engine()];
-        let has_failed =
-            parts.contains(&LoadState::Failed) && !parts.contains(&LoadState::OnItsWay);
+        let has_failed = parts.contains(&LoadState::Failed) && !parts.contains(&LoadState::Loading);
         html! {
             <section class="workbench" aria-label="Code" hidden={!ctx.props().is_shown}>
-                if self.script == LoadState::Here && self.seen.is_some() {
+                if self.script == LoadState::Loaded && self.seen.is_some() {
                     { self.contents(ctx) }
                 } else if has_failed {
                     <div class="awaited">
@@ -293,7 +292,7 @@ impl CodePanel {
         let speed = self.work.take().map(|_| Input::Speed(preferred_speed()));
         (self.asked, self.is_in_editor) = (name.clone(), false);
         let Some(exercise) = name.and_then(|name| Exercise::named(&name)) else {
-            return focus::soon(".workbench-search > :enabled");
+            return focus::set_when_rendered(".workbench-search > :enabled");
         };
         pool.stop();
         let (work, text) = ExerciseState::begin(exercise, props);

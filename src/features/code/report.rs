@@ -306,7 +306,7 @@ impl<'a> Report<'a> {
                     <button
                         type="button"
                         class="button"
-                        onclick={self.session.on_click(Shortcut::Verdicts)}
+                        onclick={self.session.on_click(Shortcut::Checks)}
                         title="Open the Checks tab"
                     >
                         { "Show all causes" }

@@ -11,9 +11,9 @@ use wasm_bindgen_futures::spawn_local;
 use yew::{Html, UseStateSetter, component, html, use_effect_with, use_state};
 
 use crate::browser::focus;
+use crate::features::programs::program_loader::await_engine;
 use crate::model::guide::request::GuideRequest;
 use crate::model::notice::Notice;
-use crate::features::programs::program_loader::await_engine;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, StayingProps, close_now, close_then, closer};
 
@@ -146,7 +146,7 @@ fn result(measured: &Rc<ExperimentResult>, title: &str, session: &Session) -> Ht
                 Ok(()) => session.send(Notice::news(words.clone())),
                 Err(why) => session.show_problem(why),
             }
-            focus::soon(".stage");
+            focus::set_when_rendered(".stage");
         }
     };
     html! {

@@ -1,7 +1,6 @@
 //! The course: lessons, challenges, the tour, talks, homework, and the visitor's progress.
 
 pub(crate) mod answer_files;
-pub(crate) mod walkthrough;
 pub(crate) mod bar;
 mod buttons;
 pub(crate) mod challenge;
@@ -15,3 +14,4 @@ pub(crate) mod plan_homework;
 mod plans;
 mod practice_links;
 pub(crate) mod storage;
+pub(crate) mod walkthrough;

@@ -3,8 +3,8 @@
 use kvorum_course::{LECTURE_PLANS, LecturePlan};
 use yew::{Callback, Html, html};
 
-use crate::model::guide::request::GuideRequest;
 use crate::model::guide::lecture::PlanPosition;
+use crate::model::guide::request::GuideRequest;
 
 pub(super) fn plans(on_ask: &Callback<GuideRequest>) -> Html {
     let list = |(plan, LecturePlan { minutes, parts, .. }): (usize, &LecturePlan)| {

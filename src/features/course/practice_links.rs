@@ -3,8 +3,8 @@
 use kvorum_practice::{Lesson, Link};
 use yew::{Html, html};
 
-use crate::model::keys::Shortcut;
 use crate::features::practice::state::PracticeEvent;
+use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::close_then;
 

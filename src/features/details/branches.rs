@@ -130,7 +130,11 @@ impl Rows<'_> {
                 (self.apply.clone(), self.props.session.sender().reform(Shortcut::View));
             Callback::from(move |_: web_sys::MouseEvent| {
                 apply.emit(Input::Compare((!is_compared).then_some(place)));
-                on_view_mode.emit(if is_compared { ViewMode::Stage } else { ViewMode::SplitView });
+                on_view_mode.emit(if is_compared {
+                    ViewMode::Cluster
+                } else {
+                    ViewMode::SplitView
+                });
             })
         };
         html! {

@@ -18,10 +18,10 @@ use kvorum_sim::check::{Judgment, Judgments, Property, evidence_of};
 use kvorum_sim::counts::{counted, noun};
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
+use crate::features::details::causes::{CauseList, go_to_cause};
 use crate::model::Event;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
-use crate::features::details::causes::{CauseList, go_to_cause};
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
@@ -60,7 +60,7 @@ pub(crate) struct VerdictRow {
 }
 
 #[component]
-pub(crate) fn Verdicts(props: &Props) -> Html {
+pub(crate) fn ChecksTab(props: &Props) -> Html {
     let opened = use_state_eq(|| None::<&'static str>);
     let playground = props.session.playground();
     let shown = props.session.shown();

@@ -19,8 +19,8 @@ use yew::{
 
 use crate::browser::focus;
 use crate::features::details::LogProps;
-use crate::ui::session::Session;
 use crate::features::details::slots::Slots;
+use crate::ui::session::Session;
 use crate::ui::widgets::events::{callback, field_value, set_state, toggle};
 use crate::ui::widgets::size::use_size;
 use crate::ui::widgets::text::marked_text::text_with_matches;

@@ -16,11 +16,11 @@ use kvorum_script::Question;
 use kvorum_sim::counts::counted;
 use yew::{Html, Properties, component, html};
 
-use crate::ui::canvas::palette::hue;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
-use crate::model::layout::panels::PanelMessage;
 use crate::features::details::causes::{CauseList, why};
 use crate::features::details::{machine, process, program};
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
+use crate::model::layout::panels::PanelMessage;
+use crate::ui::canvas::palette::hue;
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::glossary_term::name_with_word;
@@ -74,7 +74,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
                     <button
                         type="button"
                         class="button"
-                        onclick={props.session.on_click(MiddleMessage::View(ViewMode::Data))}
+                        onclick={props.session.on_click(MainViewMessage::View(ViewMode::Data))}
                     >
                         { "Show the data" }
                     </button>

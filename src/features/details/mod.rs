@@ -1,16 +1,16 @@
 //! Events, inspector, verdicts, console and branches: five panels of which one is open.
 
-pub(crate) mod slots;
-pub(crate) mod checks;
-pub(crate) mod tools;
 pub(crate) mod branches;
 pub(crate) mod causes;
+pub(crate) mod checks;
 pub(crate) mod console;
 pub(crate) mod events;
 pub(crate) mod inspector;
 pub(crate) mod machine;
 mod process;
 mod program;
+pub(crate) mod slots;
+pub(crate) mod tools;
 
 use std::rc::Rc;
 
@@ -21,13 +21,13 @@ use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::browser::focus;
-use crate::model::layout::panels::PanelMessage;
-use crate::model::layout::panels::Tab;
 use crate::features::details::branches::Branches;
+use crate::features::details::checks::ChecksTab;
 use crate::features::details::console::Console;
 use crate::features::details::events::Events;
 use crate::features::details::inspector::Inspector;
-use crate::features::details::checks::Verdicts;
+use crate::model::layout::panels::PanelMessage;
+use crate::model::layout::panels::Tab;
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::next_tab;
@@ -35,7 +35,7 @@ use crate::ui::widgets::events::next_tab;
 const TABS: [(Tab, &str, &str); 5] = [
     (Tab::Events, "events", "Events"),
     (Tab::Inspector, "inspector", "Inspector"),
-    (Tab::Verdicts, "verdicts", "Checks"),
+    (Tab::Checks, "verdicts", "Checks"),
     (Tab::Console, "console", "Console"),
     (Tab::Branches, "branches", "Branches"),
 ];
@@ -140,9 +140,9 @@ fn open_panel(props: &Props) -> Html {
                 events={props.events}
             />
         },
-        Tab::Verdicts => {
+        Tab::Checks => {
             html! {
-                <Verdicts
+                <ChecksTab
                     session={props.session.clone()}
                     pointer={props.pointer.clone()}
                     feed={props.feed}

@@ -24,7 +24,7 @@ pub(crate) fn Tools(props: &Props) -> Html {
             session.send(if is_open { PanelMessage::CloseSheet(sheet) } else { show });
             if !is_open {
                 // The next Tab must lead into the sheet.
-                focus::soon(format!("#{id}"));
+                focus::set_when_rendered(format!("#{id}"));
             }
         });
         html! {

@@ -22,8 +22,8 @@ use web_sys::{Document, Element, HtmlElement};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state, use_state_eq};
 
 use crate::browser::page;
-use crate::ui::canvas::palette::{TERM_HUES, hue};
 use crate::model::layout::main_view::Highlight;
+use crate::ui::canvas::palette::{TERM_HUES, hue};
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::set_state;

@@ -22,10 +22,10 @@ use web_sys::Document;
 use yew::{Html, component, html};
 
 use crate::browser::page;
+use crate::model::layout::main_view::Highlight;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::display;
 use crate::ui::canvas::palette::Palette;
-use crate::model::layout::main_view::Highlight;
 use crate::ui::handles::{FeedProps, Handles};
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;

@@ -3,7 +3,6 @@
 //! The state is in `model/practice`, and the problems and their feedback come from
 //! `kvorum_practice`. Nothing in this module is part of the first download.
 
-pub(crate) mod state;
 mod answer;
 mod feedback;
 mod fields;
@@ -13,15 +12,16 @@ mod menu;
 mod problem;
 mod progress;
 mod review;
+pub(crate) mod state;
 mod summary;
 pub(crate) mod watch_bar;
 
 use kvorum_practice::Progress;
 use yew::{Html, Properties, component, html};
 
-use crate::model::AppState;
 use crate::features::practice::state::round::Round;
 use crate::features::practice::state::{PracticeEvent, PracticeView};
+use crate::model::AppState;
 use crate::ui::session::Session;
 
 use self::problem::ProblemView;

@@ -5,9 +5,9 @@ use kvorum_practice::Variable;
 use yew::{Html, html};
 
 use super::button;
-use crate::model::AppState;
 use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::state::round::Attempt;
+use crate::model::AppState;
 use crate::ui::session::Session;
 
 #[inline(never)]

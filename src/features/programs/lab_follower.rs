@@ -6,10 +6,10 @@ use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::{go, lab_server, page};
-use crate::model::editor::EditorEvent;
-use crate::model::run::programs::{Lab, ProgramEvent};
 use crate::features::programs::module_runs;
 use crate::features::programs::program_loader::fetch_module;
+use crate::model::editor::EditorEvent;
+use crate::model::run::programs::{Lab, ProgramEvent};
 use crate::ui::session::Session;
 
 /// The key in session storage for the server and the build that this tab has taken last. So a

@@ -7,9 +7,9 @@ use kvorum_sim::program::module::ModuleRef;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::go;
+use crate::features::programs::program_loader::fetch_module;
 use crate::model::editor::EditorEvent;
 use crate::model::run::programs::ProgramEvent;
-use crate::features::programs::program_loader::fetch_module;
 use crate::ui::session::Session;
 
 /// Gives a module that the user has opened to the run that waits for it, or else runs it.

@@ -18,10 +18,10 @@ const POLL_MS: u32 = 20;
 #[inline(never)]
 pub(crate) fn load_engine(session: Session) {
     let loading = engine::load();
-    session.send(ProgramEvent::Engine(LoadState::OnItsWay));
+    session.send(ProgramEvent::Engine(LoadState::Loading));
     spawn_local(async move {
         dev_server::await_engine(|| session.send(ProgramEvent::EngineIsBuilding)).await;
-        let state = if loading.await { LoadState::Here } else { LoadState::Failed };
+        let state = if loading.await { LoadState::Loaded } else { LoadState::Failed };
         session.send(ProgramEvent::Engine(state));
     });
 }
@@ -30,10 +30,10 @@ pub(crate) fn load_engine(session: Session) {
 pub(crate) async fn await_engine(session: &Session) -> Result<(), &'static str> {
     let state = || session.page().programs.engine();
     session.send(ProgramEvent::LoadEngine);
-    while state() == LoadState::OnItsWay {
+    while state() == LoadState::Loading {
         TimeoutFuture::new(POLL_MS).await;
     }
-    (state() == LoadState::Here).then_some(()).ok_or(NO_ENGINE)
+    (state() == LoadState::Loaded).then_some(()).ok_or(NO_ENGINE)
 }
 
 #[inline(never)]

@@ -95,7 +95,7 @@ pub(crate) async fn learn(
             return Err(GradingError::NoEngine);
         }
         let is_free = |at_work: &Vec<_>| at_work.len() < workers() as usize;
-        while session.page().programs.engine() != LoadState::OnItsWay && is_free(&at_work) {
+        while session.page().programs.engine() != LoadState::Loading && is_free(&at_work) {
             let Some(trial) = waiting.pop() else { break };
             let verdict = Rc::new(RefCell::new(None));
             let own = Rc::clone(&verdict);

@@ -6,8 +6,8 @@
 use std::rc::Rc;
 
 use crate::browser::page;
-use crate::model::run::saving::StoredRun;
 use crate::features::runs::run_store::{self, RunStore};
+use crate::model::run::saving::StoredRun;
 
 const STORAGE_KEY: &str = "kvorum-last";
 

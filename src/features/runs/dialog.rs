@@ -6,11 +6,11 @@ use web_sys::MouseEvent;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state};
 
 use crate::browser::page;
-use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::features::runs::run_store::{MAX_RUNS, StoreEntry, key_words};
 use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_button;
 use crate::features::runs::storage::Storage;
+use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::ui::handles::Handles;
 use crate::ui::widgets::dialog::{Dialog, closer};
 use crate::ui::widgets::events::{callback, field_value};

@@ -16,6 +16,10 @@ use web_sys::DragEvent;
 use crate::browser::download::{download, file_name};
 use crate::browser::files::{UNREADABLE, files_of, read_bytes};
 use crate::browser::{deferred, handout, page};
+use crate::features::course::answer_files::{collect, grade};
+use crate::features::course::walkthrough::stored;
+use crate::features::programs::module_runs;
+use crate::features::runs::{logs, modules};
 use crate::model::Event;
 use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
@@ -23,11 +27,7 @@ use crate::model::guide::request::GuideRequest;
 use crate::model::homework::Arrival;
 use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::RunSource;
-use crate::features::runs::{logs, modules};
-use crate::features::course::answer_files::{collect, grade};
-use crate::features::programs::module_runs;
 use crate::ui::session::Session;
-use crate::features::course::walkthrough::stored;
 
 /// Offers the whole run as a file. A run of a Go module gets its trace too, which opens without the
 /// module.

@@ -9,8 +9,8 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use crate::browser::files::read_bytes;
-use crate::model::run::observed::ObservedEvent;
 use crate::features::course::answer_files::collect;
+use crate::model::run::observed::ObservedEvent;
 use crate::ui::session::Session;
 
 /// Merges the files if they are logs, and else grades the answers in them.

@@ -6,8 +6,8 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::File;
 
 use crate::browser::files::UNREADABLE;
-use crate::model::notice::Notice;
 use crate::features::programs::program_loader::open_module;
+use crate::model::notice::Notice;
 use crate::ui::session::Session;
 
 /// How much of a file is read. It is more than a module may have, so the host still refuses a

@@ -8,9 +8,9 @@ use yew::{Callback, Html, html};
 
 use crate::browser::download::{download, file_name};
 use crate::browser::page;
+use crate::features::course::walkthrough::stored;
 use crate::model::guide::activity::Activity;
 use crate::ui::session::Session;
-use crate::features::course::walkthrough::stored;
 
 #[derive(Clone)]
 pub(super) struct SharedLesson {

@@ -8,12 +8,12 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::page;
-use crate::model::Event;
-use crate::model::run::origin::RunSource;
-use crate::rc_by_pointer::RcByPointer;
-use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::features::runs::backup;
 use crate::features::runs::run_store::{RunStore, StorageError, StoreEntry};
+use crate::model::Event;
+use crate::model::run::origin::RunSource;
+use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
+use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 
 #[derive(Clone, PartialEq)]

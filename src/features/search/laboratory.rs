@@ -14,9 +14,9 @@ use kvorum_sim::counts::{counted, grouped};
 use yew::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html, use_state};
 
 use crate::browser::page;
-use crate::model::keys::Shortcut;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
 use crate::features::search::worker_pool::{WorkerPool, use_status};
+use crate::model::keys::Shortcut;
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::{field_value, is_checked};
 use crate::ui::widgets::text::marked_text::problem_alert;
@@ -91,7 +91,7 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
                 pool={props.pool.clone()}
                 {status}
                 switched={Rc::new(switched(&rules))}
-                on_show={props.session.sender().reform(|()| MiddleMessage::View(ViewMode::Stage))}
+                on_show={props.session.sender().reform(|()| MainViewMessage::View(ViewMode::Cluster))}
             />
             <section class="rules" aria-labelledby="rules-title">
                 <h3 id="rules-title">{ "Protocol rules" }</h3>

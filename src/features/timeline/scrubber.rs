@@ -15,9 +15,9 @@ use web_sys::{Document, HtmlInputElement, InputEvent, KeyboardEvent, Node};
 use yew::{Callback, Html, Properties, TargetCast, component, html};
 
 use crate::browser::page;
+use crate::features::timeline::scale::Scale;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
-use crate::features::timeline::scale::Scale;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {

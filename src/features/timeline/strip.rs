@@ -19,12 +19,12 @@ use kvorum_render::geometry::signs::Color;
 use kvorum_render::geometry::span::Span;
 use web_sys::{CanvasRenderingContext2d, Document};
 
+use crate::features::timeline::label_row::LabelRow;
+use crate::features::timeline::scale::Scale;
+use crate::model::AppState;
 use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs::{SignStyle, draw_at, draw_crowd};
-use crate::model::AppState;
-use crate::features::timeline::label_row::LabelRow;
-use crate::features::timeline::scale::Scale;
 
 /// Draws the strip.
 pub(crate) struct Strip {

@@ -6,11 +6,11 @@ use kvorum_render::format::clock::clock_text;
 use kvorum_render::geometry::span::Span;
 use yew::{Html, Properties, component, html};
 
-use crate::model::keys::Shortcut;
+use crate::features::timeline::scrubber::Scrubber;
 use crate::features::timeline::state::{SPEEDS, fixed_speed};
+use crate::model::keys::Shortcut;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
-use crate::features::timeline::scrubber::Scrubber;
 use crate::ui::widgets::events::selected_index;
 use crate::ui::widgets::icons::{self, icon};
 use crate::ui::widgets::settings::slider::Slider;

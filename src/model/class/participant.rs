@@ -11,11 +11,11 @@ use kvorum_playground::{Chain, Input, MirrorUpdate, SavedRun};
 use crate::model::class::HostFocus;
 use crate::model::class::windows::HEARTBEAT_TIMEOUT_MS;
 use crate::model::event::Visibility;
-use crate::model::run::origin::RunSource;
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::layout::screen::Mode;
-use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Event, AppState};
+use crate::model::run::origin::RunSource;
+use crate::model::startup::{Role, StartupContext, StorageKey};
+use crate::model::{AppState, Effect, Event};
 
 /// The interval of the attempts to reconnect, and of a second window's heartbeats.
 const RETRY_INTERVAL_MS: f64 = 2_000.0;
@@ -129,7 +129,7 @@ pub(crate) struct Participant {
 
 impl Participant {
     /// A second window takes a new id on each load, so that the host sends it the whole state.
-    fn new(visit: &Visit, new_id: String) -> Self {
+    fn new(visit: &StartupContext, new_id: String) -> Self {
         let is_window = matches!(visit.role, Role::Participant { window: Some(_) });
         let of_class = |key| visit.stored(key).filter(|_| !is_window);
         let view = ParticipantView {
@@ -178,7 +178,7 @@ impl AppState {
         self.participant = Some(participant);
         if let Some(copy) = copy {
             self.change_view(|view| view.has_copy = true);
-            self.admit(Event::open(copy, RunSource::Tab(None)));
+            self.handle_or_queue(Event::open(copy, RunSource::Tab(None)));
         } else {
             let empty = self.playground.recording().clone();
             self.mirror(MirrorUpdate::Run(empty, self.playground.behavior()));
@@ -302,7 +302,7 @@ impl AppState {
         match follow(news, &mut self.playground) {
             Ok(inputs) => {
                 for input in inputs {
-                    self.admit(Event::Background(input));
+                    self.handle_or_queue(Event::Background(input));
                 }
                 self.set_status(Connection::Follows);
             }
@@ -371,7 +371,7 @@ impl AppState {
     }
 
     fn mirror(&mut self, update: MirrorUpdate) {
-        self.admit(Event::Background(Input::Mirror(update)));
+        self.handle_or_queue(Event::Background(Input::Mirror(update)));
     }
 
     fn set_status(&mut self, status: Connection) {

@@ -6,7 +6,7 @@ use kvorum_hub_protocol::{ClassView, Extent, ToParticipant, UpdateTracker};
 
 use crate::model::class::Followers;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, AppState};
+use crate::model::{AppState, Effect};
 
 /// After this much silence, the other window counts as closed.
 pub(super) const HEARTBEAT_TIMEOUT_MS: f64 = 7_000.0;

@@ -11,7 +11,7 @@ use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::Action;
 
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, AppState};
+use crate::model::{AppState, Effect};
 
 pub(crate) enum Activity {
     /// A first visit is offered the tour.
@@ -216,7 +216,7 @@ impl AppState {
     }
 
     /// Lets the activity follow the run, and stores the position in it.
-    pub(in crate::model) fn settle_activity(&mut self, has_run_changed: bool) {
+    pub(in crate::model) fn reconcile_activity(&mut self, has_run_changed: bool) {
         self.end_activity_of_other_run();
         if has_run_changed && let Activity::Tour(tour) = &mut self.activity {
             tour.look(&self.playground.view());

@@ -8,13 +8,13 @@ use kvorum_hub_protocol::Command;
 use kvorum_playground::Input;
 
 use crate::model::AppState;
-use crate::model::guide::activity::Activity;
 use crate::model::blackboard::BoardEvent;
+use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::hub::HubEvent;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
-use crate::model::notice::{Notice, Offer};
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
+use crate::model::notice::{Notice, Offer};
 use crate::model::startup::StorageKey;
 
 const PROJECTOR_QUESTION: &str = "Presenting to a room? Projector mode makes the text larger.";
@@ -102,7 +102,7 @@ impl AppState {
                 self.on_board_event(BoardEvent::Hide(hidden));
             }
             (GuideRequest::Next | GuideRequest::Back, ..) if self.is_lesson_behind_board() => {
-                self.change_middle(MiddleMessage::View(ViewMode::Stage));
+                self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
             }
             // While a reload is not finished, the activity is not yet that of the part.
             (GuideRequest::Next | GuideRequest::Back, ..) if self.is_waiting() => return false,

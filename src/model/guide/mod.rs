@@ -1,10 +1,10 @@
 //! Begins and steers the tour, lessons, challenges and the recording of talks. The user can leave
 //! each at any step.
 
-pub(crate) mod quiz;
-pub(crate) mod lecture;
-pub(crate) mod request;
 pub(crate) mod activity;
+pub(crate) mod lecture;
+pub(crate) mod quiz;
+pub(crate) mod request;
 
 use std::rc::Rc;
 
@@ -18,16 +18,18 @@ use kvorum_playground::{Chain, Input, Playground, Problem, Speed};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
-use crate::model::guide::activity::{ActiveLesson, Activity, GuidePosition, Next, lift_restrictions};
 use crate::model::class::participant::ParticipantEvent;
-use crate::model::guide::request::{GuideRequest, TalkRequest};
+use crate::model::guide::activity::{
+    ActiveLesson, Activity, GuidePosition, Next, lift_restrictions,
+};
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::homework::Homework;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
-use crate::model::notice::Notice;
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
 use crate::model::layout::screen::Mode;
+use crate::model::notice::Notice;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Event, LoadState, AppState};
+use crate::model::{AppState, Effect, Event, LoadState};
 
 /// The pieces of a challenge's setup that may block the page, before it goes on in the background.
 const BLOCKING_PIECES: u32 = 40;
@@ -57,7 +59,7 @@ impl AppState {
                 self.upcoming.left = left.clone();
                 self.upcoming.stored = left.clone();
                 if let Some(file) = self.parse(entry) {
-                    self.admit(Event::Guide(GuideRequest::AtStart(Rc::new(file), step)));
+                    self.handle_or_queue(Event::Guide(GuideRequest::AtStart(Rc::new(file), step)));
                 }
             }
             Ok(None) => {
@@ -98,7 +100,7 @@ impl AppState {
             (GuideRequest::ShowHomework, _) => self.show_homework(self.plan),
             (GuideRequest::Build(id), _) => self.build(Some(id)),
             (GuideRequest::StopBuilding, _) => self.build(None),
-            (GuideRequest::Refute(weakness), _) => self.refute(weakness),
+            (GuideRequest::Refute(weakness), _) => self.start_counterexample_search(weakness),
             (GuideRequest::CompareProtocols, _) => self.panels.open(Dialog::Protocols),
             (GuideRequest::HandIn, _) => self.panels.open(Dialog::Homework(Homework::Answer)),
             (GuideRequest::Talk(request), _) => self.direct_talk(request),
@@ -253,7 +255,7 @@ impl AppState {
 
     pub(super) fn begin_lesson(&mut self, lesson: Lesson, step: usize, keeps_drawers: bool) {
         self.forget_upcoming();
-        if self.programs.engine() != LoadState::Here && lesson.has_program() {
+        if self.programs.engine() != LoadState::Loaded && lesson.has_program() {
             self.upcoming.left.take_if(|left| left.id != lesson.heading.id.as_str());
             self.upcoming.next = Some(Box::new(Next::Lesson { lesson, step, keeps_drawers }));
             return self.await_engine_for_lesson();
@@ -276,8 +278,8 @@ impl AppState {
         let lesson =
             ActiveLesson { player, quiz, is_after: false, is_assigned: false, is_built_in };
         self.activity = Activity::Lesson(Box::new(lesson));
-        if self.tells_of_board() {
-            self.change_middle(MiddleMessage::View(ViewMode::Matrix));
+        if self.is_board_walkthrough() {
+            self.change_main_view(MainViewMessage::View(ViewMode::Logs));
         }
     }
 
@@ -351,17 +353,17 @@ impl AppState {
             let _ = self.playground.apply(Input::Speed(Speed::Automatic));
         }
         self.appearance.begin_lesson(keeps_drawers);
-        self.middle.update(MiddleMessage::View(ViewMode::Stage));
+        self.main_view.update(MainViewMessage::View(ViewMode::Cluster));
         self.focus(focus);
         self.emit(Effect::Render);
     }
 
     #[inline(never)]
-    fn direct_talk(&mut self, request: TalkRequest) {
+    fn direct_talk(&mut self, request: WalkthroughRequest) {
         let id = Slug::new(&format!("talk-{}", self.random_id())).expect("digits fit a name");
         let config = self.playground.recording().cluster_config;
         let result = match request {
-            TalkRequest::RecordNew => {
+            WalkthroughRequest::RecordNew => {
                 let talk = Talk::new(id, ClusterConfig { seed: self.random_seed(), ..config });
                 let is_paper = self.has_chosen_paper();
                 self.record(|playground| {
@@ -373,25 +375,25 @@ impl AppState {
                     Ok(recorder)
                 })
             }
-            TalkRequest::RecordRun if self.playground.base().is_some() => {
+            WalkthroughRequest::RecordRun if self.playground.base().is_some() => {
                 Err("The beginning of this run has been discarded. Record a new walkthrough \
                     instead."
                     .to_string())
             }
-            TalkRequest::RecordRun => {
+            WalkthroughRequest::RecordRun => {
                 self.record(|playground| Ok(Recorder::of_run(id, playground)))
             }
-            TalkRequest::RecordAfter(talk, kept) => {
+            WalkthroughRequest::RecordAfter(talk, kept) => {
                 let talk = Rc::unwrap_or_clone(talk);
                 self.record(|playground| Recorder::after(talk, kept, playground))
             }
-            TalkRequest::RecordAgain(id, stored, kept) => {
+            WalkthroughRequest::RecordAgain(id, stored, kept) => {
                 let talk = stored.map_or_else(|| Talk::new(id, config), Rc::unwrap_or_clone);
                 self.record(|playground| Recorder::again(talk, kept, playground))
             }
-            TalkRequest::Finish => self.finish_recording(),
-            TalkRequest::Edit(talk) => return self.edit_talk(talk),
-            TalkRequest::Share(lesson) => {
+            WalkthroughRequest::Finish => self.finish_recording(),
+            WalkthroughRequest::Edit(talk) => return self.edit_talk(talk),
+            WalkthroughRequest::Share(lesson) => {
                 self.begin_lesson(Rc::unwrap_or_clone(lesson), 1, false);
                 return self.panels.open(Dialog::Share);
             }
@@ -415,7 +417,7 @@ impl AppState {
         self.activity = Activity::Recording(Box::new(begin(&mut self.playground)?));
         self.offer_way_back(left);
         self.emit(Effect::BeginsLesson(None));
-        self.middle.update(MiddleMessage::View(ViewMode::Stage));
+        self.main_view.update(MainViewMessage::View(ViewMode::Cluster));
         self.focus(".stage");
         Ok(())
     }

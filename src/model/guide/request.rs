@@ -57,7 +57,7 @@ pub(crate) enum GuideRequest {
     IsAssigned,
     /// The student has watched the solution of this challenge in an earlier attempt.
     HasWatched,
-    Talk(TalkRequest),
+    Talk(WalkthroughRequest),
 }
 
 impl GuideRequest {
@@ -81,7 +81,7 @@ impl GuideRequest {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum TalkRequest {
+pub(crate) enum WalkthroughRequest {
     /// Records a new talk on a new cluster.
     RecordNew,
     /// Records a new talk that begins with everything that was done in this run.

@@ -3,4 +3,3 @@
 //! A feature's `update` function returns requests, and its host carries them out.
 
 pub(crate) mod practice;
-

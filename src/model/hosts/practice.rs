@@ -8,10 +8,10 @@ use crate::features::practice::state::{PracticeEvent, PracticeView, Request, Wat
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::homework::Homework;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Event, AppState};
+use crate::model::{AppState, Effect, Event};
 
 /// A problem's script needs only a few batches of events. The limit prevents a hang if it's stuck.
 const MAX_SCRIPT_BATCHES: usize = 1_000;
@@ -121,7 +121,7 @@ impl AppState {
 
     /// Keeps the covered cluster paused, and notices when the user has left the watched problem.
     #[inline(never)]
-    pub(in crate::model) fn settle_practice(&mut self) {
+    pub(in crate::model) fn reconcile_practice(&mut self) {
         if self.practice.is_watching() {
             let is_shown = match self.practice.watched {
                 Some(run) => run.id == self.playground.run_id(),
@@ -195,8 +195,8 @@ impl AppState {
         self.apply(Input::Speed(speed))?;
         result?;
         self.emit(Effect::BeginsLesson(None));
-        self.change_middle(MiddleMessage::View(ViewMode::Stage));
-        self.settle();
+        self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
+        self.reconcile();
         self.show_problem_caption(Problem::arrival_caption);
         let actions = self.playground.recording().actions.len();
         Ok(WatchedRun { id: self.playground.run_id(), actions })
@@ -226,7 +226,7 @@ impl AppState {
     fn stop_watching(&mut self) {
         if self.shows_blackboard() {
             self.on_board_event(BoardEvent::Close);
-            self.change_middle(MiddleMessage::View(ViewMode::Stage));
+            self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         }
         if self.practice.watched.take().is_some() && self.is_only_visiting() {
             self.go_back();

@@ -26,7 +26,7 @@ use crate::model::event::Visibility;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::RunSource;
 use crate::model::startup::Role;
-use crate::model::{Effect, Event, AppState};
+use crate::model::{AppState, Effect, Event};
 
 /// How long the user's actions wait for the hub's answer, which may replace the run.
 const ANSWER_TIMEOUT_MS: f64 = 5_000.0;
@@ -47,7 +47,7 @@ pub(crate) enum HubEvent {
 }
 
 #[derive(Default)]
-pub(crate) struct Hub {
+pub(crate) struct ServerSession {
     player: Player,
     store: Option<Store>,
     requests: Requests,
@@ -98,7 +98,7 @@ struct SentToHub {
     questions: LessonQuestions,
 }
 
-impl Hub {
+impl ServerSession {
     /// The class, if this page leads one.
     pub(crate) fn class(&self) -> Option<&Rc<HostView>> {
         self.class.as_ref()
@@ -185,17 +185,18 @@ impl AppState {
             // A hub that starts late must not replace the run that the user has worked on
             // meanwhile.
             OfferedRun::Run
-        } else if self.is_stand_in() {
+        } else if self.is_placeholder_run() {
             OfferedRun::Kept
         } else {
             OfferedRun::Nothing
         };
-        self.hub.is_run_chosen = resumes || self.visit.asks_for_content && !self.is_stand_in();
+        self.hub.is_run_chosen =
+            resumes || self.visit.asks_for_content && !self.is_placeholder_run();
         self.await_hub(brings, false);
         self.emit(Effect::Connect);
     }
 
-    fn tell_hub(&mut self, message: impl Into<PageMessage>) {
+    fn send_to_server(&mut self, message: impl Into<PageMessage>) {
         self.emit(Effect::ToHub(message.into()));
     }
 
@@ -225,9 +226,9 @@ impl AppState {
         let token = token.clone();
         self.await_hub(brings, is_takeover);
         if is_takeover {
-            self.tell_hub(PageMessage::TakeOver { brings, token });
+            self.send_to_server(PageMessage::TakeOver { brings, token });
         } else {
-            self.tell_hub(FromPage::Offer { brings, token });
+            self.send_to_server(FromPage::Offer { brings, token });
         }
     }
 
@@ -240,7 +241,7 @@ impl AppState {
         match event {
             HubEvent::Connected => {
                 if let Player::Undecided { brings, is_takeover, .. } = self.hub.player {
-                    self.tell_hub(PageMessage::Hello);
+                    self.send_to_server(PageMessage::Hello);
                     self.offer(brings, is_takeover);
                 }
             }
@@ -258,7 +259,7 @@ impl AppState {
                 }
                 self.reconnect_later(OfferedRun::Run);
             }
-            HubEvent::Command(command) => self.tell_hub(FromPage::Class(command)),
+            HubEvent::Command(command) => self.send_to_server(FromPage::Class(command)),
         }
     }
 
@@ -315,7 +316,7 @@ impl AppState {
     /// the live run, unless the user has asked for this one. The other run is saved.
     fn resolve_conflict(&mut self, live: LiveRun) {
         let is_chosen = self.hub.is_run_chosen || self.activity.owns_run();
-        if !is_chosen && self.is_stand_in() {
+        if !is_chosen && self.is_placeholder_run() {
             return self.load_live(live);
         }
         let Ok(of_hub) = SavedRun::parse(&live.text) else { return self.load_live(live) };
@@ -355,7 +356,7 @@ impl AppState {
             Event::Open(opening) => matches!(opening.source, RunSource::Tab(_)),
             _ => false,
         };
-        self.is_stand_in() || self.waiting.iter().any(opens_tab_run)
+        self.is_placeholder_run() || self.waiting.iter().any(opens_tab_run)
     }
 
     /// Another page plays the live run, or takes it over from this one.
@@ -378,8 +379,8 @@ impl AppState {
 
     /// Follows whatever the last event has done to the shown run.
     #[inline(never)]
-    pub(super) fn settle_hub(&mut self) {
-        self.settle_store();
+    pub(super) fn reconcile_hub(&mut self) {
+        self.reconcile_store();
         self.release_requests();
     }
 
@@ -437,14 +438,14 @@ impl AppState {
         let Player::Here(sent) = &mut self.hub.player else { return };
         let commands = sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
         for command in commands {
-            self.tell_hub(FromPage::Class(command));
+            self.send_to_server(FromPage::Class(command));
         }
     }
 
     fn leave_to_hub(&mut self) {
         self.close_take_back();
         self.finish_requests();
-        self.tell_hub(FromPage::Leave);
+        self.send_to_server(FromPage::Leave);
         let left_at = Position::of(&self.playground);
         self.hub.player = if self.hub.is_store() { Player::Store } else { Player::Hub(left_at) };
     }

@@ -69,7 +69,7 @@ impl AppState {
     /// Passes a request to the cluster, or declines it if this page doesn't play the run.
     pub(super) fn answer(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
         if self.hub.shows_store() || !matches!(self.hub.player, Player::Here(_)) {
-            return self.tell_hub(FromPage::Declined { ticket });
+            return self.send_to_server(FromPage::Declined { ticket });
         }
         let must_wait = self.awaits_live_run() || self.asks_to_take_back() && self.can_be_left();
         let answer = match request {
@@ -85,10 +85,10 @@ impl AppState {
                 self.hub.requests.ask(ticket, &request, &mut self.playground, self.now_ms)
             }
         };
-        let Some(answer) = answer else { return self.adopt_run_for_terminal() };
+        let Some(answer) = answer else { return self.adopt_run_for_http_client() };
         // A list of keys may show a write that the hub does not have yet.
         self.send_updates();
-        self.tell_hub(FromPage::answer(ticket, answer));
+        self.send_to_server(FromPage::answer(ticket, answer));
     }
 
     /// Tries the held requests again.

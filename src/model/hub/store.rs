@@ -11,14 +11,14 @@ use kvorum_playground::{Input, Problem, RunId};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::Action;
 
-use super::{Hub, Player};
+use super::{Player, ServerSession};
 use crate::model::event::Visibility;
 use crate::model::guide::request::GuideRequest;
-use crate::model::run::inputs::is_action;
 use crate::model::notice::{Notice, Offer};
+use crate::model::run::inputs::is_action;
 use crate::model::run::origin::RunSource;
 use crate::model::startup::Role;
-use crate::model::{Effect, Event, AppState};
+use crate::model::{AppState, Effect, Event};
 
 /// How long the user's actions wait for the store's run.
 const RUN_TIMEOUT_MS: f64 = 30_000.0;
@@ -77,7 +77,7 @@ pub(crate) enum StoreStatus {
     Aside,
 }
 
-impl Hub {
+impl ServerSession {
     pub(crate) fn is_store(&self) -> bool {
         self.store.is_some()
     }
@@ -190,7 +190,7 @@ impl AppState {
 
     pub(super) fn announce_to_store(&mut self) {
         if let Role::Host { token, .. } = &self.visit.role {
-            self.tell_hub(FromFollower::Join { token: token.clone() });
+            self.send_to_server(FromFollower::Join { token: token.clone() });
         }
     }
 
@@ -205,12 +205,12 @@ impl AppState {
 
     fn ask_for_run(&mut self, message: FromFollower, plays: bool) {
         self.set_store_state(State::Awaited { until_ms: self.now_ms + RUN_TIMEOUT_MS, plays });
-        self.tell_hub(message);
+        self.send_to_server(message);
     }
 
     fn step_aside(&mut self) {
         self.set_store_state(State::Aside);
-        self.tell_hub(PageMessage::StepAside);
+        self.send_to_server(PageMessage::StepAside);
     }
 
     /// Shows the store again, with all that clients have written meanwhile.
@@ -235,7 +235,7 @@ impl AppState {
 
         // The input waits until the store's run has loaded, so it never reaches the copy.
         if self.hub.awaits_store() {
-            self.admit(Input::Together(repairs).into());
+            self.handle_or_queue(Input::Together(repairs).into());
         }
     }
 
@@ -287,7 +287,7 @@ impl AppState {
             opening.is_live = true;
         }
         self.previous = None;
-        self.admit(event);
+        self.handle_or_queue(event);
     }
 
     /// The store's run has begun to open.
@@ -299,7 +299,7 @@ impl AppState {
 
     /// Begins to follow once the store's run is open, and steps aside if anything else has changed
     /// or replaced that run.
-    pub(super) fn settle_store(&mut self) {
+    pub(super) fn reconcile_store(&mut self) {
         let Some(store) = &self.hub.store else { return };
         let (shown, opening) = self.run_ids();
         let is_taken =
@@ -343,7 +343,7 @@ impl AppState {
             self.ask_for_run(FromFollower::Begin, true);
         } else if !follower.is_lost() {
             let messages = follower.poll(&self.playground);
-            messages.into_iter().for_each(|message| self.tell_hub(message));
+            messages.into_iter().for_each(|message| self.send_to_server(message));
         } else if follower.has_pending_input() || is_due && !follower.shows_past(&self.playground) {
             self.ask_for_run(FromFollower::Begin, true);
         }
@@ -354,7 +354,7 @@ impl AppState {
     pub(in crate::model) fn apply_to_store(&mut self, input: &Input) -> Option<Result<(), String>> {
         // One event can replace the run and then act on the new one.
         if self.hub.follower().is_some() {
-            self.settle_store();
+            self.reconcile_store();
         }
         let is_connected = self.hub.is_connected();
         let store = self.hub.store.as_mut()?;
@@ -378,7 +378,7 @@ impl AppState {
                 store.action_deadline_ms = self.now_ms + ACTION_TIMEOUT_MS;
             }
             let message = follower.send(input, &self.playground)?;
-            self.tell_hub(message);
+            self.send_to_server(message);
         } else {
             return follower.is_for_store(input, &self.playground).then(|| Err(NO_SERVER.into()));
         }

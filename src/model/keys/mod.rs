@@ -3,9 +3,9 @@
 //! They are a plain table, so that the dialogs that list them and the listener that handles them
 //! can't disagree.
 
-pub(crate) mod shortcuts;
 pub(crate) mod keymap;
 pub(crate) mod press;
+pub(crate) mod shortcuts;
 
 use kvorum_playground::view::{NodeView, RoleView, Status};
 use kvorum_practice::Kinds;
@@ -41,7 +41,7 @@ pub(crate) enum Shortcut {
     Console,
     Events,
     Inspector,
-    Verdicts,
+    Checks,
     Theme,
     /// The card of a node, which then has keys of its own.
     Node(NodeId),
@@ -206,14 +206,14 @@ pub(crate) const KEYS: [DefaultBinding; 46] = [
     bind(&["/", "c"], "/ or c", Shortcut::Console, "Go to the console"),
     bind(&["e"], "e", Shortcut::Events, "Show the events"),
     bind(&["i"], "i", Shortcut::Inspector, "Show the inspector"),
-    bind(&["j"], "j", Shortcut::Verdicts, "Show the checks"),
+    bind(&["j"], "j", Shortcut::Checks, "Show the checks"),
     bind(&["b"], "b", Shortcut::Branches, "Show this run's branches"),
     bind(&["s"], "s", Shortcut::Share, "Share this run"),
     bind(&["r"], "r", Shortcut::Runs, "Show saved runs"),
-    bind(&["v"], "v", Shortcut::View(ViewMode::Stage), "Show the cluster"),
+    bind(&["v"], "v", Shortcut::View(ViewMode::Cluster), "Show the cluster"),
     bind(&["y"], "y", Shortcut::View(ViewMode::SplitView), "Show two branches side by side"),
     bind(&["K"], "Shift+k", Shortcut::View(ViewMode::Data), "Show the data on every node"),
-    bind(&["w"], "w", Shortcut::View(ViewMode::Matrix), "Show all logs, aligned by index"),
+    bind(&["w"], "w", Shortcut::View(ViewMode::Logs), "Show all logs, aligned by index"),
     bind(&["d"], "d", Shortcut::View(ViewMode::Spacetime), "Show the space-time diagram"),
     bind(
         &["o"],

@@ -11,15 +11,15 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_render::geometry::scale::nearest;
 use kvorum_sim::cluster::{Action, Hold};
 
+use crate::features::practice::state::PracticeEvent;
+use crate::features::timeline::state::{SPEEDS, TimelineMessage, fixed_speed};
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
-use crate::model::layout::main_view::{MiddleMessage, Popup, ViewMode};
-use crate::model::notice::Notice;
+use crate::model::layout::main_view::{MainViewMessage, Popup, ViewMode};
 use crate::model::layout::panels::{Dialog, PanelMessage, Sheet, Tab};
-use crate::features::practice::state::PracticeEvent;
-use crate::features::timeline::state::{SPEEDS, TimelineMessage, fixed_speed};
-use crate::model::{Effect, Event, AppState};
+use crate::model::notice::Notice;
+use crate::model::{AppState, Effect, Event};
 
 impl AppState {
     pub(in crate::model) fn run_shortcut(&mut self, shortcut: Shortcut) {
@@ -30,7 +30,7 @@ impl AppState {
             );
         }
         if let Some(event) = self.event_of(shortcut) {
-            return self.admit(event);
+            return self.handle_or_queue(event);
         }
         let dialog = match shortcut {
             Shortcut::Share => Dialog::Share,
@@ -81,7 +81,7 @@ impl AppState {
             Shortcut::ReviveAll => {
                 Input::Together(shown.view().nodes.iter().filter_map(revival).collect())
             }
-            Shortcut::Messages => return Some(MiddleMessage::Open(Some(Popup::Messages)).into()),
+            Shortcut::Messages => return Some(MainViewMessage::Open(Some(Popup::Messages)).into()),
             Shortcut::Closer => return Some(TimelineMessage::ZoomIn.into()),
             Shortcut::Wider => return Some(TimelineMessage::ZoomOut.into()),
             Shortcut::Course(id) => return Some(GuideRequest::Begin(id).into()),
@@ -115,12 +115,12 @@ impl AppState {
             Shortcut::Events => self.go_to_tab(Tab::Events, "#panel-events"),
             Shortcut::Search => self.go_to_tab(Tab::Events, "#event-search"),
             Shortcut::Inspector => self.go_to_tab(Tab::Inspector, "#panel-inspector"),
-            Shortcut::Verdicts => self.go_to_tab(Tab::Verdicts, "#panel-verdicts"),
+            Shortcut::Checks => self.go_to_tab(Tab::Checks, "#panel-verdicts"),
             Shortcut::Branches => self.go_to_tab(Tab::Branches, "#panel-branches"),
             Shortcut::Node(node) => self.go_to_card(Some(node)),
             Shortcut::Leader => self.go_to_card(None),
             Shortcut::View(view_mode) => {
-                self.change_middle(MiddleMessage::View(view_mode));
+                self.change_main_view(MainViewMessage::View(view_mode));
                 if view_mode == ViewMode::Rules {
                     // The view of rules is a form: focus it, so that the next Tab enters it.
                     self.focus(".laboratory");
@@ -172,7 +172,7 @@ impl AppState {
         while self.playground.opening_id().is_some() {
             self.apply(Input::Advance(RealTime::ZERO))?;
         }
-        self.middle.update(MiddleMessage::View(view_mode));
+        self.main_view.update(MainViewMessage::View(view_mode));
         self.focus(".stage");
         Ok(())
     }
@@ -185,8 +185,8 @@ impl AppState {
         let Some(node) = node.filter(|id| view.nodes.iter().any(|node| node.id == *id)) else {
             return;
         };
-        if !matches!(self.middle.view_mode, ViewMode::Stage | ViewMode::SplitView) {
-            self.change_middle(MiddleMessage::View(ViewMode::Stage));
+        if !matches!(self.main_view.view_mode, ViewMode::Cluster | ViewMode::SplitView) {
+            self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         }
         self.focus(&format!("#card-{}", node.0));
     }
@@ -204,10 +204,10 @@ impl AppState {
         }
         if let Some(pin) = self.playground.pin()
             && pin.is_shown
-            && self.middle.view_mode != ViewMode::Difference
+            && self.main_view.view_mode != ViewMode::Difference
         {
             let at = clock_text(pin.at);
-            self.middle.note =
+            self.main_view.note =
                 format!("Pinned {at}. Press Shift+d to compare other moments with it.").into();
         }
     }

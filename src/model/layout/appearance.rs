@@ -6,11 +6,11 @@ use kvorum_playground::director::{Beat, Director};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
-use crate::model::layout::main_view::{MiddleMessage, Note, Popup, PopupChange, ViewMode};
+use crate::model::layout::main_view::{MainViewMessage, Note, Popup, PopupChange, ViewMode};
 use crate::model::layout::panels::{PanelMessage, Sheet, Tab};
 use crate::model::layout::screen::{Drawer, Mode, Screen};
-use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, AppState};
+use crate::model::startup::{Role, StartupContext, StorageKey};
+use crate::model::{AppState, Effect};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AppearanceMessage {
@@ -47,7 +47,7 @@ pub(in crate::model) struct BeforeWhy {
 impl Appearance {
     /// The mode is the one that this tab had before a reload, or that the address asks for, or that
     /// was chosen last.
-    pub(in crate::model) fn of(visit: &Visit) -> Self {
+    pub(in crate::model) fn of(visit: &StartupContext) -> Self {
         let stored = |key| visit.stored(key).and_then(Mode::named);
         let mut screen = Screen::from_query(&visit.query);
         let is_asked = visit.parameter("mode").is_some();
@@ -174,7 +174,7 @@ impl AppState {
     /// Stores the view, the tab and the inspected node for a reload.
     pub(in crate::model) fn store_view(&mut self) {
         let node = self.panels.selected.map_or(0, |node| node.0);
-        let text = format!("{} {} {node}", self.middle.view_mode as u8, self.panels.tab as u8);
+        let text = format!("{} {} {node}", self.main_view.view_mode as u8, self.panels.tab as u8);
         self.store(StorageKey::View, Some(text));
     }
 
@@ -182,7 +182,7 @@ impl AppState {
         let stored = self.visit.stored(StorageKey::View).unwrap_or_default();
         let mut numbers = stored.split(' ').map(|number| number.parse::<usize>().ok());
         let mut next = || numbers.next().flatten();
-        self.middle.view_mode =
+        self.main_view.view_mode =
             next().and_then(|index| ViewMode::ALL.get(index)).copied().unwrap_or_default();
         self.panels.tab = next().and_then(|index| Tab::ALL.get(index)).copied().unwrap_or_default();
         self.panels.selected =
@@ -206,8 +206,8 @@ impl AppState {
     ) {
         let details = details.filter(|_| !self.appearance.screen.projector);
         self.appearance.screen.mode = if details.is_some() { Mode::Study } else { Mode::Lesson };
-        if self.middle.view_mode != view_mode {
-            self.middle.update(MiddleMessage::View(view_mode));
+        if self.main_view.view_mode != view_mode {
+            self.main_view.update(MainViewMessage::View(view_mode));
         }
         if let Some((tab, inspected)) = details {
             if let Some(node) = inspected {
@@ -231,8 +231,8 @@ impl AppState {
         self.panels.update(message);
     }
 
-    pub(in crate::model) fn change_middle(&mut self, message: MiddleMessage) {
-        if let MiddleMessage::View(view_mode) = message {
+    pub(in crate::model) fn change_main_view(&mut self, message: MainViewMessage) {
+        if let MainViewMessage::View(view_mode) = message {
             if let Some(cluster) = self.observed()
                 && let Some(why) = view_mode.refuses(cluster.source, cluster.system)
             {
@@ -245,28 +245,28 @@ impl AppState {
         }
         match message {
             // An embedded page has no switch that would lead back to the stage.
-            MiddleMessage::ShowKey(_) if self.appearance.screen.embed.is_some() => return,
-            MiddleMessage::ShowKey(_) => self.focus(".view"),
-            MiddleMessage::Open(Some(Popup::Part(..)))
+            MainViewMessage::ShowKey(_) if self.appearance.screen.embed.is_some() => return,
+            MainViewMessage::ShowKey(_) => self.focus(".view"),
+            MainViewMessage::Open(Some(Popup::Part(..)))
                 if !self.is_live() && self.shown().is_playing() =>
             {
-                self.middle.resumes_on_close = self.apply(Input::Pause).is_ok();
+                self.main_view.resumes_on_close = self.apply(Input::Pause).is_ok();
             }
             _ => {}
         }
         let wants_a_pause =
-            matches!(message, MiddleMessage::Open(Some(popup)) if popup.wants_a_pause());
-        let change = self.middle.update(message);
+            matches!(message, MainViewMessage::Open(Some(popup)) if popup.wants_a_pause());
+        let change = self.main_view.update(message);
         self.report_popup(change);
         let pauses = wants_a_pause && !self.is_live() && self.shown().is_playing();
         if pauses && self.apply(Input::Pause).is_ok() {
-            self.middle.note = "Paused to give you time to read.".to_string().into();
+            self.main_view.note = "Paused to give you time to read.".to_string().into();
         }
     }
 
     fn report_popup(&mut self, change: Option<PopupChange>) {
-        if change == Some(PopupChange::Closed) && self.middle.resumes_on_close {
-            self.middle.resumes_on_close = false;
+        if change == Some(PopupChange::Closed) && self.main_view.resumes_on_close {
+            self.main_view.resumes_on_close = false;
             self.apply_or_notify(Input::Play);
         }
         if let Some(change) = change {
@@ -277,13 +277,13 @@ impl AppState {
 
     /// Closes the popup of a node or a message that is gone.
     pub(in crate::model) fn close_what_is_gone(&mut self) {
-        if self.middle.opened.is_none() {
+        if self.main_view.opened.is_none() {
             return;
         }
-        let (mut middle, shown) = (self.middle.clone(), self.shown());
+        let (mut main_view, shown) = (self.main_view.clone(), self.shown());
         let has = |node| shown.view().nodes.iter().any(|known| known.id == node);
-        let change = middle.close_what_is_gone(has, |id| shown.message(id).is_some());
-        self.middle = middle;
+        let change = main_view.close_what_is_gone(has, |id| shown.message(id).is_some());
+        self.main_view = main_view;
         self.report_popup(change);
     }
 
@@ -345,8 +345,8 @@ impl AppState {
             self.panels.dialog = None;
             return;
         }
-        if self.middle.opened.is_some() {
-            return self.change_middle(MiddleMessage::Open(None));
+        if self.main_view.opened.is_some() {
+            return self.change_main_view(MainViewMessage::Open(None));
         }
         if let Some(before) = &self.appearance.before_why {
             self.set_mode(before.mode);
@@ -359,7 +359,7 @@ impl AppState {
         } else if self.notice().is_some() {
             self.dismiss();
         } else {
-            self.middle.note = Note::default();
+            self.main_view.note = Note::default();
         }
     }
 }

@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ViewMode {
     #[default]
-    Stage,
+    Cluster,
     SplitView,
-    Matrix,
+    Logs,
     Spacetime,
     Clients,
     Charts,
@@ -25,9 +25,9 @@ pub(crate) enum ViewMode {
 impl ViewMode {
     pub(in crate::model) const ALL: [Self; 9] = {
         use ViewMode::{
-            Charts, Clients, Data, Difference, Matrix, Rules, Spacetime, SplitView, Stage,
+            Charts, Clients, Cluster, Data, Difference, Logs, Rules, Spacetime, SplitView,
         };
-        [Stage, SplitView, Matrix, Spacetime, Clients, Charts, Difference, Rules, Data]
+        [Cluster, SplitView, Logs, Spacetime, Clients, Charts, Difference, Rules, Data]
     };
 
     /// The reason why this view can't show an observed cluster, or `None` if it can.
@@ -50,7 +50,7 @@ impl ViewMode {
     }
 
     pub(crate) fn is_stage(self) -> bool {
-        self == Self::Stage
+        self == Self::Cluster
     }
 }
 
@@ -120,7 +120,7 @@ impl From<String> for Note {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum MiddleMessage {
+pub(crate) enum MainViewMessage {
     /// Shows another view.
     View(ViewMode),
     /// Shows the data, at this key.
@@ -140,7 +140,7 @@ pub(crate) enum PopupChange {
 
 /// The state of the middle of the page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Middle {
+pub(crate) struct MainView {
     pub(crate) view_mode: ViewMode,
     pub(crate) opened: Option<Popup>,
     pub(crate) note: Note,
@@ -150,25 +150,25 @@ pub(crate) struct Middle {
     pub(in crate::model) resumes_on_close: bool,
 }
 
-impl Middle {
-    pub(crate) fn update(&mut self, message: MiddleMessage) -> Option<PopupChange> {
+impl MainView {
+    pub(crate) fn update(&mut self, message: MainViewMessage) -> Option<PopupChange> {
         match message {
-            MiddleMessage::View(view_mode) => {
+            MainViewMessage::View(view_mode) => {
                 self.view_mode = view_mode;
                 self.note = Note::default();
                 self.key = None;
                 None
             }
-            MiddleMessage::ShowKey(key) => {
+            MainViewMessage::ShowKey(key) => {
                 self.view_mode = ViewMode::Data;
                 self.key = key;
                 self.open(None)
             }
-            MiddleMessage::Open(opened) => {
+            MainViewMessage::Open(opened) => {
                 self.note = Note::default();
                 self.open(opened)
             }
-            MiddleMessage::Note(note) => {
+            MainViewMessage::Note(note) => {
                 self.note = note;
                 None
             }
@@ -215,27 +215,27 @@ impl Middle {
 
 #[cfg(test)]
 mod tests {
-    use super::{Middle, MiddleMessage, NodeId, Popup, PopupChange, ViewMode};
+    use super::{MainView, MainViewMessage, NodeId, Popup, PopupChange, ViewMode};
 
-    fn note(text: &str) -> MiddleMessage {
-        MiddleMessage::Note(text.to_string().into())
+    fn note(text: &str) -> MainViewMessage {
+        MainViewMessage::Note(text.to_string().into())
     }
 
     #[test]
     fn a_note_goes_with_the_next_view_and_with_what_opens() {
-        for message in [MiddleMessage::View(ViewMode::Matrix), MiddleMessage::Open(None)] {
-            let mut middle = Middle::default();
-            middle.update(note("Paused."));
-            assert_eq!(middle.note.text, "Paused.");
-            middle.update(message);
-            assert_eq!(middle.note.text, "");
+        for message in [MainViewMessage::View(ViewMode::Logs), MainViewMessage::Open(None)] {
+            let mut main_view = MainView::default();
+            main_view.update(note("Paused."));
+            assert_eq!(main_view.note.text, "Paused.");
+            main_view.update(message);
+            assert_eq!(main_view.note.text, "");
         }
     }
 
     #[test]
     fn only_the_first_of_several_cards_is_opened_and_only_the_last_is_closed() {
-        let mut middle = Middle::default();
-        let mut open = |opened| middle.update(MiddleMessage::Open(opened));
+        let mut main_view = MainView::default();
+        let mut open = |opened| main_view.update(MainViewMessage::Open(opened));
         assert_eq!(open(None), None);
         assert_eq!(open(Some(Popup::Messages)), Some(PopupChange::Opened));
         assert_eq!(open(Some(Popup::Message(7))), None);
@@ -256,11 +256,18 @@ mod tests {
             (Popup::Messages, None, ""),
         ];
         for (opened, change, note) in cases {
-            let mut middle = Middle::default();
-            middle.update(MiddleMessage::Open(Some(opened)));
-            assert_eq!(middle.close_what_is_gone(|node| node <= NodeId(3), |id| id == 8), change);
-            assert_eq!(middle.opened.is_none(), change == Some(PopupChange::Closed), "{opened:?}");
-            assert_eq!(middle.note.text, note);
+            let mut main_view = MainView::default();
+            main_view.update(MainViewMessage::Open(Some(opened)));
+            assert_eq!(
+                main_view.close_what_is_gone(|node| node <= NodeId(3), |id| id == 8),
+                change
+            );
+            assert_eq!(
+                main_view.opened.is_none(),
+                change == Some(PopupChange::Closed),
+                "{opened:?}"
+            );
+            assert_eq!(main_view.note.text, note);
         }
     }
 }

@@ -14,14 +14,14 @@ pub(crate) enum Tab {
     #[default]
     Events,
     Inspector,
-    Verdicts,
+    Checks,
     Console,
     Branches,
 }
 
 impl Tab {
     pub(crate) const ALL: [Self; 5] =
-        [Self::Events, Self::Inspector, Self::Verdicts, Self::Console, Self::Branches];
+        [Self::Events, Self::Inspector, Self::Checks, Self::Console, Self::Branches];
 }
 
 /// The panels that are sheets on a phone.
@@ -64,7 +64,7 @@ pub(crate) enum Dialog {
     /// The homework of the lecture plan with this index.
     PlanHomework(usize),
     /// Asks before acknowledged writes are taken back.
-    TakeBack,
+    Confirmation,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,9 +4,9 @@
 //! The tab stores the user's last own run, and whether the course has replaced it since.
 
 use crate::model::AppState;
-use crate::model::startup::{Role, StorageKey, Visit};
+use crate::model::startup::{Role, StartupContext, StorageKey};
 
-impl Visit {
+impl StartupContext {
     /// The host of a class stays with the class.
     pub(in crate::model) fn returns_home(&self) -> bool {
         self.stored(StorageKey::Away).is_some()

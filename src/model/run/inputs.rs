@@ -10,7 +10,7 @@ use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::Note;
 use crate::model::notice::{Expiry, Notice};
 use crate::model::run::origin::Origin;
-use crate::model::{Effect, AppState};
+use crate::model::{AppState, Effect};
 
 /// Whether an input may do something to the cluster, and not just to its playback.
 pub(in crate::model) fn is_action(input: &Input) -> bool {
@@ -33,13 +33,13 @@ impl AppState {
     }
 
     pub(in crate::model) fn apply_for_user(&mut self, input: Input) -> Result<(), String> {
-        self.middle.note = Note::default();
+        self.main_view.note = Note::default();
         self.saving.is_due = true;
         if !matches!(input, Input::Why(_) | Input::Speed(_)) {
             // The user has taken the playback over.
             self.appearance.before_why = None;
             if !is_action(&input) {
-                self.middle.resumes_on_close = false;
+                self.main_view.resumes_on_close = false;
             }
         }
         let playground = &self.playground;

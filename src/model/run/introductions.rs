@@ -58,7 +58,7 @@ pub(in crate::model) fn of_linked_recording(recording: &Observation) -> Notice {
 /// The notice that says where a recording breaks a property.
 fn broken(recording: &str, Contradiction { property, broken_by, .. }: &Contradiction) -> Notice {
     let at = clock_text(broken_by.at);
-    Notice::problem(format!("{recording} violates {property} at {at}.")).offering(Offer::Verdicts)
+    Notice::problem(format!("{recording} violates {property} at {at}.")).offering(Offer::Checks)
 }
 
 /// Describes the first change of leader in logs that have just been opened, and the notes of their

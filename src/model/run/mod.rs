@@ -1,15 +1,14 @@
 //! The run on screen: where it came from, the inputs that it accepts, and how it's saved.
 
-pub(crate) mod pending_events;
 pub(crate) mod confirmation;
-pub(crate) mod saving;
-pub(crate) mod programs;
-pub(crate) mod previous;
-pub(crate) mod origin;
-pub(crate) mod observed;
-pub(crate) mod modules;
-pub(crate) mod introductions;
-pub(crate) mod inputs;
-pub(crate) mod home;
 pub(crate) mod demonstrations;
-
+pub(crate) mod home;
+pub(crate) mod inputs;
+pub(crate) mod introductions;
+pub(crate) mod modules;
+pub(crate) mod observed;
+pub(crate) mod origin;
+pub(crate) mod pending_events;
+pub(crate) mod previous;
+pub(crate) mod programs;
+pub(crate) mod saving;

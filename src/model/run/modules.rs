@@ -11,7 +11,7 @@ use kvorum_trace::Observation;
 use crate::model::notice::Notice;
 use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::{Opening, Origin, RunSource};
-use crate::model::{Effect, AppState};
+use crate::model::{AppState, Effect};
 
 const MISSING: &str = "This run needs its Go module, which isn't included in links or saved runs. \
     Drop the module file onto this page to open the run. To create that file, click “Save module” \

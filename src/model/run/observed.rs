@@ -13,9 +13,9 @@ use kvorum_trace::{
 
 use crate::model::layout::main_view::Popup;
 use crate::model::notice::Notice;
-use crate::model::run::origin::Origin;
-use crate::model::{Effect, AppState};
 use crate::model::run::introductions;
+use crate::model::run::origin::Origin;
+use crate::model::{AppState, Effect};
 
 pub(in crate::model) struct Observed {
     pub(in crate::model) observation: Observation,
@@ -121,7 +121,11 @@ impl AppState {
         self.origin = Origin::Observed(Box::new(Observed { observation, has_twin: false }));
     }
 
-    pub(in crate::model) fn show_recording(&mut self, recording: Observation, notice: Option<Notice>) {
+    pub(in crate::model) fn show_recording(
+        &mut self,
+        recording: Observation,
+        notice: Option<Notice>,
+    ) {
         if self.is_live() {
             return self.show_problem(
                 "This tab is connected to a real cluster. Open the recording in a tab with a \
@@ -135,7 +139,7 @@ impl AppState {
     #[inline(never)]
     pub(in crate::model) fn on_observed_event(&mut self, event: ObservedEvent) {
         // A fast message would be delivered before the next frame could list it.
-        let is_listing = self.middle.opened == Some(Popup::Messages);
+        let is_listing = self.main_view.opened == Some(Popup::Messages);
         match &event {
             ObservedEvent::Hold(..) => {}
             ObservedEvent::Heard(_) if !is_listing => {}
@@ -191,7 +195,10 @@ impl AppState {
 
     /// Applies an input to the observed cluster. Returns `None` if the input is for the playground
     /// instead.
-    pub(in crate::model) fn apply_to_observed(&mut self, input: &Input) -> Option<Result<(), String>> {
+    pub(in crate::model) fn apply_to_observed(
+        &mut self,
+        input: &Input,
+    ) -> Option<Result<(), String>> {
         if !self.is_live() && matches!(input, Input::Open(_) | Input::Restart { .. }) {
             self.close_recording();
         }

@@ -5,12 +5,12 @@ use kvorum_playground::{Archive, Bookmark, Input, LinkStart, RunId, SavedRun};
 use kvorum_trace::{Observation, TRACE_MARK};
 
 use crate::model::notice::Notice;
+use crate::model::run::introductions;
 use crate::model::run::observed::Observed;
 use crate::model::run::previous::{LeftRun, PreviousRun};
 use crate::model::run::programs::is_javascript;
 use crate::model::run::saving::TabRun;
-use crate::model::{Effect, Event, AppState};
-use crate::model::run::introductions;
+use crate::model::{AppState, Effect, Event};
 
 pub(in crate::model) enum Origin {
     /// The tab's saved run is being looked up. Meanwhile a new, paused cluster is shown.
@@ -78,10 +78,10 @@ impl AppState {
     /// Whether the shown run is a placeholder for one that the storage or the hub is about to
     /// bring.
     pub(crate) fn is_loading(&self) -> bool {
-        self.is_stand_in() || self.hub.is_awaited(self.now_ms)
+        self.is_placeholder_run() || self.hub.is_awaited(self.now_ms)
     }
 
-    pub(in crate::model) fn is_stand_in(&self) -> bool {
+    pub(in crate::model) fn is_placeholder_run(&self) -> bool {
         matches!(self.origin, Origin::Lookup { .. } | Origin::Loading(..))
     }
 
@@ -140,7 +140,7 @@ impl AppState {
                 let asked = asked.filter(|speed| *speed == self.playground.speed());
                 opening.run.archive.speed = asked.unwrap_or(opening.run.archive.speed);
                 opening.is_live = is_live;
-                return self.admit(Event::Open(opening));
+                return self.handle_or_queue(Event::Open(opening));
             }
             Some(problem) => self.handle(problem),
             None => {}
@@ -205,7 +205,7 @@ impl AppState {
         self.editor.keep_run(id);
         let Some(entry) = entry else { return };
         // A reload during the opening must lead to this run too.
-        if self.is_stand_in() {
+        if self.is_placeholder_run() {
             self.remember(&entry);
         }
         self.continue_entry(id, &entry);
@@ -224,14 +224,16 @@ impl AppState {
         }
         match Bookmark::parse(&link) {
             _ if !self.opens_links() => {}
-            Ok(bookmark) => self.admit(Event::open(Archive::from(bookmark), RunSource::Link(link))),
+            Ok(bookmark) => {
+                self.handle_or_queue(Event::open(Archive::from(bookmark), RunSource::Link(link)))
+            }
             Err(why) => self.show_error(&why),
         }
     }
 
     /// Notices the end of an opening, and introduces a shared run once it has reached its starting
     /// point.
-    pub(in crate::model) fn settle_origin(&mut self) {
+    pub(in crate::model) fn reconcile_origin(&mut self) {
         let (shown, opening) = self.run_ids();
         match &mut self.origin {
             Origin::Loading(id, _) if shown == *id => self.reset_origin(),

@@ -9,16 +9,16 @@ use kvorum_playground::Input;
 use kvorum_script::{Command, parse_script};
 use kvorum_sim::cluster::Action;
 
+use crate::features::practice::state::PracticeEvent;
 use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
-use crate::model::guide::request::{GuideRequest, TalkRequest};
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
-use crate::model::layout::main_view::MiddleMessage;
+use crate::model::layout::main_view::MainViewMessage;
 use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::RunSource;
-use crate::features::practice::state::PracticeEvent;
 use crate::model::startup::StorageKey;
-use crate::model::{Effect, Event, AppState};
+use crate::model::{AppState, Effect, Event};
 
 /// Separates the stored actions, which may be scripts of several lines.
 const SEPARATOR: char = '\0';
@@ -42,7 +42,9 @@ impl Event {
                     | Shortcut::Pin
                     | Shortcut::Counterexample(_)
             ),
-            Self::Guide(GuideRequest::Talk(request)) => !matches!(request, TalkRequest::Edit(_)),
+            Self::Guide(GuideRequest::Talk(request)) => {
+                !matches!(request, WalkthroughRequest::Edit(_))
+            }
             Self::Guide(request) => request.begins_run(),
             Self::Board(event) => matches!(event, BoardEvent::Stage | BoardEvent::Tell(_)),
             Self::Open(opening) => !matches!(opening.source, RunSource::Tab(_)),
@@ -65,7 +67,7 @@ impl AppState {
     }
 
     /// Handles an event now, or queues it.
-    pub(in crate::model) fn admit(&mut self, event: Event) {
+    pub(in crate::model) fn handle_or_queue(&mut self, event: Event) {
         if self.has_deferred {
             self.ask_for_engine(&event);
         }
@@ -125,7 +127,7 @@ impl AppState {
             Event::Guide(GuideRequest::Tour) => self.playground.before_last_action().is_some(),
             // The first lesson follows the tour.
             Event::Guide(GuideRequest::Next) => self.activity.ends_tour(),
-            Event::Middle(MiddleMessage::Open(popup)) => popup.is_some(),
+            Event::MainView(MainViewMessage::Open(popup)) => popup.is_some(),
             event => event.concerns_run(),
         }
     }
@@ -154,7 +156,7 @@ impl AppState {
         self.resume_windows();
         // Now it can be seen which of them need the engine.
         for event in std::mem::take(&mut self.waiting) {
-            self.admit(event);
+            self.handle_or_queue(event);
         }
         self.forget_unsaved();
     }
@@ -221,7 +223,7 @@ impl AppState {
     #[inline(never)]
     fn repeat_actions(&mut self, text: &str) {
         for line in text.split(SEPARATOR) {
-            self.admit(match parse_script(line).as_deref() {
+            self.handle_or_queue(match parse_script(line).as_deref() {
                 _ if line == ADD_NODE => Event::Key(Shortcut::AddNode),
                 Ok([(_, Command::Act { action, .. })]) => Event::Input(Input::Act(action.clone())),
                 _ => Event::Input(Input::Console(line.to_string())),

@@ -7,7 +7,7 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::run::origin::{Opening, RunSource};
 use crate::model::run::programs::is_javascript;
 use crate::model::run::saving::may_fit_storage;
@@ -123,7 +123,7 @@ impl AppState {
     }
 
     /// A terminal has acted on the shown run. The user can still undo *Start over*.
-    pub(in crate::model) fn adopt_run_for_terminal(&mut self) {
+    pub(in crate::model) fn adopt_run_for_http_client(&mut self) {
         if !self.has_started_over() {
             self.adopt_run();
         }
@@ -198,8 +198,8 @@ impl AppState {
         let run = left.or(unopened).or_else(|| self.previous.take().map(|previous| previous.run));
         self.previous = run.map(|run| PreviousRun { run, way_back: WayBack::Undo });
         self.notice = None;
-        self.change_middle(MiddleMessage::View(ViewMode::Stage));
-        self.settle();
+        self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
+        self.reconcile();
         self.playground.say("This is a new cluster. Click Undo to get the old one back.".into());
     }
 
@@ -225,7 +225,7 @@ impl AppState {
             self.editor.forget_preview();
             self.close_code();
         }
-        self.change_middle(MiddleMessage::View(ViewMode::Stage));
+        self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         self.focus(".stage");
         match previous {
             _ if rejoins => self.rejoin(),

@@ -11,9 +11,9 @@ use kvorum_sim::program::Source;
 use kvorum_sim::program::module::ModuleRef;
 
 use crate::model::guide::activity::Next;
-use crate::model::run::modules::MissingModules;
 use crate::model::notice::{Expiry, Notice};
-use crate::model::{Effect, Event, AppState};
+use crate::model::run::modules::MissingModules;
+use crate::model::{AppState, Effect, Event};
 
 const PROGRAM_WAITS: &str =
     "The JavaScript engine is still being built. Your program will start as soon as it's ready.";
@@ -24,11 +24,11 @@ const LESSON_WAITS: &str =
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum LoadState {
     #[default]
-    NotAsked,
-    OnItsWay,
+    NotRequested,
+    Loading,
     /// Loading has failed, and can be retried.
     Failed,
-    Here,
+    Loaded,
 }
 
 pub(crate) enum ProgramEvent {
@@ -54,7 +54,7 @@ pub(crate) enum ProgramEvent {
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Engine {
     #[default]
-    NotAsked,
+    NotRequested,
     /// Runs with programs can be opened, but not played. `is_needed` says that the playground has
     /// been given one.
     Loading {
@@ -62,7 +62,7 @@ enum Engine {
         is_needed: bool,
     },
     Failed,
-    Here,
+    Loaded,
 }
 
 #[derive(Default)]
@@ -83,10 +83,10 @@ pub(crate) struct Programs {
 impl Programs {
     pub(crate) fn engine(&self) -> LoadState {
         match self.engine {
-            Engine::NotAsked => LoadState::NotAsked,
-            Engine::Loading { .. } => LoadState::OnItsWay,
+            Engine::NotRequested => LoadState::NotRequested,
+            Engine::Loading { .. } => LoadState::Loading,
             Engine::Failed => LoadState::Failed,
-            Engine::Here => LoadState::Here,
+            Engine::Loaded => LoadState::Loaded,
         }
     }
 
@@ -126,7 +126,7 @@ impl AppState {
     pub(in crate::model) fn on_program_event(&mut self, event: ProgramEvent) {
         match event {
             ProgramEvent::LoadEngine => self.load_engine(),
-            ProgramEvent::Engine(LoadState::Here) => self.end_loading(true),
+            ProgramEvent::Engine(LoadState::Loaded) => self.end_loading(true),
             ProgramEvent::Engine(LoadState::Failed) => self.end_loading(false),
             ProgramEvent::Engine(_) => {
                 let is_needed = self.waiting.iter().any(brings_program);
@@ -156,7 +156,7 @@ impl AppState {
 
     fn load_engine(&mut self) {
         let is_asked = self.effects.iter().any(|effect| matches!(effect, Effect::LoadEngine));
-        if matches!(self.programs.engine, Engine::NotAsked | Engine::Failed) && !is_asked {
+        if matches!(self.programs.engine, Engine::NotRequested | Engine::Failed) && !is_asked {
             self.emit(Effect::LoadEngine);
         }
     }
@@ -182,7 +182,7 @@ impl AppState {
 
     fn end_loading(&mut self, has_arrived: bool) {
         let was_needed = self.programs.is_engine_needed();
-        self.programs.engine = if has_arrived { Engine::Here } else { Engine::Failed };
+        self.programs.engine = if has_arrived { Engine::Loaded } else { Engine::Failed };
         self.notice.take_if(|notice| notice.expiry == Some(Expiry::EndOfLoading));
         let lesson = self.upcoming.next.take_if(|next| matches!(**next, Next::Lesson { .. }));
         if let Some(Next::Lesson { lesson, step, keeps_drawers }) = lesson.map(|boxed| *boxed) {
@@ -211,7 +211,7 @@ impl AppState {
             // Only the host's latest position matters.
             self.waiting.retain(|event| !is_position(event));
         }
-        if self.programs.engine != Engine::Here && brings_program(event) {
+        if self.programs.engine != Engine::Loaded && brings_program(event) {
             if let Engine::Loading { is_needed, .. } = &mut self.programs.engine {
                 *is_needed = true;
             }
@@ -226,8 +226,8 @@ impl AppState {
     pub(in crate::model) fn needs_engine(&self, event: &Event) -> bool {
         match self.programs.engine {
             _ if is_position(event) => self.programs.is_engine_needed() || self.awaits_module(),
-            Engine::Here => false,
-            Engine::NotAsked | Engine::Failed => brings_program(event),
+            Engine::Loaded => false,
+            Engine::NotRequested | Engine::Failed => brings_program(event),
             Engine::Loading { is_needed: false, .. } => false,
             Engine::Loading { is_needed: true, .. } => {
                 matches!(event, Event::Input(Input::Console(_)) | Event::Try(Input::Console(_)))

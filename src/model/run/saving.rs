@@ -15,11 +15,11 @@ use kvorum_script::recording::Recording;
 use kvorum_sim::counts::counted;
 
 use crate::model::event::Visibility;
+use crate::model::layout::screen::Screen;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::Origin;
-use crate::model::layout::screen::Screen;
-use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, AppState};
+use crate::model::startup::{Role, StartupContext, StorageKey};
+use crate::model::{AppState, Effect};
 
 /// The size limit for the text of a run.
 const MAX_RUN_BYTES: usize = 4_000_000;
@@ -117,7 +117,7 @@ pub(in crate::model) struct Saving {
 }
 
 impl Saving {
-    pub(in crate::model) fn of(visit: &Visit, screen: &Screen) -> Self {
+    pub(in crate::model) fn of(visit: &StartupContext, screen: &Screen) -> Self {
         let is_own = matches!(visit.role, Role::Alone | Role::Host { .. });
         let saves = visit.saves_runs && is_own && screen.embed.is_none();
         let database = if saves { Database::Opening } else { Database::Unused };
@@ -171,7 +171,7 @@ impl AppState {
             }
             StorageEvent::Opened { is_usable: false } => {
                 self.saving.database = Database::Unavailable;
-                if !self.is_stand_in() {
+                if !self.is_placeholder_run() {
                     self.warn_of_no_storage();
                 }
             }
@@ -256,7 +256,7 @@ impl AppState {
     /// Saves the run if it has changed.
     #[inline(never)]
     pub(in crate::model) fn save_run(&mut self) {
-        if !self.saving.is_on() || self.is_stand_in() && !self.has_actions() {
+        if !self.saving.is_on() || self.is_placeholder_run() && !self.has_actions() {
             return;
         }
         // The server has the store, and a copy of a large one is not worth a warning.

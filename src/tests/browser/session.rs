@@ -7,12 +7,12 @@ use kvorum_sim::cluster::Action;
 use wasm_bindgen_test::wasm_bindgen_test;
 
 use crate::model::AppState;
-use crate::model::startup::Visit;
+use crate::model::startup::StartupContext;
 use crate::ui::session::Session;
 
 #[wasm_bindgen_test]
 async fn an_input_sent_while_the_page_is_read_is_refused_in_a_notice() {
-    let session = Session::new(AppState::new(Visit::default()));
+    let session = Session::new(AppState::new(StartupContext::default()));
     let input = Input::Act(Action::Kill(NodeId(9)));
     let why = session.apply(input.clone()).expect_err("there is no n9");
     {

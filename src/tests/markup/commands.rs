@@ -4,14 +4,15 @@ use std::rc::Rc;
 
 use kvorum_course::{CommonQuestion, Entry, Lesson};
 
-use crate::model::keys::keymap::Keymap;
-use crate::model::startup::Visit;
-use crate::model::{Event, AppState};
-use crate::app::commands::search::search;
 use crate::app::commands::list::{Command, CommandAction};
+use crate::app::commands::search::search;
+use crate::model::keys::keymap::Keymap;
+use crate::model::startup::StartupContext;
+use crate::model::{AppState, Event};
 
 fn page() -> AppState {
-    let mut page = AppState::new(Visit { has_deferred: true, ..Visit::default() });
+    let mut page =
+        AppState::new(StartupContext { has_deferred: true, ..StartupContext::default() });
     page.update(Event::Start);
     page
 }

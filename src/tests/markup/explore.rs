@@ -7,10 +7,10 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::View;
 use kvorum_playground::{Archive, Input, Playground};
 
+use crate::app::commands::list::{CommandAction, commands, matching_commands};
 use crate::model::explore::{TERMINAL_COMMANDS, Topic};
 use crate::model::keys::Shortcut;
 use crate::model::keys::keymap::Keymap;
-use crate::app::commands::list::{CommandAction, commands, matching_commands};
 
 fn finds(words: &str, shortcut: Shortcut) -> bool {
     let rows = matching_commands(commands(&[], &Keymap::default()), words);

@@ -1,7 +1,7 @@
 //! The page's logic that needs no drawing: the pump's pace, the keys, completion and announcements.
 
-use crate::model::startup::Visit;
-use crate::model::{Event, AppState};
+use crate::model::startup::StartupContext;
+use crate::model::{AppState, Event};
 use std::rc::Rc;
 
 use kvorum_course::{CHALLENGES, LESSONS};
@@ -16,13 +16,13 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::counts::counted;
 
 use crate::app::announcer::Announcer;
+use crate::app::commands::list::{CommandAction, commands, completion_rows, matching_commands};
+use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
+use crate::cluster::animation::ticker::Pacer;
+use crate::features::details::console::complete;
 use crate::model::keys::keymap::Keymap;
 use crate::model::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
 use crate::model::layout::screen::{Mode, Screen};
-use crate::app::commands::list::{CommandAction, commands, completion_rows, matching_commands};
-use crate::features::details::console::complete;
-use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
-use crate::cluster::animation::ticker::Pacer;
 use crate::ui::session::Session;
 use kvorum_render::format::address::StartOptions;
 
@@ -116,10 +116,10 @@ fn when_the_cluster_pauses_the_event_log_is_updated_first() {
 
 #[test]
 fn a_step_handles_one_event_and_pauses() {
-    let session = Session::new(AppState::new(Visit {
+    let session = Session::new(AppState::new(StartupContext {
         query: "?nodes=3&seed=1".into(),
         has_deferred: true,
-        ..Visit::default()
+        ..StartupContext::default()
     }));
     assert_eq!(session.apply(Input::Step), Ok(()));
     let view = session.view();
@@ -128,7 +128,7 @@ fn a_step_handles_one_event_and_pauses() {
 
 #[test]
 fn a_postponed_input_of_a_form_is_refused_in_a_notice() {
-    let session = Session::new(AppState::new(Visit::default()));
+    let session = Session::new(AppState::new(StartupContext::default()));
     let input = Input::Act(Action::Kill(NodeId(9)));
     let why = session.apply(input.clone()).expect_err("there is no n9");
     assert_eq!(session.page().notice(), None);

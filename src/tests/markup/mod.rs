@@ -1,15 +1,15 @@
 //! The page's logic and markup, without a browser.
 
 mod cards;
+mod checks;
+mod commands;
 mod explore;
 mod link;
 mod logic;
 mod picture;
-mod commands;
-mod checks;
 
 use crate::model::AppState;
-use crate::model::startup::Visit;
+use crate::model::startup::StartupContext;
 use crate::ui::session::Session;
 use kvorum_playground::view::Summary;
 use yew::LocalServerRenderer;
@@ -29,7 +29,7 @@ async fn header_markup(summary: Summary) -> String {
         chaos: 0,
         past: None,
         children: yew::Html::default(),
-        session: Session::new(AppState::new(Visit::default())),
+        session: Session::new(AppState::new(StartupContext::default())),
         screen: Default::default(),
         is_own: true,
         shows_data: false,

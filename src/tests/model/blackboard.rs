@@ -8,7 +8,7 @@ use kvorum_sim::cluster::{Action, MessageAction, MessageRef};
 use super::world::World;
 use super::{action, sight};
 use crate::model::blackboard::BoardEvent;
-use crate::model::guide::request::{GuideRequest, TalkRequest};
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
 
 fn paused(query: &str) -> World {
@@ -47,7 +47,7 @@ fn the_raft_of_the_paper_outlives_start_over_a_reload_and_a_talk() {
     }
     world.reload();
     world.settle();
-    world.send(GuideRequest::Talk(TalkRequest::RecordNew));
+    world.send(GuideRequest::Talk(WalkthroughRequest::RecordNew));
     assert!(is_named_paper(&world));
     world.send(GuideRequest::Leave);
     world.send(Shortcut::Paper);

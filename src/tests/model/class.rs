@@ -9,8 +9,8 @@ use super::{action, sight};
 use crate::model::class::participant::{Connection, ParticipantEvent};
 use crate::model::class::windows::WindowEvent;
 use crate::model::event::Visibility;
-use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Event, AppState};
+use crate::model::startup::{Role, StartupContext, StorageKey};
+use crate::model::{AppState, Effect, Event};
 
 fn start(role: Role, stored: &[Effect]) -> AppState {
     let last = |wanted: StorageKey| {
@@ -20,7 +20,12 @@ fn start(role: Role, stored: &[Effect]) -> AppState {
         })
     };
     let stored = StorageKey::ALL.map(|(key, _)| last(key).flatten());
-    let mut page = AppState::new(Visit { role, stored, has_deferred: true, ..Visit::default() });
+    let mut page = AppState::new(StartupContext {
+        role,
+        stored,
+        has_deferred: true,
+        ..StartupContext::default()
+    });
     page.update(Event::Start);
     page
 }

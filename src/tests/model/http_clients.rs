@@ -12,7 +12,7 @@ use crate::model::event::Visibility;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::PanelMessage;
-use crate::model::run::confirmation::TakeBack;
+use crate::model::run::confirmation::Confirmation;
 
 /// A hub that has acknowledged `order = paid`, after the user killed n3.
 fn shop() -> Hub {
@@ -66,7 +66,7 @@ fn keys_of_hub(world: &World) -> Vec<String> {
 }
 
 fn writes_asked_about(world: &World) -> Option<u64> {
-    let TakeBack::Writes { writes, .. } = world.page.take_back()? else { panic!("no store") };
+    let Confirmation::Writes { writes, .. } = world.page.take_back()? else { panic!("no store") };
     Some(writes)
 }
 

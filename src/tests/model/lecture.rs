@@ -4,13 +4,13 @@ use kvorum_course::{LECTURE_PLANS, Lesson};
 use kvorum_hub_protocol::{ClassQuestion, ClassView, Command, FromHub, HostView};
 
 use super::world::World;
-use crate::model::guide::activity::Activity;
 use crate::model::blackboard::BoardEvent;
+use crate::model::guide::activity::Activity;
+use crate::model::guide::lecture::PlanPosition;
 use crate::model::guide::request::GuideRequest;
 use crate::model::hub::HubEvent;
-use crate::model::guide::lecture::PlanPosition;
-use crate::model::notice::Offer;
 use crate::model::layout::panels::Dialog;
+use crate::model::notice::Offer;
 
 fn host() -> World {
     let mut world = World::open("", true, 1);

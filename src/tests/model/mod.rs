@@ -5,6 +5,7 @@
 
 mod blackboard;
 mod class;
+mod http_clients;
 mod hub;
 mod idle;
 mod lecture;
@@ -13,7 +14,6 @@ mod quiz;
 mod store;
 mod store_server;
 mod stories;
-mod http_clients;
 mod world;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -28,15 +28,15 @@ use kvorum_sim::cluster::Action;
 use test_support::sweep;
 use world::{Part, World};
 
-use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::event::Visibility;
 use crate::model::guide::request::GuideRequest;
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
+use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::panels::{Dialog, PanelMessage};
 use crate::model::layout::screen::Drawer;
-use crate::model::{Event, AppState};
+use crate::model::{AppState, Event};
 
 const STEPS: usize = 24;
 
@@ -173,7 +173,7 @@ impl Order {
             0 => vec![AppearanceMessage::Drawer(Drawer::Faults).into()],
             1 => vec![AppearanceMessage::Drawer(Drawer::Details).into()],
             2 => vec![AppearanceMessage::Sheet(Drawer::Details).into()],
-            3 => vec![Shortcut::View(ViewMode::Matrix).into(), Shortcut::Projector.into()],
+            3 => vec![Shortcut::View(ViewMode::Logs).into(), Shortcut::Projector.into()],
             4 if is_calm => {
                 vec![Event::Why(NodeId(1), Question::Role(1)), Event::Escape { has_sheet: false }]
             }
@@ -223,7 +223,7 @@ impl Order {
             assert!(is_saved, "`{action}` is in no saved run");
         }
         let shown = |page: &AppState| {
-            let panels = (page.appearance.screen.mode, page.middle.view_mode, page.panels.tab);
+            let panels = (page.appearance.screen.mode, page.main_view.view_mode, page.panels.tab);
             (sight(page), panels, page.offers_way_back())
         };
         let before = shown(&world.page);

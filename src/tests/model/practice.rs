@@ -6,13 +6,13 @@ use kvorum_practice::{Kind, Kinds, Link, Problem, ProblemSet};
 
 use super::world::World;
 use super::{action, sight};
+use crate::features::practice::state::review::{Review, Reviewer};
+use crate::features::practice::state::round::Round;
+use crate::features::practice::state::{PracticeEvent, PracticeView};
 use crate::model::Effect;
 use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;
-use crate::features::practice::state::review::{Review, Reviewer};
-use crate::features::practice::state::round::Round;
-use crate::features::practice::state::{PracticeEvent, PracticeView};
 
 fn open(query: &str) -> World {
     let mut world = World::open(query, false, 1);

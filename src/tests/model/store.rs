@@ -15,11 +15,11 @@ use crate::model::Event;
 use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::event::Visibility;
-use crate::model::guide::request::{GuideRequest, TalkRequest};
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::hub::store::StoreStatus;
 use crate::model::keys::Shortcut;
 use crate::model::notice::Offer;
-use crate::model::run::confirmation::TakeBack;
+use crate::model::run::confirmation::Confirmation;
 
 const PAID: &str = r#"{"key":"order","value":"paid"}"#;
 const EXPERIMENTS: [&str; 6] = [
@@ -284,7 +284,7 @@ fn a_page_stops_waiting_for_an_acknowledgment_that_never_comes() {
 #[test]
 fn an_action_that_costs_the_store_its_majority_waits_for_confirmation() {
     let mut world = open_shop();
-    for (line, question) in [("kill n1", None), ("kill n2", Some(TakeBack::Majority))] {
+    for (line, question) in [("kill n1", None), ("kill n2", Some(Confirmation::Majority))] {
         world.send(Input::Act(action(line)));
         play(&mut world, 5);
         assert_eq!(world.page.take_back(), question);
@@ -330,7 +330,7 @@ fn click(world: &mut World, choice: u64, rng: &mut Rng) {
         6 => world.send(GuideRequest::Begin("one-copy")),
         7 => world.send(GuideRequest::Leave),
         8 => world.send(GuideRequest::Tour),
-        9 => world.send(GuideRequest::Talk(TalkRequest::RecordRun)),
+        9 => world.send(GuideRequest::Talk(WalkthroughRequest::RecordRun)),
         10 => world.send(Input::Seek(Time::from_micros(1))),
         11 => world.send(Shortcut::AddNode),
         12 => world.send(Input::Restart { nodes: 2, seed: 2 }),

@@ -9,14 +9,14 @@ use super::hub::Hub;
 use super::world::{Part, World};
 use super::{action, sight};
 use crate::model::Event;
-use crate::model::guide::activity::Activity;
-use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::editor::EditorEvent;
 use crate::model::event::Visibility;
+use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
-use crate::model::notice::Offer;
+use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::screen::{Drawer, Mode};
+use crate::model::notice::Offer;
 
 /// A paused cluster in which these lines were done.
 fn after(lines: &[&str], has_hub: bool) -> World {

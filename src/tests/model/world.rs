@@ -15,8 +15,8 @@ use crate::model::event::Visibility;
 use crate::model::hub::HubEvent;
 use crate::model::run::programs::ProgramEvent;
 use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
-use crate::model::startup::{Role, StorageKey, Visit};
-use crate::model::{Effect, Event, LoadState, AppState};
+use crate::model::startup::{Role, StartupContext, StorageKey};
+use crate::model::{AppState, Effect, Event, LoadState};
 
 /// The parts of the world that answer late, each in its own order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -37,7 +37,7 @@ enum Task {
 
 pub(super) struct World {
     pub(super) page: AppState,
-    visit: Visit,
+    visit: StartupContext,
     stored: BTreeMap<StorageKey, String>,
     pub(super) database: BTreeMap<String, Rc<StoredRun>>,
     backup: Vec<Rc<StoredRun>>,
@@ -71,8 +71,13 @@ impl World {
         program::install(&IdleEngine);
         let host = Role::Host { token: String::new(), is_back: false, is_early: false };
         let role = if has_hub { host } else { Role::Alone };
-        let visit =
-            Visit { query: query.into(), role, saves_runs: true, random, ..Visit::default() };
+        let visit = StartupContext {
+            query: query.into(),
+            role,
+            saves_runs: true,
+            random,
+            ..StartupContext::default()
+        };
         let mut world = Self {
             page: AppState::new(visit.clone()),
             visit,
@@ -151,8 +156,11 @@ impl World {
                 self.is_connected = false;
             }
             Effect::LoadEngine => {
-                self.later(Part::Network, Task::Send(ProgramEvent::Engine(LoadState::Here).into()));
-                return self.page.update(ProgramEvent::Engine(LoadState::OnItsWay).into());
+                self.later(
+                    Part::Network,
+                    Task::Send(ProgramEvent::Engine(LoadState::Loaded).into()),
+                );
+                return self.page.update(ProgramEvent::Engine(LoadState::Loading).into());
             }
             _ => {}
         }

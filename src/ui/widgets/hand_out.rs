@@ -24,7 +24,7 @@ pub(crate) struct Props {
 
 #[derive(PartialEq)]
 enum Packing {
-    NotAsked,
+    NotRequested,
     UnderWay,
     Saved { name: String, megabytes: usize },
     Failed,
@@ -33,7 +33,7 @@ enum Packing {
 /// Warns of a link that others can't open, and offers the file.
 #[component]
 pub(crate) fn HandOut(props: &Props) -> Html {
-    let packing = use_state(|| Packing::NotAsked);
+    let packing = use_state(|| Packing::NotRequested);
     let on_save = {
         let (content, packing) = (props.content.clone(), packing.clone());
         Callback::from(move |_| {
@@ -45,7 +45,7 @@ pub(crate) fn HandOut(props: &Props) -> Html {
         })
     };
     let status = match &*packing {
-        Packing::NotAsked => {
+        Packing::NotRequested => {
             "This saves all of Kvorum as a single file that anyone can double-click to open, even \
              offline."
                 .into()

@@ -14,7 +14,7 @@ use yew::{
 
 use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::{page, public_address};
-use crate::model::link_scope::Reach;
+use crate::model::link_scope::LinkScope;
 use crate::ui::widgets::dialog::{Dialog, close_button};
 use crate::ui::widgets::events::{switch_off, toggle};
 use crate::ui::widgets::hand_out::HandOut;
@@ -107,7 +107,7 @@ pub(crate) fn Link(props: &Props) -> Html {
                         { "Copy link" }
                     </button>
                 }
-                if link.len() <= MAX_QR_BYTES && Reach::of(&link) != Reach::Nobody {
+                if link.len() <= MAX_QR_BYTES && LinkScope::of(&link) != LinkScope::Nobody {
                     <button type="button" class="button" onclick={toggle(&shows_code)}>
                         { "Show QR code" }
                     </button>
@@ -123,7 +123,7 @@ pub(crate) fn Link(props: &Props) -> Html {
 }
 
 fn inline_code(link: &str) -> Html {
-    let is_reachable = matches!(Reach::of(link), Reach::ThisNetwork | Reach::Everybody);
+    let is_reachable = matches!(LinkScope::of(link), LinkScope::ThisNetwork | LinkScope::Everybody);
     let code = QrCode::encode_text(link, QrCodeEcc::Low).ok().filter(|_| is_reachable);
     html! { <div class="link-code" hidden={code.is_none()}>{ code.as_ref().map(squares) }</div> }
 }
@@ -237,7 +237,7 @@ pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
             { close_button(&props.on_close) }
             if let Some(code) = code {
                 { squares(&code) }
-                if let reach @ (Reach::Nobody | Reach::ThisComputer) = Reach::of(&props.link) {
+                if let reach @ (LinkScope::Nobody | LinkScope::ThisComputer) = LinkScope::of(&props.link) {
                     <p class="code-warning">{ reach.warning() }{ " It won't work on a phone." }</p>
                 }
                 if props.link.len() < MAX_TYPED_LINK_BYTES {

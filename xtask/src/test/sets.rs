@@ -112,7 +112,10 @@ mod tests {
             ("kvorum-program", for_serve("kvorum-js")),
         ] {
             let twice = compiled_twice(user, [&Set::Playground.packages(), &other]);
-            assert!(twice.is_empty(), "add the features to tests/support/features/Cargo.toml: {twice:#?}");
+            assert!(
+                twice.is_empty(),
+                "add the features to tests/support/features/Cargo.toml: {twice:#?}"
+            );
         }
     }
 

@@ -13,8 +13,8 @@ use crate::browser::{focus, page};
 use crate::features::code::props::Props;
 use crate::features::course::homework::answer::note_pass;
 use crate::features::course::homework::is_locked;
-use crate::model::guide::request::GuideRequest;
 use crate::features::programs::trials::{self, Report};
+use crate::model::guide::request::GuideRequest;
 use crate::ui::versions::Versions;
 use crate::ui::widgets::other_versions::VersionChoice;
 
@@ -117,7 +117,7 @@ impl ExerciseState {
                 if let Some(lost) = trial.epilogue() {
                     show(&lost, props);
                 }
-                focus::soon(".workbench-report");
+                focus::set_when_rendered(".workbench-report");
             }
             ExerciseMessage::Hint => {
                 self.hints = self.exercise.hints.len().min(self.hints + 1);
@@ -127,7 +127,7 @@ impl ExerciseState {
             ExerciseMessage::Confirm(is_confirming) => {
                 self.read_progress(props);
                 self.is_confirming = is_confirming && !self.is_locked();
-                focus::soon("#stage-solution");
+                focus::set_when_rendered("#stage-solution");
             }
             ExerciseMessage::Solution => {
                 self.is_confirming = false;
@@ -139,7 +139,7 @@ impl ExerciseState {
                 } else {
                     props.progress.change(|progress| progress.watch(&self.exercise.slug()));
                 }
-                focus::soon(".workbench-search > .primary");
+                focus::set_when_rendered(".workbench-search > .primary");
                 return Some(self.exercise.solution());
             }
             ExerciseMessage::Own => return self.own.take(),

@@ -16,14 +16,16 @@ use crate::browser::{focus, page};
 use crate::features::course::guide::subjects::LessonSubjects;
 use crate::features::course::homework::terms_of;
 use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
+use crate::features::course::walkthrough::stored;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Focus;
-use crate::model::layout::main_view::{MiddleMessage, ViewMode};
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::ui::session::Session;
-use crate::features::course::walkthrough::stored;
 
-pub(crate) use crate::features::course::guide::content::{CourseAddress, GuideContent, NextLinks, act, subject};
+pub(crate) use crate::features::course::guide::content::{
+    CourseAddress, GuideContent, NextLinks, act, subject,
+};
 pub(crate) use crate::features::course::guide::subjects::TableNeeds;
 
 pub(crate) struct Guide {
@@ -65,7 +67,7 @@ impl Guide {
             _ => false,
         };
         if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
-            focus::soon(".answers");
+            focus::set_when_rendered(".answers");
         }
 
         self.switch_view_for_step(page.playground.run_id());
@@ -86,9 +88,9 @@ impl Guide {
         }
 
         if self.shows_history() {
-            self.session.send(MiddleMessage::View(ViewMode::Clients));
-        } else if self.session.page().middle.view_mode == ViewMode::Clients {
-            self.session.send(MiddleMessage::View(ViewMode::Stage));
+            self.session.send(MainViewMessage::View(ViewMode::Clients));
+        } else if self.session.page().main_view.view_mode == ViewMode::Clients {
+            self.session.send(MainViewMessage::View(ViewMode::Cluster));
         }
     }
 

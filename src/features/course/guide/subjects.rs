@@ -7,9 +7,9 @@ use kvorum_course::{Feedback, step_subjects};
 use kvorum_playground::RunId;
 use kvorum_playground::view::Subject;
 
+use crate::features::course::walkthrough::stored;
 use crate::model::guide::activity::Activity;
 use crate::ui::session::Session;
-use crate::features::course::walkthrough::stored;
 
 /// Caches the subjects, so that the lesson isn't parsed again for every render.
 #[derive(Default)]

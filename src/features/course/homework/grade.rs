@@ -17,13 +17,13 @@ use yew::{
 };
 
 use crate::browser::focus;
+use crate::features::course::answer_files::collect;
 use crate::features::course::homework::gradebook::ClassGrades;
 use crate::model::Event;
 use crate::model::homework::Arrival;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::RunSource;
 use crate::rc_by_pointer::RcByPointer;
-use crate::features::course::answer_files::collect;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_now, closer};
 use crate::ui::widgets::fields::{area, file_button};

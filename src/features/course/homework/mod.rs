@@ -3,7 +3,6 @@
 //! Each has a dialog. Assignments and answers are links, which open like any other link in the
 //! address.
 
-pub(crate) mod stored;
 pub(crate) mod answer;
 pub(crate) mod assignment;
 mod assignment_picker;
@@ -19,6 +18,7 @@ mod parts;
 mod practice_offer;
 pub(crate) mod progress_file;
 mod review;
+pub(crate) mod stored;
 mod student_name;
 mod student_work;
 mod worksheets;

@@ -12,7 +12,9 @@ use yew::{
 
 use crate::features::course::homework::assignment_picker::AssignmentPicker;
 use crate::features::course::homework::parts::{MAX_FILE_BYTES, field, file_name, tick};
-use crate::features::course::homework::practice_offer::{PracticeOffer, existing_sets, practice_choices};
+use crate::features::course::homework::practice_offer::{
+    PracticeOffer, existing_sets, practice_choices,
+};
 use crate::features::course::walkthrough::stored;
 use crate::ui::widgets::dialog::{Dialog, StayingProps, closer};
 use crate::ui::widgets::events::{callback, set_state, toggle};

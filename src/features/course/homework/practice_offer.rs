@@ -61,7 +61,7 @@ pub(super) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
 
     let on_remove = callback(parts.clone(), |parts, _| {
         parts.set(parts.iter().filter(|part| AssignedSet::of(part).is_none()).cloned().collect());
-        focus::soon(".homework-practice input");
+        focus::set_when_rendered(".homework-practice input");
     });
     Some(html! {
         <fieldset class="homework-practice">

@@ -14,11 +14,11 @@ use yew::{
 
 use crate::browser::focus;
 use crate::features::course::walkthrough::step::{StepEditor, StepPreview, text_area};
+use crate::features::course::walkthrough::stored;
 use crate::model::LoadState;
-use crate::model::guide::request::{GuideRequest, TalkRequest};
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::run::programs::ProgramEvent;
 use crate::ui::session::Session;
-use crate::features::course::walkthrough::stored;
 use crate::ui::widgets::confirm::ConfirmButton;
 use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};
 use crate::ui::widgets::text::marked_text::problem_alert;
@@ -111,7 +111,7 @@ impl Editor {
         }
         self.rehearsal = None;
         let Ok(lesson) = talk.to_lesson() else { return };
-        if lesson.has_program() && session.page().programs.engine() != LoadState::Here {
+        if lesson.has_program() && session.page().programs.engine() != LoadState::Loaded {
             if session.page().programs.engine() != LoadState::Failed {
                 session.send(ProgramEvent::LoadEngine);
             }
@@ -134,7 +134,7 @@ impl Editor {
 }
 
 #[component]
-pub(crate) fn TalkEditor(props: &Props) -> Html {
+pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
     let (editor, render) = (use_mut_ref(Editor::default), use_force_update());
     use_effect_with(props.opening, {
         let (editor, render, session) = (Rc::clone(&editor), render.clone(), props.session.clone());
@@ -161,7 +161,7 @@ pub(crate) fn TalkEditor(props: &Props) -> Html {
         move |kept: usize, on_ask| {
             let talk = editor.borrow().talk.clone();
             if let Some(talk) = talk {
-                on_ask.emit(GuideRequest::Talk(TalkRequest::RecordAfter(talk, kept)))
+                on_ask.emit(GuideRequest::Talk(WalkthroughRequest::RecordAfter(talk, kept)))
             }
         }
     });
@@ -257,7 +257,8 @@ fn play_buttons(talk: &Rc<Talk>, on_ask: &Callback<GuideRequest>) -> Html {
             }
         })
     };
-    let on_share = with_lesson(|lesson| GuideRequest::Talk(TalkRequest::Share(Rc::new(lesson))));
+    let on_share =
+        with_lesson(|lesson| GuideRequest::Talk(WalkthroughRequest::Share(Rc::new(lesson))));
     let on_present =
         with_lesson(|lesson| GuideRequest::BeginFile(Rc::new(CourseFile::Lesson(lesson)), 1));
     html! {
@@ -272,7 +273,7 @@ fn delete_button(session: Session, id: Slug) -> Html {
     let on_confirm = move |()| {
         stored::stored(&session).change(|talks| talks.delete(&id));
         close_now(&session);
-        focus::soon("#lessons");
+        focus::set_when_rendered("#lessons");
     };
     let labels = ["Delete", "Yes, delete it"];
     html! { <ConfirmButton class="talk-delete" {labels} {on_confirm} /> }

@@ -9,9 +9,9 @@ use web_sys::{HtmlSelectElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 
 use crate::features::course::contents::item;
-use crate::model::guide::request::{GuideRequest, TalkRequest};
-use crate::ui::session::Session;
 use crate::features::course::walkthrough::stored;
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
+use crate::ui::session::Session;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -29,7 +29,7 @@ pub(crate) fn TalkChapter(props: &Props) -> Html {
         let file = Rc::new(CourseFile::Lesson(talk.to_lesson().ok()?));
         let on_begin =
             props.on_ask.reform(move |_: MouseEvent| GuideRequest::BeginFile(Rc::clone(&file), 1));
-        let edit = GuideRequest::Talk(TalkRequest::Edit(Rc::clone(talk)));
+        let edit = GuideRequest::Talk(WalkthroughRequest::Edit(Rc::clone(talk)));
         let on_edit = props.on_ask.reform(move |_: MouseEvent| edit.clone());
         let steps = counted(talk.steps.len() as u64, "step", "steps");
         Some(html! {
@@ -78,7 +78,7 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
             LESSONS.iter().map(|lesson| (lesson.title().to_string(), lesson.text.to_string()));
         linked.into_iter().chain(built_in).collect::<Vec<_>>()
     });
-    let record = |words: &'static str, about: &'static str, ask: TalkRequest| {
+    let record = |words: &'static str, about: &'static str, ask: WalkthroughRequest| {
         let onclick = props.on_ask.reform(move |_: MouseEvent| GuideRequest::Talk(ask.clone()));
         html! {
             <button type="button" class="menu-item" aria-description={about} {onclick}>
@@ -94,7 +94,7 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
             let place = select.cast::<HtmlSelectElement>().map(|select| select.selected_index());
             let original = place.and_then(|place| originals.get(usize::try_from(place).ok()?));
             if let Some(Ok(talk)) = original.map(|(_, text)| Talk::parse(text)) {
-                on_ask.emit(GuideRequest::Talk(TalkRequest::Edit(Rc::new(
+                on_ask.emit(GuideRequest::Talk(WalkthroughRequest::Edit(Rc::new(
                     talk.copy(stored::new_id()),
                 ))));
             }
@@ -106,12 +106,12 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
     let record_new = record(
         "Record a walkthrough",
         "Record your actions on a new cluster, then add captions.",
-        TalkRequest::RecordNew,
+        WalkthroughRequest::RecordNew,
     );
     let record_run = record(
         "Turn this run into a walkthrough",
         "Start with everything you've done so far.",
-        TalkRequest::RecordRun,
+        WalkthroughRequest::RecordRun,
     );
     html! {
         <section class="homework-menu" aria-labelledby="talks-title">

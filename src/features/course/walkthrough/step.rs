@@ -127,14 +127,14 @@ fn buttons(props: &Props) -> Html {
         let on_swap = props.on_talk(move |talk, ()| talk.steps.swap(place, to));
         Callback::from(move |_| {
             on_swap.emit(());
-            focus::soon(format!(
+            focus::set_when_rendered(format!(
                 "#talk-step-{to} .{class}:enabled, #talk-step-{to}:has(.{class}:disabled) .asks"
             ));
         })
     };
     let (words, on_question) = match props.step.question {
         None => {
-            let focus = move |_| focus::soon(format!("#talk-step-{place} textarea"));
+            let focus = move |_| focus::set_when_rendered(format!("#talk-step-{place} textarea"));
             ("Ask a question", props.on_step(|step, ()| step.ask()).reform(focus))
         }
         Some(_) => ("No question", props.on_step(|step, _| step.drop_question())),

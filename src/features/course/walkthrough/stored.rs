@@ -10,10 +10,10 @@ use kvorum_course::{
 use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
-use crate::model::guide::activity::GuidePosition;
-use crate::model::guide::request::{GuideRequest, TalkRequest};
-use crate::model::notice::{Notice, Offer};
 use crate::features::course::homework::stored::assignment_links;
+use crate::model::guide::activity::GuidePosition;
+use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
+use crate::model::notice::{Notice, Offer};
 use crate::ui::session::Session;
 use crate::ui::stored_value::{StorageSpec, StoredValue};
 
@@ -167,7 +167,8 @@ pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
         let stored = stored_version(session, &id);
         EDITED.set(stored.clone());
         let stored = stored.map(Into::into);
-        return session.send(GuideRequest::Talk(TalkRequest::RecordAgain(id, stored, number)));
+        return session
+            .send(GuideRequest::Talk(WalkthroughRequest::RecordAgain(id, stored, number)));
     }
     let own = (!id.is_empty())
         .then(|| find(session, |lesson| lesson.heading.id.as_str() == id))

@@ -71,7 +71,12 @@ fn a_learner_is_one_by_the_entry_that_says_so() {
 /// The text of a script in the folder of scripts.
 macro_rules! script {
     ($name:literal) => {
-        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/scripts/", $name, ".kvorum"))
+        include_str!(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../tests/data/scripts/",
+            $name,
+            ".kvorum"
+        ))
     };
 }
 

@@ -10,9 +10,9 @@ use yew::{Callback, UseStateSetter, hook, use_effect_with, use_memo, use_state};
 
 use super::Props;
 use crate::features::course::homework::grade::EVENTS_PER_SLICE;
+use crate::features::programs::trials::{self, GradingError, VerdictCache};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
-use crate::features::programs::trials::{self, GradingError, VerdictCache};
 
 const SUBMISSIONS_PER_UPDATE: usize = 10;
 
