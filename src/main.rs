@@ -45,13 +45,13 @@ fn main() {
     // assets/boot.js tells the user. It also sees errors that a panic hook can't see.
     console_error_panic_hook::set_once();
     if browser::page::window().is_none() {
-        return search::worker::serve();
+        return features::search::worker::serve();
     }
     browser::preferences::recall();
     let Some(document) = browser::page::document() else { return };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
     let Some(root) = root else { return };
-    if !app::visit::starts_without_deferred() {
+    if !app::startup::starts_without_deferred() {
         browser::deferred::on_failure(browser::deferred::show_load_failure);
         browser::deferred_styles::need();
         browser::deferred::ask();

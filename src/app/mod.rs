@@ -98,7 +98,7 @@ impl Component for App {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let session = Session::new(AppState::new(visit::read(ctx.props().saves_runs)));
+        let session = Session::new(AppState::new(startup::read(ctx.props().saves_runs)));
         let handles = Handles::new(session.clone());
         if page::server_kind() == page::ServerKind::Real {
             // A real cluster is slower than a simulated one.

@@ -44,7 +44,10 @@ pub(super) fn action_button(
 }
 
 /// Ignores the second click of a double click, which would undo the first.
-pub(super) fn on_single_click(on_act: &Callback<Action>, action: &Action) -> Callback<MouseEvent> {
+pub(in crate::cluster) fn on_single_click(
+    on_act: &Callback<Action>,
+    action: &Action,
+) -> Callback<MouseEvent> {
     callback((on_act.clone(), action.clone()), |(on_act, action), event: MouseEvent| {
         if event.detail() < 2 {
             on_act.emit(action.clone());

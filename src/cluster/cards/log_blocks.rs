@@ -14,7 +14,7 @@ use crate::ui::canvas::palette::hue;
 use crate::ui::widgets::text::entry_words;
 
 /// The most entries that a card shows.
-pub(super) const MAX_BLOCKS: usize = 20;
+pub(in crate::cluster) const MAX_BLOCKS: usize = 20;
 
 /// The space for log entries on a card.
 #[derive(Clone, Copy)]

@@ -113,7 +113,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
 }
 
 /// Whether this node's menu offers the classic demonstrations.
-pub(super) fn has_demonstrations(session: &Session, node: NodeId) -> bool {
+pub(in crate::cluster) fn has_demonstrations(session: &Session, node: NodeId) -> bool {
     let page = session.page();
     page.offers_demonstrations() && demonstrations::starting_leader(&page.playground) == Some(node)
 }

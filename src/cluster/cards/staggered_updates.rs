@@ -14,12 +14,15 @@ use kvorum_render::data::StoreRows;
 use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 
 /// The content of a card.
-pub(super) type Content = (Rc<NodeView>, StoreRows);
+pub(in crate::cluster) type Content = (Rc<NodeView>, StoreRows);
 
 /// The contents to render now, in the order of `latest`. Without `take_turns` they are the latest
 /// ones.
 #[yew::hook]
-pub(super) fn use_staggered_updates(latest: Vec<Content>, take_turns: bool) -> Vec<Content> {
+pub(in crate::cluster) fn use_staggered_updates(
+    latest: Vec<Content>,
+    take_turns: bool,
+) -> Vec<Content> {
     let (turns, render) = (use_mut_ref(Turns::default), use_force_update());
     if take_turns {
         return next_turn(&turns, latest, render);

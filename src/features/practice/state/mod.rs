@@ -1,7 +1,8 @@
 //! Practice mode's state, and the function that updates it.
 //!
 //! [`Practice::update`] knows nothing about the cluster or the rest of the app. It returns
-//! [`Request`]s, which `host.rs` carries out. `round.rs` tracks the set that is being solved.
+//! [`Request`]s, which `model/hosts/practice.rs` carries out. `round.rs` tracks the set that is
+//! being solved.
 
 pub(crate) mod review;
 pub(crate) mod round;
@@ -55,7 +56,7 @@ pub(crate) enum PracticeEvent {
 
 /// Something that practice mode needs the rest of the app to do.
 #[derive(Debug, PartialEq, Eq)]
-enum Request {
+pub(crate) enum Request {
     Focus(&'static str),
     ShowError(Error),
     /// Saves a response to the problem at this position of an assigned set.
@@ -80,10 +81,10 @@ pub(crate) enum PracticeView {
 
 /// The run that *Watch it* has set up.
 #[derive(Clone, Copy)]
-struct WatchedRun {
-    id: RunId,
+pub(crate) struct WatchedRun {
+    pub(crate) id: RunId,
     /// The number of actions in the run before the problem's message is delivered.
-    actions: usize,
+    pub(crate) actions: usize,
 }
 
 /// A first visit creates this too, so its default value must not need the practice crate.
@@ -94,8 +95,8 @@ pub(crate) struct Practice {
     /// `None` until practice mode is first used.
     pub(crate) progress: Option<Progress>,
     /// Whether the hidden cluster was paused for practice, and so has to continue afterward.
-    has_paused_cluster: bool,
-    watched: Option<WatchedRun>,
+    pub(crate) has_paused_cluster: bool,
+    pub(crate) watched: Option<WatchedRun>,
 }
 
 /// The part of [`Practice`] that a tab keeps across a reload.
@@ -125,7 +126,7 @@ impl Practice {
 
     /// `seed` is used only if the event starts a set of random problems.
     #[inline(never)]
-    fn update(&mut self, event: PracticeEvent, seed: u64) -> Vec<Request> {
+    pub(crate) fn update(&mut self, event: PracticeEvent, seed: u64) -> Vec<Request> {
         let progress = self.progress.get_or_insert_default();
         match (event, self.round.as_deref_mut()) {
             (PracticeEvent::Open(link), _) => {
@@ -236,7 +237,7 @@ impl Practice {
         vec![Request::Focus(if has_feedback { FEEDBACK } else { HEADING })]
     }
 
-    fn to_text(&self, query: &str) -> Option<String> {
+    pub(crate) fn to_text(&self, query: &str) -> Option<String> {
         let saved = SavedPractice {
             query: query.to_string(),
             view: self.view,
@@ -248,7 +249,7 @@ impl Practice {
 
     /// Restores the tab's set. If the tab was reloaded with `reloaded_query`, this also restores
     /// the view and returns `true`.
-    fn restore(&mut self, text: &str, reloaded_query: Option<&str>) -> bool {
+    pub(crate) fn restore(&mut self, text: &str, reloaded_query: Option<&str>) -> bool {
         let Ok(saved) = serde_json::from_str::<SavedPractice>(text) else { return false };
         self.round = saved.round.and_then(|round| Round::restore(round).ok()).map(Box::new);
         if reloaded_query != Some(&saved.query) {
