@@ -16,6 +16,7 @@ use kvorum_raft::NodeId;
 use kvorum_script::Question;
 use kvorum_trace::HubCommand;
 
+use crate::features::course::homework::state::HomeworkEvent;
 use crate::features::practice::state::PracticeEvent;
 use crate::features::timeline::state::TimelineMessage;
 use crate::model::blackboard::BoardEvent;
@@ -25,7 +26,6 @@ use crate::model::class::windows::WindowEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::GuideRequest;
-use crate::model::homework::Arrival;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
 use crate::model::layout::appearance::AppearanceMessage;
@@ -78,7 +78,7 @@ pub(crate) enum Event {
     Store(StorageKey, String),
     Board(BoardEvent),
     Editor(EditorEvent),
-    Homework(Arrival),
+    Homework(HomeworkEvent),
     Practice(PracticeEvent),
     /// This much real time has passed on a visible page.
     Tick(RealTime),
@@ -134,7 +134,7 @@ events_from!(
     Notice(Notice),
     Board(BoardEvent),
     Editor(EditorEvent),
-    Homework(Arrival),
+    Homework(HomeworkEvent),
     Practice(PracticeEvent),
     Visibility(Visibility),
     Programs(ProgramEvent),

@@ -29,7 +29,6 @@ pub(crate) mod editor;
 pub(crate) mod event;
 pub(crate) mod explore;
 pub(crate) mod guide;
-pub(crate) mod homework;
 pub(crate) mod hosts;
 pub(crate) mod hub;
 mod idle;
@@ -47,6 +46,7 @@ use kvorum_playground::view::Remark;
 use kvorum_playground::{Playground, RunId, branch_to_compare};
 use kvorum_render::format::sentences::sentence;
 
+use crate::features::course::homework::state::HomeworkState;
 use crate::features::practice::state::{Practice, PracticeView};
 use crate::features::timeline::state::Timeline;
 use blackboard::Blackboard;
@@ -55,7 +55,6 @@ use class::windows::Windows;
 use editor::Editor;
 use guide::activity::{Activity, Upcoming};
 use guide::lecture::PlanPosition;
-use homework::HomeworkState;
 use hub::ServerSession;
 use layout::appearance::Appearance;
 use layout::main_view::{MainView, Note};
@@ -177,7 +176,7 @@ impl AppState {
             Event::Store(key, text) => self.store(key, Some(text)),
             Event::Board(event) => self.on_board_event(event),
             Event::Editor(event) => self.on_editor_event(event),
-            Event::Homework(arrival) => self.receive_homework(arrival),
+            Event::Homework(event) => self.on_homework_event(event),
             Event::Practice(event) => self.on_practice_event(event),
             Event::Tick(real) => self.advance(real),
             Event::Work => self.work(),

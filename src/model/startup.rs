@@ -6,9 +6,9 @@ use kvorum_playground::{Input, Playground, Speed};
 use kvorum_render::format::address::{StartOptions, parameter};
 use kvorum_sim::cluster::Action;
 
+use crate::features::course::homework::state::HomeworkState;
 use crate::model::editor::Editor;
 use crate::model::guide::activity::{Activity, Upcoming};
-use crate::model::homework::HomeworkState;
 use crate::model::layout::appearance::Appearance;
 use crate::model::layout::screen::{Mode, Screen};
 use crate::model::run::origin::Origin;
@@ -256,7 +256,7 @@ impl AppState {
             timeline: Default::default(),
             blackboard: Default::default(),
             editor: Editor::of(&visit),
-            homework: HomeworkState::of(&visit),
+            homework: HomeworkState::new(visit.stored(StorageKey::Assignment)),
             practice: Default::default(),
             notice: None,
             waiting: Vec::new(),

@@ -8,8 +8,8 @@ use kvorum_playground::Landmark;
 use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
 use kvorum_practice::{Kind, Kinds};
 
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::{TERMINAL_COMMANDS, Topic};
-use crate::model::homework::Homework;
 use crate::model::keys::keymap::Keymap;
 use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 
@@ -99,8 +99,8 @@ impl Command {
             }
             Shortcut::Practice(None) => "practice, problems, drill, exam, study, test yourself",
             Shortcut::Code => "editor, program, edit",
-            Shortcut::Homework(Homework::Grade) => "grade answers",
-            Shortcut::Homework(Homework::Sheets) => "sheets to print",
+            Shortcut::Homework(HomeworkDialog::Grade) => "grade answers",
+            Shortcut::Homework(HomeworkDialog::Sheets) => "sheets to print",
             Shortcut::Counterexample(_) => "famous, bug",
             _ => "",
         }
@@ -219,7 +219,7 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     all.push(Command::key(words, "class", Shortcut::Class));
     let words = "Code: write the protocol yourself in JavaScript";
     all.push(Command::key(words, "mode", Shortcut::Code));
-    for (homework, words, about) in Homework::MENU {
+    for (homework, words, about) in HomeworkDialog::MENU {
         let words = format!("{words}: {about}");
         all.push(Command::key(words, "homework", Shortcut::Homework(homework)));
     }

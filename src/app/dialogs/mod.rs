@@ -14,6 +14,7 @@ use crate::app::dialogs::settings::Settings;
 use crate::features::class::panel::{ClassButton, ClassPanel, Invitation};
 use crate::features::course::comparison::ProtocolComparison;
 use crate::features::course::contents::CourseContents;
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::{self};
 use crate::features::course::plan_homework::PlanHomeworkDialog;
 use crate::features::course::walkthrough::editor::WalkthroughEditor;
@@ -21,7 +22,6 @@ use crate::features::explore::ExploreDialog;
 use crate::features::runs::dialog::RunsDialog;
 use crate::features::runs::share::Share;
 use crate::features::runs::share_trace::ShareTrace;
-use crate::model::homework::Homework;
 use crate::model::layout::panels::Dialog;
 use crate::model::{AppState, LoadState};
 
@@ -55,18 +55,18 @@ impl App {
                 <WalkthroughEditor session={session()} opening={opening(Dialog::Talk)} {has_engine} />
                 <homework::NewAssignmentDialog
                     session={session()}
-                    opening={of_homework(Homework::Give)}
+                    opening={of_homework(HomeworkDialog::Give)}
                 />
                 <homework::ChallengeBuilder
                     session={session()}
-                    opening={of_homework(Homework::Build)}
+                    opening={of_homework(HomeworkDialog::Build)}
                 />
                 <homework::GradingDialog
                     session={session()}
-                    opening={of_homework(Homework::Grade)}
-                    link={page.homework.answer.clone()}
-                    collected={page.homework.class.clone()}
-                    assignment={page.homework.class_assignment.clone()}
+                    opening={of_homework(HomeworkDialog::Grade)}
+                    link={page.homework.submission_link.clone()}
+                    collected={page.homework.class_submissions.clone()}
+                    assignment={page.homework.class_assignment_link.clone()}
                 />
             </>
         }
@@ -119,20 +119,22 @@ impl App {
             }
             Dialog::PlanHomework(plan) => html! { <PlanHomeworkDialog {key} {session} {plan} /> },
             Dialog::New => html! { <NewCluster {key} {session} /> },
-            Dialog::Homework(Homework::Assignment) => {
-                let link = page.homework.assignment.clone();
+            Dialog::Homework(HomeworkDialog::Assignment) => {
+                let link = page.homework.assignment_link.clone();
                 html! { <homework::AssignmentDialog {key} {student} {link} /> }
             }
-            Dialog::Homework(Homework::Answer) => {
+            Dialog::Homework(HomeworkDialog::Answer) => {
                 html! { <homework::HandInDialog {key} ..student /> }
             }
-            Dialog::Homework(Homework::Progress) => {
+            Dialog::Homework(HomeworkDialog::Progress) => {
                 html! { <homework::ProgressFile {key} ..student /> }
             }
-            Dialog::Homework(Homework::Sheets) => {
+            Dialog::Homework(HomeworkDialog::Sheets) => {
                 html! { <homework::WorksheetDialog {key} {session} /> }
             }
-            Dialog::Homework(Homework::Give | Homework::Build | Homework::Grade)
+            Dialog::Homework(
+                HomeworkDialog::Give | HomeworkDialog::Build | HomeworkDialog::Grade,
+            )
             | Dialog::Protocols
             | Dialog::Class
             | Dialog::Talk => return None,

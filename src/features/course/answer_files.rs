@@ -7,7 +7,7 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
 use crate::browser::files::read_bytes;
-use crate::model::homework::Arrival;
+use crate::features::course::homework::state::HomeworkEvent;
 use crate::ui::session::Session;
 
 /// Reads files, finds the answers and the assignment in them, and passes these on to be graded.
@@ -42,9 +42,11 @@ pub(crate) fn grade(
     assignment: Option<&Assignment>,
 ) {
     collected.complete();
-    let has_desk = session.page().homework.class.is_some();
+    let has_desk = session.page().homework.class_submissions.is_some();
     if !collected.answers.is_empty() || (has_desk && assignment.is_some()) {
-        return session.send(Arrival::Class(collected, assignment.map(Assignment::to_fragment)));
+        let assignment_link = assignment.map(Assignment::to_fragment);
+        return session
+            .send(HomeworkEvent::AddSubmissions { submissions: collected, assignment_link });
     }
     let passed_over = collected.skipped.first().map(|(file, why)| format!("{file}: {why}."));
     let why =

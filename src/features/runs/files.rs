@@ -17,6 +17,7 @@ use crate::browser::download::{download, file_name};
 use crate::browser::files::{UNREADABLE, files_of, read_bytes};
 use crate::browser::{deferred, handout, page};
 use crate::features::course::answer_files::{collect, grade};
+use crate::features::course::homework::state::HomeworkEvent;
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::module_runs;
 use crate::features::runs::{logs, modules};
@@ -24,7 +25,6 @@ use crate::model::Event;
 use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::guide::request::GuideRequest;
-use crate::model::homework::Arrival;
 use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::RunSource;
 use crate::ui::session::Session;
@@ -82,7 +82,7 @@ pub(crate) fn open(session: Session, file: web_sys::File) {
     }
     let name = file.name();
     let ids_before = session.page().run_ids();
-    let has_desk = session.page().homework.class.is_some();
+    let has_desk = session.page().homework.class_submissions.is_some();
     // The notice may be about an earlier version of this file.
     session.forget_notice();
     spawn_local(async move {
@@ -212,7 +212,7 @@ pub(crate) async fn open_packed(session: Session) {
 #[inline(never)]
 pub(crate) fn open_homework(session: &Session) {
     if let Some(link) = page::homework_link() {
-        session.send(Arrival::Link(link));
+        session.send(HomeworkEvent::OpenLink(link));
     }
 }
 

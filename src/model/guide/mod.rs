@@ -18,12 +18,12 @@ use kvorum_playground::{Chain, Input, Playground, Problem, Speed};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::class::participant::ParticipantEvent;
 use crate::model::guide::activity::{
     ActiveLesson, Activity, GuidePosition, Next, lift_restrictions,
 };
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
-use crate::model::homework::Homework;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
 use crate::model::layout::screen::Mode;
@@ -102,7 +102,7 @@ impl AppState {
             (GuideRequest::StopBuilding, _) => self.build(None),
             (GuideRequest::Refute(weakness), _) => self.start_counterexample_search(weakness),
             (GuideRequest::CompareProtocols, _) => self.panels.open(Dialog::Protocols),
-            (GuideRequest::HandIn, _) => self.panels.open(Dialog::Homework(Homework::Answer)),
+            (GuideRequest::HandIn, _) => self.panels.open(Dialog::Homework(HomeworkDialog::Answer)),
             (GuideRequest::Talk(request), _) => self.direct_talk(request),
             (GuideRequest::Leave, _) => {
                 self.leave_activity();

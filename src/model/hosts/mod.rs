@@ -2,4 +2,5 @@
 //!
 //! A feature's `update` function returns requests, and its host carries them out.
 
+mod homework;
 pub(crate) mod practice;

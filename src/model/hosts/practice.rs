@@ -4,10 +4,10 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Speed};
 use kvorum_practice::{Link, Problem, Progress, Watch};
 
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::practice::state::{PracticeEvent, PracticeView, Request, WatchedRun};
 use crate::model::blackboard::BoardEvent;
 use crate::model::guide::request::GuideRequest;
-use crate::model::homework::Homework;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
 use crate::model::startup::StorageKey;
@@ -89,8 +89,10 @@ impl AppState {
                 Request::SaveProgress(text) => self.store(StorageKey::PracticeProgress, Some(text)),
                 Request::Watch(watch) => self.start_watching(watch),
                 Request::RunLine(line) => self.deliver_watched_message(line),
-                Request::OpenAssignment => self.panels.open(Dialog::Homework(Homework::Assignment)),
-                Request::OpenGradebook => self.panels.open(Dialog::Homework(Homework::Grade)),
+                Request::OpenAssignment => {
+                    self.panels.open(Dialog::Homework(HomeworkDialog::Assignment))
+                }
+                Request::OpenGradebook => self.panels.open(Dialog::Homework(HomeworkDialog::Grade)),
             }
         }
         self.save_practice();

@@ -12,8 +12,8 @@ use kvorum_practice::Kinds;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::Topic;
-use crate::model::homework::Homework;
 use crate::model::layout::main_view::ViewMode;
 
 /// The command of a key.
@@ -81,7 +81,7 @@ pub(crate) enum Shortcut {
     /// The dialog for a class; it has no key.
     Class,
     /// A dialog of homework; it has no key.
-    Homework(Homework),
+    Homework(HomeworkDialog),
     /// A new cluster like the first one; it has no key.
     StartOver,
     /// Switches between the default Raft and that of the paper; it has no key.

@@ -4,8 +4,8 @@
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::Topic;
-use crate::model::homework::Homework;
 use crate::model::layout::screen::Drawer;
 
 /// A tab beside the stage.
@@ -60,7 +60,7 @@ pub(crate) enum Dialog {
     Class,
     /// The editor of a talk.
     Talk,
-    Homework(Homework),
+    Homework(HomeworkDialog),
     /// The homework of the lecture plan with this index.
     PlanHomework(usize),
     /// Asks before acknowledged writes are taken back.

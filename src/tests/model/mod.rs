@@ -28,9 +28,9 @@ use kvorum_sim::cluster::Action;
 use test_support::sweep;
 use world::{Part, World};
 
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::event::Visibility;
 use crate::model::guide::request::GuideRequest;
-use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
 use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::main_view::ViewMode;
@@ -51,7 +51,7 @@ const DIALOGS: [(Shortcut, Dialog); 11] = [
     (Shortcut::Commands, Dialog::Commands),
     (Shortcut::Settings, Dialog::Settings),
     (Shortcut::Class, Dialog::Class),
-    (Shortcut::Homework(Homework::Grade), Dialog::Homework(Homework::Grade)),
+    (Shortcut::Homework(HomeworkDialog::Grade), Dialog::Homework(HomeworkDialog::Grade)),
 ];
 
 /// What looking must not change: the branch, its instant, and whether it plays.

@@ -6,11 +6,11 @@ use kvorum_practice::{Kind, Kinds, Link, Problem, ProblemSet};
 
 use super::world::World;
 use super::{action, sight};
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::practice::state::review::{Review, Reviewer};
 use crate::features::practice::state::round::Round;
 use crate::features::practice::state::{PracticeEvent, PracticeView};
 use crate::model::Effect;
-use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;
 
@@ -118,7 +118,7 @@ fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check()
     world.send(PracticeEvent::Next);
     assert_eq!((round(&world).session.solved(), round(&world).session.current()), (2, None));
     world.send(PracticeEvent::BackToAssignment);
-    assert_eq!(world.page.panels.dialog, Some(Dialog::Homework(Homework::Assignment)));
+    assert_eq!(world.page.panels.dialog, Some(Dialog::Homework(HomeworkDialog::Assignment)));
 }
 
 #[test]

@@ -9,6 +9,7 @@ use crate::browser::page;
 use crate::features::course::homework::StudentProps;
 use crate::features::course::homework::part_row::{PartAction, PartKind, PartRow};
 use crate::features::course::homework::review::open_review;
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::stored::assignment_links;
 use crate::features::course::homework::student_name::{focus_name_field, use_name_field};
 use crate::features::course::homework::student_work::StudentWork;
@@ -16,7 +17,6 @@ use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, Stor
 use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::state::review::Reviewer;
 use crate::model::guide::request::GuideRequest;
-use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
 use crate::ui::practice_responses::{RESPONSES, StoredResponses};
 use crate::ui::session::Session;
@@ -188,7 +188,7 @@ pub(crate) fn NextPart(props: &NextProps) -> Html {
     let onclick = match action {
         PartAction::Guide(request) => props.on_ask.reform(move |_| request.clone()),
         // A practice set needs the student's name, which the assignment's dialog asks for.
-        _ => props.session.on_click(Shortcut::Homework(Homework::Assignment)),
+        _ => props.session.on_click(Shortcut::Homework(HomeworkDialog::Assignment)),
     };
     html! {
         <button type="button" class="button onward primary" {onclick}>

@@ -19,8 +19,8 @@ use yew::{
 use crate::browser::focus;
 use crate::features::course::answer_files::collect;
 use crate::features::course::homework::gradebook::ClassGrades;
+use crate::features::course::homework::state::HomeworkEvent;
 use crate::model::Event;
-use crate::model::homework::Arrival;
 use crate::model::notice::{Notice, Offer};
 use crate::model::run::origin::RunSource;
 use crate::rc_by_pointer::RcByPointer;
@@ -72,16 +72,16 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
     let on_typed = Callback::from(move |text: String| {
         let links = answer_links(&text);
         if links.len() > 1 {
-            session.send(Arrival::Links(links));
+            session.send(HomeworkEvent::PasteSubmissions(links));
         } else if let Some(link) = homework_in(&text) {
-            session.send(Arrival::Link(link));
+            session.send(HomeworkEvent::OpenLink(link));
         }
     });
     let on_files = move |files| collect(for_files.clone(), files);
     let has_class = props.collected.is_some();
     let on_clear = props.session.sender().reform(|_| {
         focus::set(".homework[open] input[multiple]");
-        Arrival::Clear
+        HomeworkEvent::ClearSubmissions
     });
     let open_label = if has_class { "Add submissions…" } else { "Open class submissions…" };
     html! {

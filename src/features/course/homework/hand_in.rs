@@ -11,11 +11,11 @@ use crate::features::course::homework::StudentProps;
 use crate::features::course::homework::answer::{answer_status, task_title};
 use crate::features::course::homework::part_row::{PartKind, PartRow};
 use crate::features::course::homework::parts::{choice, file_name};
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::course::homework::student_name::use_name_field;
 use crate::features::course::homework::student_work::{StudentWork, practice_in};
 use crate::model::AppState;
 use crate::model::guide::activity::Activity;
-use crate::model::homework::Homework;
 use crate::model::keys::Shortcut;
 use crate::ui::widgets::dialog::{Dialog, closer};
 use crate::ui::widgets::events::{callback, set_state};
@@ -31,7 +31,8 @@ struct Bundle {
 pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
     let session = &props.session;
     let name_field = use_name_field(props);
-    let assignment = use_memo((), |()| Assignment::parse(&session.page().homework.assignment).ok());
+    let assignment =
+        use_memo((), |()| Assignment::parse(&session.page().homework.assignment_link).ok());
     let unsolved = use_memo((), |()| unsolved_attempt(props));
     let selected = use_state_eq(|| 0);
 
@@ -69,7 +70,7 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
                 <button
                     type="button"
                     class="button"
-                    onclick={session.on_click(Shortcut::Homework(Homework::Assignment))}
+                    onclick={session.on_click(Shortcut::Homework(HomeworkDialog::Assignment))}
                 >
                     { "Show my assignment" }
                 </button>

@@ -2,7 +2,7 @@
 
 use yew::{Html, Properties, component, html};
 
-use crate::model::homework::Homework;
+use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 
@@ -18,7 +18,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn HomeworkMenu(props: &Props) -> Html {
-    let item = |(homework, words, about): (Homework, &'static str, &'static str)| {
+    let item = |(homework, words, about): (HomeworkDialog, &'static str, &'static str)| {
         let onclick = props.session.on_click(Shortcut::Homework(homework));
         html! {
             <button key={words} type="button" class="menu-item" aria-description={about} {onclick}>
@@ -28,10 +28,13 @@ pub(crate) fn HomeworkMenu(props: &Props) -> Html {
         }
     };
     let (teaching, own): (Vec<_>, Vec<_>) =
-        Homework::MENU.into_iter().partition(|(homework, ..)| {
+        HomeworkDialog::MENU.into_iter().partition(|(homework, ..)| {
             matches!(
                 homework,
-                Homework::Give | Homework::Build | Homework::Grade | Homework::Sheets
+                HomeworkDialog::Give
+                    | HomeworkDialog::Build
+                    | HomeworkDialog::Grade
+                    | HomeworkDialog::Sheets
             )
         });
     let (title, items) = if props.is_for_teachers {

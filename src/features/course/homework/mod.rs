@@ -18,6 +18,7 @@ mod parts;
 mod practice_offer;
 pub(crate) mod progress_file;
 mod review;
+pub(crate) mod state;
 pub(crate) mod stored;
 mod student_name;
 mod student_work;
