@@ -46,12 +46,12 @@ use kvorum_playground::view::Remark;
 use kvorum_playground::{Playground, RunId, branch_to_compare};
 use kvorum_render::format::sentences::sentence;
 
+use crate::features::class::state::Windows;
 use crate::features::course::homework::state::HomeworkState;
 use crate::features::practice::state::{Practice, PracticeView};
 use crate::features::timeline::state::Timeline;
 use blackboard::Blackboard;
 use class::participant::Participant;
-use class::windows::Windows;
 use editor::Editor;
 use guide::activity::{Activity, Upcoming};
 use guide::lecture::PlanPosition;

@@ -10,9 +10,9 @@ use kvorum_hub_protocol::{
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::page;
 use crate::features::class::FOLLOW_PARAMETER;
+use crate::features::class::state::WindowEvent;
 use crate::model::Event;
 use crate::model::class::participant::ParticipantEvent;
-use crate::model::class::windows::WindowEvent;
 use crate::model::class::{Followers, HostFocus};
 use crate::model::hub::HubEvent;
 use crate::model::layout::main_view::Highlight;

@@ -5,6 +5,7 @@ pub(crate) mod connections;
 pub(crate) mod lost_tab;
 pub(crate) mod panel;
 mod questions;
+pub(crate) mod state;
 
 /// The query parameter that makes a page a second window.
 pub(crate) const FOLLOW_PARAMETER: &str = "follow";

@@ -15,8 +15,8 @@ use crate::features::class::bar::question_buttons;
 use crate::features::class::questions::{
     PreparedQuestions, save_class, tally_buttons, use_tallies,
 };
+use crate::features::class::state::WindowEvent;
 use crate::model::Event;
-use crate::model::class::windows::WindowEvent;
 use crate::model::hub::HubEvent;
 use crate::model::keys::Shortcut;
 use crate::model::link_scope::LinkScope;

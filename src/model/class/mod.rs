@@ -1,10 +1,9 @@
 //! Pages that follow another page: the participants of a class, and a teacher's second window.
 //!
 //! The host's side of a class is in [`hub`](crate::model::hub), because the host plays the hub's
-//! run.
+//! run. The teacher's side of a second window is in `features/class/state.rs`.
 
 pub(crate) mod participant;
-pub(crate) mod windows;
 
 use kvorum_hub_protocol::Message;
 use kvorum_playground::director::Beat;

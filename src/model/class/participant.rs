@@ -8,8 +8,8 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Chain, Input, MirrorUpdate, SavedRun};
 
+use crate::features::class::state::HEARTBEAT_TIMEOUT_MS;
 use crate::model::class::HostFocus;
-use crate::model::class::windows::HEARTBEAT_TIMEOUT_MS;
 use crate::model::event::Visibility;
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::layout::screen::Mode;

@@ -4,3 +4,4 @@
 
 mod homework;
 pub(crate) mod practice;
+mod second_window;

@@ -6,8 +6,8 @@ use kvorum_hub_protocol::{Extent, FromParticipant, ToParticipant, UpdateTracker}
 use kvorum_playground::{Input, Playground};
 
 use super::{action, sight};
+use crate::features::class::state::WindowEvent;
 use crate::model::class::participant::{Connection, ParticipantEvent};
-use crate::model::class::windows::WindowEvent;
 use crate::model::event::Visibility;
 use crate::model::startup::{Role, StartupContext, StorageKey};
 use crate::model::{AppState, Effect, Event};
