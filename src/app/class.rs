@@ -6,12 +6,12 @@ use kvorum_hub_protocol::{ClassQuestion, HostView};
 use yew::{Html, html};
 
 use crate::app::App;
+use crate::features::blackboard::state::BoardView;
 use crate::features::class::bar::{ClassBar, HostQuestion};
 use crate::features::course::bar::GuideBar;
 use crate::features::course::guide;
 use crate::features::course::guide::GuideContent;
 use crate::model::AppState;
-use crate::model::blackboard::BoardView;
 use crate::model::class::HostFocus;
 use crate::model::class::participant::Connection;
 use crate::model::keys::Shortcut;

@@ -16,11 +16,11 @@ use kvorum_raft::NodeId;
 use kvorum_script::Question;
 use kvorum_trace::HubCommand;
 
+use crate::features::blackboard::state::BoardEvent;
 use crate::features::class::state::WindowEvent;
 use crate::features::course::homework::state::HomeworkEvent;
 use crate::features::practice::state::PracticeEvent;
 use crate::features::timeline::state::TimelineMessage;
-use crate::model::blackboard::BoardEvent;
 use crate::model::class::Followers;
 use crate::model::class::participant::ParticipantEvent;
 use crate::model::editor::EditorEvent;

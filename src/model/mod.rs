@@ -23,7 +23,6 @@
 //! separate from `Origin` because a tab can display a trace while it continues to run the server's
 //! cluster.
 
-pub(crate) mod blackboard;
 pub(crate) mod class;
 pub(crate) mod editor;
 pub(crate) mod event;
@@ -46,11 +45,11 @@ use kvorum_playground::view::Remark;
 use kvorum_playground::{Playground, RunId, branch_to_compare};
 use kvorum_render::format::sentences::sentence;
 
+use crate::features::blackboard::state::Blackboard;
 use crate::features::class::state::Windows;
 use crate::features::course::homework::state::HomeworkState;
 use crate::features::practice::state::{Practice, PracticeView};
 use crate::features::timeline::state::Timeline;
-use blackboard::Blackboard;
 use class::participant::Participant;
 use editor::Editor;
 use guide::activity::{Activity, Upcoming};
@@ -60,6 +59,7 @@ use layout::appearance::Appearance;
 use layout::main_view::{MainView, Note};
 use layout::panels::Panels;
 use notice::Notice;
+use run::from_board::LoadedBoard;
 use run::origin::Origin;
 use run::previous::PreviousRun;
 use run::programs::Programs;
@@ -86,6 +86,8 @@ pub(crate) struct AppState {
     pub(crate) main_view: MainView,
     pub(crate) timeline: Timeline,
     pub(crate) blackboard: Blackboard,
+    /// The board that was most recently loaded into a cluster.
+    loaded_board: Option<LoadedBoard>,
     pub(crate) editor: Editor,
     pub(crate) homework: HomeworkState,
     pub(crate) practice: Practice,

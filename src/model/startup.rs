@@ -255,6 +255,7 @@ impl AppState {
             main_view: Default::default(),
             timeline: Default::default(),
             blackboard: Default::default(),
+            loaded_board: None,
             editor: Editor::of(&visit),
             homework: HomeworkState::new(visit.stored(StorageKey::Assignment)),
             practice: Default::default(),

@@ -5,8 +5,7 @@ use std::rc::Rc;
 use kvorum_board::{Ballot, Ending, Explanation, Fate, UnsafeEntry};
 use yew::{Html, Properties, component, html};
 
-use super::POSSIBLE_ANSWER;
-use crate::model::blackboard::BoardEvent;
+use crate::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -121,7 +120,7 @@ fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) ->
         };
         let on_choice =
             session.sender().reform(|event| BoardEvent::ChooseEntry(field_value(event)));
-        let play = |ending| session.on_click(BoardEvent::Tell(Some((ending, *square))));
+        let play = |ending| session.on_click(BoardEvent::StartWalkthrough(Some((ending, *square))));
         html! {
             <>
                 <p>

@@ -4,6 +4,7 @@
 mod answers;
 pub(crate) mod played;
 mod squares;
+pub(crate) mod state;
 
 use std::rc::Rc;
 
@@ -11,7 +12,7 @@ use kvorum_board::{Draft, Explanation, FIGURES, Figure, Mistake};
 use kvorum_render::format::address::BoardLink;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_state};
 
-use crate::model::blackboard::{Blackboard, BoardEvent, BoardView};
+use crate::features::blackboard::state::{Blackboard, BoardEvent, BoardView, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_button};
 use crate::ui::widgets::events::{field_value, switch_off, toggle};
@@ -25,10 +26,6 @@ const MAX_TEXT_ROWS: usize = 4;
 
 const TEXT_LABEL: &str = "Enter the terms in each node's log. Separate nodes with / or a new line, \
     and use - for an empty log.";
-
-/// The places of two answers in [`BoardView::hidden`].
-const POSSIBLE_ANSWER: usize = 0;
-const SAFE_ANSWER: usize = 2;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -98,7 +95,7 @@ fn buttons(
                 type="button"
                 class="button primary"
                 disabled={is_blocked}
-                onclick={session.on_click(BoardEvent::Stage)}
+                onclick={session.on_click(BoardEvent::LoadIntoCluster)}
                 title="Create a paused cluster with exactly these logs"
             >
                 { "Load into a cluster" }
@@ -107,7 +104,7 @@ fn buttons(
                 type="button"
                 class="button"
                 disabled={is_blocked}
-                onclick={session.on_click(BoardEvent::Tell(None))}
+                onclick={session.on_click(BoardEvent::StartWalkthrough(None))}
                 title="Step through a history that leads to these logs, one term at a time"
             >
                 { "How did this happen?" }

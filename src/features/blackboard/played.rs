@@ -8,7 +8,7 @@ use yew::{Html, html};
 
 use super::squares::size_style;
 use crate::cluster::log_table::LogsView;
-use crate::model::blackboard::BoardEvent;
+use crate::features::blackboard::state::BoardEvent;
 use crate::ui::session::Session;
 
 /// A card has room for only the end of its log.

@@ -8,8 +8,8 @@ use kvorum_board::{Draft, Explanation, MAX_ENTRIES, MAX_NODES, Mistake, Naming, 
 use web_sys::{FocusEvent, HtmlInputElement, KeyboardEvent};
 use yew::{Callback, Html, TargetCast, html};
 
-use super::{POSSIBLE_ANSWER, SAFE_ANSWER};
 use crate::browser::focus;
+use crate::features::blackboard::state::{POSSIBLE_ANSWER, SAFE_ANSWER};
 use crate::ui::canvas::palette::hue;
 use crate::ui::widgets::events::field_value;
 

@@ -9,13 +9,13 @@ use kvorum_render::format::glossary::RAFT_ONLY;
 use kvorum_render::format::sentences::sentence;
 use yew::{Callback, Html, html};
 
+use crate::features::blackboard::state::BoardEvent;
 use crate::features::course::buttons::{back_button, button, next_button};
 use crate::features::course::guide::NextLinks;
 use crate::features::course::homework::assignment::NextPart;
 use crate::features::course::homework::terms_of;
 use crate::features::course::outcome::{outcome, popover};
 use crate::features::course::plans::next_part_button;
-use crate::model::blackboard::BoardEvent;
 use crate::model::guide::is_over;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;

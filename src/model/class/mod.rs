@@ -11,8 +11,8 @@ use kvorum_playground::view::MessageEnd;
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
+use crate::features::blackboard::state::BoardView;
 use crate::model::AppState;
-use crate::model::blackboard::BoardView;
 use crate::model::layout::main_view::{Highlight, ViewMode};
 use crate::model::layout::panels::Tab;
 use crate::model::layout::screen::Mode;

@@ -204,7 +204,7 @@ impl AppState {
                 _ => self.set_status(Connection::Disconnected),
             },
             ParticipantEvent::TakeCopy => {
-                self.copy_board_of_host();
+                self.copy_host_board();
                 self.change_view(|view| view.has_copy = true);
                 self.mirror(MirrorUpdate::End);
             }

@@ -7,8 +7,8 @@ use kvorum_course::{Entry, LECTURE_PLANS, LecturePart};
 use kvorum_hub_protocol::Command;
 use kvorum_playground::Input;
 
+use crate::features::blackboard::state::BoardEvent;
 use crate::model::AppState;
-use crate::model::blackboard::BoardEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
 use crate::model::hub::HubEvent;

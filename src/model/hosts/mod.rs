@@ -2,6 +2,7 @@
 //!
 //! A feature's `update` function returns requests, and its host carries them out.
 
+mod blackboard;
 mod homework;
 pub(crate) mod practice;
 mod second_window;

@@ -4,9 +4,9 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Speed};
 use kvorum_practice::{Link, Problem, Progress, Watch};
 
+use crate::features::blackboard::state::BoardEvent;
 use crate::features::course::homework::state::HomeworkDialog;
 use crate::features::practice::state::{PracticeEvent, PracticeView, Request, WatchedRun};
-use crate::model::blackboard::BoardEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;

@@ -11,9 +11,9 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_render::geometry::scale::nearest;
 use kvorum_sim::cluster::{Action, Hold};
 
+use crate::features::blackboard::state::BoardEvent;
 use crate::features::practice::state::PracticeEvent;
 use crate::features::timeline::state::{SPEEDS, TimelineMessage, fixed_speed};
-use crate::model::blackboard::BoardEvent;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::{MainViewMessage, Popup, ViewMode};

@@ -2,6 +2,7 @@
 
 pub(crate) mod confirmation;
 pub(crate) mod demonstrations;
+pub(crate) mod from_board;
 pub(crate) mod home;
 pub(crate) mod inputs;
 pub(crate) mod introductions;

@@ -9,8 +9,8 @@ use kvorum_playground::Input;
 use kvorum_script::{Command, parse_script};
 use kvorum_sim::cluster::Action;
 
+use crate::features::blackboard::state::BoardEvent;
 use crate::features::practice::state::PracticeEvent;
-use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
@@ -46,7 +46,9 @@ impl Event {
                 !matches!(request, WalkthroughRequest::Edit(_))
             }
             Self::Guide(request) => request.begins_run(),
-            Self::Board(event) => matches!(event, BoardEvent::Stage | BoardEvent::Tell(_)),
+            Self::Board(event) => {
+                matches!(event, BoardEvent::LoadIntoCluster | BoardEvent::StartWalkthrough(_))
+            }
             Self::Open(opening) => !matches!(opening.source, RunSource::Tab(_)),
             Self::Link(_)
             | Self::Practice(PracticeEvent::Watch)

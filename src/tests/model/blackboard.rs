@@ -7,7 +7,7 @@ use kvorum_sim::cluster::{Action, MessageAction, MessageRef};
 
 use super::world::World;
 use super::{action, sight};
-use crate::model::blackboard::BoardEvent;
+use crate::features::blackboard::state::BoardEvent;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::keys::Shortcut;
 
@@ -65,8 +65,8 @@ fn bad_logs_cost_neither_the_text_nor_the_run() {
         for event in [
             BoardEvent::Open,
             BoardEvent::Type(text.into()),
-            BoardEvent::Stage,
-            BoardEvent::Tell(None),
+            BoardEvent::LoadIntoCluster,
+            BoardEvent::StartWalkthrough(None),
         ] {
             world.send(event);
             world.settle();
@@ -83,7 +83,7 @@ fn a_linked_board_is_staged_and_the_old_cluster_stays_within_reach() {
     let mut world = paused("?logs=5+6+7/5+8/5+8&guess");
     assert!(world.page.shows_blackboard() && world.page.blackboard.hidden == [true; 3]);
     world.send(Input::Act(action("kill n2")));
-    world.send(BoardEvent::Stage);
+    world.send(BoardEvent::LoadIntoCluster);
     world.reload();
     world.settle();
     assert_eq!(logs(&world), "5 6 7 / 5 8 / 5 8");
@@ -120,7 +120,7 @@ fn figure_8_leads_to_both_of_its_endings() {
         (Ending::Lost, "1 3 / 1 3 / 1 3 / 1 3 / 1 3"),
         (Ending::Committed, "1 2 4 / 1 2 4 / 1 2 4 / 1 / 1 3"),
     ] {
-        world.send(BoardEvent::Tell(Some((ending, Square { node: 0, index: 1 }))));
+        world.send(BoardEvent::StartWalkthrough(Some((ending, Square { node: 0, index: 1 }))));
         world.settle();
         assert_eq!(logs(&world), "1 2 4 / 1 2 / 1 2 / 1 / 1 3");
         world.send(GuideRequest::Next);

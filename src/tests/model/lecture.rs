@@ -4,7 +4,7 @@ use kvorum_course::{LECTURE_PLANS, Lesson};
 use kvorum_hub_protocol::{ClassQuestion, ClassView, Command, FromHub, HostView};
 
 use super::world::World;
-use crate::model::blackboard::BoardEvent;
+use crate::features::blackboard::state::BoardEvent;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::lecture::PlanPosition;
 use crate::model::guide::request::GuideRequest;

@@ -11,8 +11,8 @@ use super::action;
 use super::hub::Hub;
 use super::store_server::StoreServer;
 use super::world::{Part, World};
+use crate::features::blackboard::state::BoardEvent;
 use crate::model::Event;
-use crate::model::blackboard::BoardEvent;
 use crate::model::editor::EditorEvent;
 use crate::model::event::Visibility;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
@@ -337,7 +337,9 @@ fn click(world: &mut World, choice: u64, rng: &mut Rng) {
         13 => world.send(Input::GiveUp),
         14 => world.send(Shortcut::Code),
         15 => world.send(EditorEvent::Preview(World::program(), None)),
-        16 => [BoardEvent::Figure(0), BoardEvent::Stage].into_iter().for_each(|it| world.send(it)),
+        16 => [BoardEvent::Figure(0), BoardEvent::LoadIntoCluster]
+            .into_iter()
+            .for_each(|it| world.send(it)),
         17 => [Visibility::Hidden, Visibility::Visible].into_iter().for_each(|it| world.send(it)),
         18 => world.reload(),
         19 => world.send(Input::Console(rng.pick(&EXPERIMENTS).expect("one").to_string())),
