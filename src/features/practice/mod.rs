@@ -1,6 +1,6 @@
 //! The Practice screen, which takes the place of the cluster while a student solves problems.
 //!
-//! The state is in `model/practice`, and the problems and their feedback come from
+//! The state is in [`state`], and the problems and their feedback come from
 //! `kvorum_practice`. Nothing in this module is part of the first download.
 
 mod answer;

@@ -4,5 +4,5 @@
 
 mod blackboard;
 mod homework;
-pub(crate) mod practice;
+mod practice;
 mod second_window;

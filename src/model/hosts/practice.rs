@@ -20,11 +20,12 @@ const MAX_SCRIPT_BATCHES: usize = 1_000;
 const WATCH_BUTTON: &str = ".practice-watch button:enabled";
 
 impl Event {
-    /// Whether the user has asked for something that practice mode would cover.
+    /// Whether the user has asked for something that the practice screen would hide.
     pub(in crate::model) fn leaves_practice(&self) -> bool {
         match self {
             Self::Key(shortcut) => !shortcut.works_in_practice(),
             Self::Practice(_) | Self::Guide(GuideRequest::AtStart(..)) => false,
+            // The app sends `Migrate` itself when it starts with a board in the URL.
             Self::Board(event) => *event != BoardEvent::Migrate,
             event => event.concerns_run(),
         }
@@ -32,16 +33,21 @@ impl Event {
 }
 
 impl AppState {
-    /// Restores the tab's set after a reload, or else opens the practice link in the URL.
+    /// Restores the tab's problem set after a reload, or else opens the practice link in the URL.
     #[inline(never)]
     pub(in crate::model) fn start_practice(&mut self) {
-        let visit = &self.visit;
-        let reloaded_query = visit.is_reload.then_some(visit.query.as_str());
-        let saved = visit.stored(StorageKey::Practice);
-        if saved.is_some_and(|text| self.practice.restore(text, reloaded_query)) {
-            return self.load_practice_progress();
+        let query = self.visit.query.as_str();
+        let reloaded_query = if self.visit.is_reload { Some(query) } else { None };
+
+        if let Some(saved) = self.visit.stored(StorageKey::Practice) {
+            let has_restored_view = self.practice.restore(saved, reloaded_query);
+            if has_restored_view {
+                self.load_practice_progress();
+                return;
+            }
         }
-        match Link::from_query(&visit.query) {
+
+        match Link::from_query(query) {
             Some(Ok(link)) => self.update_practice(PracticeEvent::Open(link)),
             Some(Err(error)) => {
                 self.update_practice(PracticeEvent::Open(Link::Menu));
@@ -51,13 +57,19 @@ impl AppState {
         }
     }
 
-    /// The screen reports unreadable progress, and merges whatever was saved since the page loaded.
+    /// Loads the progress that was in storage at startup, unless it's already loaded. Errors are
+    /// ignored because the practice screen reports them when it merges in any newer results.
     fn load_practice_progress(&mut self) {
+        if self.practice.progress.is_some() {
+            return;
+        }
+
         let saved = self.visit.stored(StorageKey::PracticeProgress);
-        let load = || saved.and_then(|text| Progress::parse(text).ok()).unwrap_or_default();
-        self.practice.progress.get_or_insert_with(load);
+        let progress = saved.and_then(|text| Progress::parse(text).ok());
+        self.practice.progress = Some(progress.unwrap_or_default());
     }
 
+    /// Handles a practice event, first clearing away whatever would hide the practice screen.
     #[inline(never)]
     pub(in crate::model) fn on_practice_event(&mut self, event: PracticeEvent) {
         if self.practice.is_watching() && event == PracticeEvent::Continue {
@@ -66,18 +78,25 @@ impl AppState {
         if matches!(event, PracticeEvent::Open(_) | PracticeEvent::OpenHomework(..)) {
             self.panels.dialog = None;
         }
+
         let was_open = self.practice.is_open();
         self.update_practice(event);
-        if self.practice.is_open() && !was_open && self.appearance.screen.embed.is_none() {
+
+        // The browser's *Back* button should close practice mode, except in an embedded app.
+        let has_just_opened = self.practice.is_open() && !was_open;
+        if has_just_opened && self.appearance.screen.embed.is_none() {
             self.emit(Effect::EnterGuide);
         }
     }
 
+    /// Passes an event to the practice state, carries out the requests that it returns, and saves
+    /// the state for a reload.
     fn update_practice(&mut self, event: PracticeEvent) {
         self.load_practice_progress();
         if matches!(event, PracticeEvent::Open(_)) {
             self.notice = None;
         }
+
         let seed = self.rng.range(0..=u64::MAX);
         for request in self.practice.update(event, seed) {
             match request {
@@ -95,10 +114,11 @@ impl AppState {
                 Request::OpenGradebook => self.panels.open(Dialog::Homework(HomeworkDialog::Grade)),
             }
         }
+
         self.save_practice();
     }
 
-    /// Lets the cluster continue if it's no longer covered, and saves the set for a reload.
+    /// Saves the problem set for a reload, and resumes the cluster if practice no longer hides it.
     fn save_practice(&mut self) {
         if !self.practice.is_open() {
             self.resume_after_practice();
@@ -106,14 +126,16 @@ impl AppState {
         self.store(StorageKey::Practice, self.practice.to_text(&self.visit.query));
     }
 
+    /// Resumes the cluster if it was practice mode that paused it.
     fn resume_after_practice(&mut self) {
-        if std::mem::take(&mut self.practice.has_paused_cluster) {
-            // The playground accepts this at any time.
+        if self.practice.has_paused_cluster {
+            self.practice.has_paused_cluster = false;
+            // The playground never rejects `Play`.
             let _ = self.playground.apply(Input::Play);
         }
     }
 
-    /// Closes practice mode without moving the focus. The set can be continued from the menu.
+    /// Closes practice mode without moving the focus. The user can continue from its menu.
     #[inline(never)]
     pub(in crate::model) fn close_practice(&mut self) {
         self.practice.view = PracticeView::Closed;
@@ -121,20 +143,18 @@ impl AppState {
         self.emit(Effect::Render);
     }
 
-    /// Keeps the covered cluster paused, and notices when the user has left the watched problem.
+    /// Keeps the cluster paused while the practice screen hides it. During *Watch it*, this instead
+    /// closes practice mode once the user has moved on from the problem.
     #[inline(never)]
     pub(in crate::model) fn reconcile_practice(&mut self) {
         if self.practice.is_watching() {
-            let is_shown = match self.practice.watched {
-                Some(run) => run.id == self.playground.run_id(),
-                None => self.shows_blackboard() || self.played_board().is_some(),
-            };
-            if !is_shown {
+            if !self.shows_watched_problem() {
                 self.close_practice();
             }
             return;
         }
-        // A class, a store, and a real cluster keep running for their other users.
+
+        // A class, a store, or a real cluster has to keep running for its other users.
         let is_shared = self.is_followed() || self.hub.shows_store() || !self.offers_blackboard();
         if self.playground.is_playing() && !is_shared {
             self.practice.has_paused_cluster = self.playground.apply(Input::Pause).is_ok();
@@ -142,24 +162,36 @@ impl AppState {
         }
     }
 
-    /// *Watch it* replaces the run, so it needs a cluster that belongs to the user.
+    /// Whether the run or the board that *Watch it* set up is still on screen.
+    fn shows_watched_problem(&self) -> bool {
+        match self.practice.watched {
+            Some(run) => run.id == self.playground.run_id(),
+            None => self.shows_blackboard() || self.played_board().is_some(),
+        }
+    }
+
+    /// Whether *Watch it* is available. It replaces the run, so it needs the user's own cluster.
     pub(crate) fn can_watch_problem(&self) -> bool {
         self.offers_blackboard() && self.appearance.screen.embed.is_none()
     }
 
     /// Whether the watched run is still at the moment before the problem's message arrives.
     pub(crate) fn can_deliver_watched_message(&self) -> bool {
-        let actions = self.playground.recording().actions.len();
-        self.practice.watched.is_some_and(|run| run.actions == actions)
-            && !self.playground.is_past()
+        let Some(watched) = self.practice.watched else { return false };
+
+        let action_count = self.playground.recording().actions.len();
+        watched.actions == action_count && !self.playground.is_past()
     }
 
+    /// Shows the current problem on the blackboard or in the cluster.
     fn start_watching(&mut self, watch: Watch) {
         if !self.can_watch_problem() {
             return;
         }
-        // The user's run should continue when they return to it.
+
+        // Otherwise, the user's own run would still be paused when they return to it.
         self.resume_after_practice();
+
         self.practice.watched = match watch {
             Watch::Board(text) => {
                 self.leave_activity();
@@ -168,69 +200,87 @@ impl AppState {
             }
             Watch::Run { script, .. } => match self.replay_problem(script) {
                 Ok(run) => Some(run),
-                Err(why) => return self.show_problem(why),
+                Err(error) => return self.show_problem(error),
             },
         };
+
         self.practice.view = PracticeView::Watching;
         self.focus(WATCH_BUTTON);
     }
 
-    /// Replaces the run with the problem's, which ends just before its message arrives.
+    /// Replaces the run with the problem's script, which stops just before its message arrives.
     fn replay_problem(&mut self, script: String) -> Result<WatchedRun, String> {
-        let speed = self.playground.speed();
+        let user_speed = self.playground.speed();
         self.close_code();
-        // Restarting first gives up any script or lesson, and keeps the way back to the user's run.
+
+        // Restarting first ends any script or lesson, and lets the user return to their run later.
         let config = self.playground.recording().cluster_config;
         self.apply(Input::GiveUp)?;
         self.apply(Input::Restart { nodes: config.nodes, seed: config.seed })?;
         self.leave_activity();
+
+        // Restore the user's speed even if the script fails partway through.
         self.apply(Input::Console(script))?;
         self.apply(Input::Speed(Speed::UNBOUNDED))?;
-        let mut result = Ok(());
-        for _ in 0..MAX_SCRIPT_BATCHES {
-            if result.is_err() || !self.playground.has_plans() {
-                break;
-            }
-            result = self.apply(Input::Advance(RealTime::from_micros(1)));
-        }
+        let script_result = self.run_problem_script_to_end();
         self.apply(Input::Pause)?;
-        self.apply(Input::Speed(speed))?;
-        result?;
+        self.apply(Input::Speed(user_speed))?;
+        script_result?;
+
         self.emit(Effect::BeginsLesson(None));
         self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         self.reconcile();
         self.show_problem_caption(Problem::arrival_caption);
+
         let actions = self.playground.recording().actions.len();
         Ok(WatchedRun { id: self.playground.run_id(), actions })
     }
 
-    /// This doesn't count as the user's own action, so the way back to their run stays open.
-    fn deliver_watched_message(&mut self, line: String) {
+    /// Advances the cluster until the script has finished or the batch limit is reached.
+    fn run_problem_script_to_end(&mut self) -> Result<(), String> {
+        for _ in 0..MAX_SCRIPT_BATCHES {
+            if !self.playground.has_plans() {
+                break;
+            }
+            self.apply(Input::Advance(RealTime::from_micros(1)))?;
+        }
+        Ok(())
+    }
+
+    /// Runs the console command that delivers the problem's message. It doesn't count as the user's
+    /// own action, so leaving *Watch it* still returns them to their previous run.
+    fn deliver_watched_message(&mut self, command: String) {
         if !self.can_deliver_watched_message() {
             return;
         }
-        match self.apply(Input::Console(line)) {
+
+        match self.apply(Input::Console(command)) {
             Ok(()) => {
                 self.show_problem_caption(Problem::decision_caption);
                 self.focus(WATCH_BUTTON);
             }
-            Err(why) => self.show_problem(why),
+            Err(error) => self.show_problem(error),
         }
     }
 
-    fn show_problem_caption(&mut self, caption: impl Fn(&Problem) -> Option<String>) {
-        if let Some(text) = self.practice.attempt().and_then(|attempt| caption(&attempt.problem)) {
-            self.playground.say(text);
+    /// Shows the caption that `caption_for` returns for the current problem, if there is one.
+    fn show_problem_caption(&mut self, caption_for: impl Fn(&Problem) -> Option<String>) {
+        let Some(attempt) = self.practice.attempt() else { return };
+
+        if let Some(caption) = caption_for(&attempt.problem) {
+            self.playground.say(caption);
         }
     }
 
-    /// Puts back what *Watch it* replaced, unless the user has experimented with the run.
+    /// Restores what *Watch it* replaced, unless the user has experimented with the run.
     fn stop_watching(&mut self) {
         if self.shows_blackboard() {
             self.on_board_event(BoardEvent::Close);
             self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         }
-        if self.practice.watched.take().is_some() && self.is_only_visiting() {
+
+        let watched_run = self.practice.watched.take();
+        if watched_run.is_some() && self.is_only_visiting() {
             self.go_back();
         }
     }
