@@ -1,14 +1,14 @@
-//! The turning point of a broken property: the last instant from which the property does not break,
-//! with all rules of Raft switched back on and the same actions repeated at the same times.
+//! Finds the *turning point* of a violation: the last moment at which restoring all of Raft's rules
+//! would have prevented it, given the same actions at the same times.
 //!
-//! A trial forks the branch at an instant, resets all rules to their defaults, repeats the later
-//! actions except rule switches, and plays until a second after the original violation. Trials go
-//! backward from the violation in doubling steps, and then bisect between the latest instant that
-//! avoids it and the earliest that does not. The result is one event: restoring the rules before it
-//! avoids the violation, and restoring them after it does not. The search ignores any other turning
-//! points.
+//! Each *trial* forks the branch at some moment, restores the rules, repeats the later actions
+//! (except rule switches), and runs until a second after the original violation. The trials step
+//! backward from the violation, doubling the distance each time, until one of them avoids it. A
+//! binary search then narrows the range down to a single event: restoring the rules before that
+//! event prevents the violation, and restoring them after it doesn't. A run can have several such
+//! events, but the search finds only one.
 //!
-//! Everything is played in pieces while real time advances.
+//! Like every job, the search runs in slices to keep the app responsive.
 
 use std::collections::VecDeque;
 
@@ -26,75 +26,170 @@ use crate::jobs::{WORK_PER_PIECE, percent};
 use crate::projection::rules::resets;
 use crate::view::{Spot, TurningPoint};
 
-/// The time after the original break up to which a trial is played.
+/// How long a trial keeps running after the time of the original violation.
 const TRIAL_MARGIN: Duration = Duration::from_secs(1);
 
-/// A bisection in progress.
+/// A search for the turning point of a violation.
 #[derive(Debug)]
 pub(crate) struct Bisection {
     property: Property,
     branch: usize,
-    /// The number of actions of the branch when the bisection began.
-    actions: usize,
-    /// The end of each trial, in cluster time.
-    until: Time,
-    /// The earliest number of events from which a trial broke the property.
-    breaks: u64,
-    /// The latest position from which a trial did not break it.
-    holds: Option<Spot>,
-    /// The size of the last step backwards, in events.
+    /// The number of actions in the branch when the search started. Trials ignore later ones.
+    action_count: usize,
+    /// The cluster time at which each trial ends.
+    trial_end: Time,
+    /// The lowest event count at which restoring the rules is known to be too late.
+    earliest_failure: u64,
+    /// The latest position at which restoring the rules is known to prevent the violation.
+    latest_success: Option<Spot>,
+    /// The size of the last step backward, in events.
     stride: u64,
-    trials: u64,
+    trials_done: u64,
     phase: TrialPhase,
 }
 
 #[derive(Debug)]
 enum TrialPhase {
-    /// Playing up to the instant from which the trial starts.
-    SettingOut { events: u64, playback: Box<Playback> },
-    /// Playing from there on; `left` are the actions still to be repeated.
-    Trying { from: Spot, run: Box<Run>, left: VecDeque<TimedAction> },
+    /// Replaying the branch up to the event count where the trial starts.
+    Seeking { start_events: u64, playback: Box<Playback> },
+    /// Running a fork of the branch in which the rules were restored at `start`.
+    Running { start: Spot, fork: Box<Run>, pending_actions: VecDeque<TimedAction> },
+}
+
+/// The result of restoring the rules at `start`.
+struct TrialResult {
+    start: Spot,
+    is_violated: bool,
+}
+
+/// The violation that a bisection tries to prevent.
+struct TargetViolation {
+    property: Property,
+    at: Time,
+    /// A position in the branch at or after the violation.
+    seen_at: RunPosition,
 }
 
 impl Bisection {
-    /// Starts the search for the turning point of a broken property. If there is nothing to search
-    /// for, fails with a [`TurningPoint`] that has no position and gives the reason.
+    /// Starts searching for the turning point of a violation of the named property. If there's
+    /// nothing to search for, the error is a [`TurningPoint`] without a position that explains why.
     pub(crate) fn new(
         run: &ShownRun,
         cause_cache: &CauseCache,
-        name: &'static str,
+        property_name: &'static str,
     ) -> Result<Self, TurningPoint> {
-        let Some((property, until, breaks)) = break_to_avoid(run, cause_cache, name) else {
-            return Err(new_turning_point(name, None, format!("{name} holds at this point.")));
+        let Some(violation) = find_violation(run, cause_cache, property_name) else {
+            let text = format!("{property_name} holds at this point.");
+            return Err(new_turning_point(property_name, None, text));
         };
-        if !has_rules_off(run, breaks.done) {
+
+        if !has_changed_rules(run, violation.seen_at.done) {
             let text = "No rule was changed in this run, so restoring the rules couldn't have \
                 prevented the violation.";
-            return Err(new_turning_point(name, None, text.to_string()));
+            return Err(new_turning_point(property_name, None, text.to_string()));
         }
-        let breaks = breaks.instant.events;
+
+        let earliest_failure = violation.seen_at.instant.events;
         Ok(Self {
-            property,
+            property: violation.property,
             branch: run.current,
-            actions: run.history().recording.actions.len(),
-            until: until + TRIAL_MARGIN,
-            breaks,
-            holds: None,
+            action_count: run.history().recording.actions.len(),
+            trial_end: violation.at + TRIAL_MARGIN,
+            earliest_failure,
+            latest_success: None,
             stride: 1,
-            trials: 0,
-            phase: TrialPhase::new(run, run.current, breaks.saturating_sub(1)),
+            trials_done: 0,
+            phase: TrialPhase::new(run, run.current, earliest_failure.saturating_sub(1)),
         })
     }
 
-    /// Plays the next piece of a trial. Returns the result once it is known.
+    /// Runs one slice of the search. Returns the turning point once the last trial is over.
     pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> Option<TurningPoint> {
-        let (from, is_broken) = self.try_on(run)?;
-        if let Some(events) = self.next_trial(from, is_broken) {
-            self.phase = TrialPhase::new(run, self.branch, events);
+        let result = self.advance_trial(run)?;
+        self.record_trial(result);
+
+        if let Some(start_events) = self.choose_next_start() {
+            self.phase = TrialPhase::new(run, self.branch, start_events);
             return None;
         }
-        let (property, name) = (self.property, self.property.name());
-        let text = match self.holds {
+        Some(self.conclusion())
+    }
+
+    /// Estimates the search's progress as a percentage.
+    pub(crate) fn percent(&self) -> u64 {
+        // For n events, stepping backward and bisecting each take up to about log2(n) trials.
+        let log2_events = u64::from(u64::BITS - self.earliest_failure.leading_zeros());
+        let max_trials = 2 * log2_events + 1;
+        percent(self.trials_done, max_trials)
+    }
+
+    /// Runs one slice of the current trial. Returns its result once it's over.
+    fn advance_trial(&mut self, run: &mut ShownRun) -> Option<TrialResult> {
+        match &mut self.phase {
+            TrialPhase::Seeking { start_events, playback } => {
+                let history = &mut run.branches[self.branch].history;
+                let destination = Destination::Events(*start_events);
+                let has_arrived = history.approach(playback, destination, WORK_PER_PIECE);
+                if !has_arrived {
+                    return None;
+                }
+
+                // Fork the run here. Skip later rule switches, which would undo the restored rules.
+                let position = playback.position();
+                let later_actions = &history.recording.actions[position.done..self.action_count];
+                let pending_actions =
+                    later_actions.iter().filter(|timed| !is_rule_switch(timed)).cloned().collect();
+                self.phase = TrialPhase::Running {
+                    start: Spot { run: run.id, branch: self.branch, position },
+                    fork: Box::new(with_rules_restored(playback.run.clone())),
+                    pending_actions,
+                };
+                None
+            }
+            TrialPhase::Running { start, fork, pending_actions } => {
+                let is_violated =
+                    run_trial_slice(fork, pending_actions, self.property, self.trial_end)?;
+                Some(TrialResult { start: *start, is_violated })
+            }
+        }
+    }
+
+    /// Uses a trial's result to narrow the range that contains the turning point.
+    fn record_trial(&mut self, TrialResult { start, is_violated }: TrialResult) {
+        self.trials_done += 1;
+        if is_violated {
+            self.earliest_failure = start.position.instant.events;
+        } else {
+            self.latest_success = Some(start);
+        }
+    }
+
+    /// Chooses the event count at which the next trial restores the rules. Returns `None` if the
+    /// search is over.
+    fn choose_next_start(&mut self) -> Option<u64> {
+        // Once we have both bounds, bisect until they're adjacent.
+        if let Some(success) = self.latest_success {
+            let success_events = success.position.instant.events;
+            let has_gap = success_events + 1 < self.earliest_failure;
+            return has_gap.then(|| success_events.midpoint(self.earliest_failure));
+        }
+
+        // If restoring the rules at the very start didn't help, there's nowhere left to look.
+        if self.earliest_failure == 0 {
+            return None;
+        }
+
+        // Every trial has failed so far, so step back twice as far as last time.
+        self.stride *= 2;
+        Some(self.earliest_failure.saturating_sub(self.stride))
+    }
+
+    /// Describes the outcome of a finished search for the user.
+    fn conclusion(&self) -> TurningPoint {
+        let property = self.property;
+        let name = property.name();
+
+        let text = match self.latest_success {
             Some(_) => format!(
                 "This was the last chance to avoid the violation. If you restore all of Raft's \
                  rules here and repeat the later actions, {property} still holds a second after it \
@@ -105,126 +200,88 @@ impl Bisection {
                  start, the same actions violate {name}."
             ),
         };
-        Some(new_turning_point(name, self.holds, text))
-    }
-
-    /// Plays the next piece of a trial. Once it is over, returns where it started and whether the
-    /// property broke.
-    fn try_on(&mut self, run: &mut ShownRun) -> Option<(Spot, bool)> {
-        match &mut self.phase {
-            TrialPhase::SettingOut { events, playback } => {
-                let history = &mut run.branches[self.branch].history;
-                if history.approach(playback, Destination::Events(*events), WORK_PER_PIECE) {
-                    let position = playback.position();
-                    let from = Spot { run: run.id, branch: self.branch, position };
-                    let later = &history.recording.actions[position.done..self.actions];
-                    let left = later.iter().filter(|timed| !is_rule(timed)).cloned().collect();
-                    let run = Box::new(with_all_rules(playback.run.clone()));
-                    self.phase = TrialPhase::Trying { from, run, left };
-                }
-                None
-            }
-            TrialPhase::Trying { from, run, left } => {
-                play(run, left, self.property, self.until).map(|is_broken| (*from, is_broken))
-            }
-        }
-    }
-
-    /// An estimate of the progress, in percent.
-    pub(crate) fn percent(&self) -> u64 {
-        let max = 2 * u64::from(u64::BITS - self.breaks.leading_zeros()) + 1;
-        percent(self.trials, max)
-    }
-
-    /// Narrows the search range with the result of a trial. Returns the number of events at which
-    /// the next trial starts, or `None` if the search is over.
-    fn next_trial(&mut self, from: Spot, is_broken: bool) -> Option<u64> {
-        self.trials += 1;
-        if is_broken {
-            self.breaks = from.position.instant.events;
-        } else {
-            self.holds = Some(from);
-        }
-        match self.holds.map(|spot| spot.position.instant.events) {
-            Some(holds) => (holds + 1 < self.breaks).then(|| holds.midpoint(self.breaks)),
-            None if self.breaks == 0 => None,
-            None => {
-                self.stride *= 2;
-                Some(self.breaks.saturating_sub(self.stride))
-            }
-        }
+        new_turning_point(name, self.latest_success, text)
     }
 }
 
 impl TrialPhase {
-    /// A trial from an instant, at its beginning.
-    fn new(run: &ShownRun, branch: usize, events: u64) -> Self {
-        let playback = run.branches[branch].history.start_seek(Destination::Events(events), None);
-        Self::SettingOut { events, playback: Box::new(playback) }
+    /// Starts a trial that restores the rules after the first `start_events` events of `branch`.
+    fn new(run: &ShownRun, branch: usize, start_events: u64) -> Self {
+        let history = &run.branches[branch].history;
+        let playback = history.start_seek(Destination::Events(start_events), None);
+        Self::Seeking { start_events, playback: Box::new(playback) }
     }
 }
 
-/// The property, the time of its violation, and a position at or after it. They come from the
-/// current instant, or from an earlier explanation.
-fn break_to_avoid(
+/// Looks for a known violation of the named property in the current branch.
+fn find_violation(
     run: &ShownRun,
     cause_cache: &CauseCache,
-    name: &str,
-) -> Option<(Property, Time, RunPosition)> {
-    let property = Property::named(name)?;
-    let shown = run.playback.position();
-    let later = || {
-        let position = cause_cache.break_of(run.current, name)?;
-        Some((property, position.instant.at, position))
-    };
-    let broken = run.playback.run.violation_of(property);
-    broken.map(|(at, _)| (property, *at, shown)).or_else(later)
+    property_name: &str,
+) -> Option<TargetViolation> {
+    let property = Property::named(property_name)?;
+    if let Some((at, _)) = run.playback.run.violation_of(property) {
+        return Some(TargetViolation { property, at: *at, seen_at: run.playback.position() });
+    }
+
+    // The property holds at the moment on screen, but a *Why?* question may have already found a
+    // violation later in the branch.
+    let position = cause_cache.break_of(run.current, property_name)?;
+    Some(TargetViolation { property, at: position.instant.at, seen_at: position })
 }
 
-/// Whether the first `done` actions of the run switch some rule away from its default.
-fn has_rules_off(run: &ShownRun, done: usize) -> bool {
-    run.history().recording.actions[..done].iter().any(|timed| match timed.action {
+/// Whether any of the run's first `action_count` actions switches a rule away from its default.
+fn has_changed_rules(run: &ShownRun, action_count: usize) -> bool {
+    let actions = &run.history().recording.actions[..action_count];
+    actions.iter().any(|timed| match timed.action {
         Action::Rule { rule, on } => on != rule.on_by_default(),
         _ => false,
     })
 }
 
+/// Builds the result of a search. `spot` is `None` if there's no turning point, in which case
+/// `text` explains why.
 fn new_turning_point(property: &'static str, spot: Option<Spot>, text: String) -> TurningPoint {
     let at = spot.map(|spot| spot.position.instant.at);
     TurningPoint { property, spot, at, text }
 }
 
-/// Whether the action switches a rule.
-fn is_rule(timed: &TimedAction) -> bool {
+fn is_rule_switch(timed: &TimedAction) -> bool {
     matches!(timed.action, Action::Rule { .. })
 }
 
-/// The same run, with all rules at their defaults from now on.
-fn with_all_rules(mut run: Run) -> Run {
+/// Resets every switched rule to its default, or to the paper's setting if the run uses the paper's
+/// version of Raft.
+fn with_rules_restored(mut run: Run) -> Run {
     for action in resets(run.cluster()) {
-        // A rule can always be switched.
+        // Switching a rule never fails.
         let _ = run.apply(&action);
     }
     run
 }
 
-/// Plays the next piece of a trial. Once it is over, returns whether the property broke.
-fn play(
+/// Runs a trial for one slice of work, applying `pending_actions` at their recorded times.
+///
+/// Returns `Some(true)` as soon as `property` is violated, `Some(false)` if it still holds at
+/// `trial_end`, and `None` if the trial needs another slice.
+fn run_trial_slice(
     run: &mut Run,
-    left: &mut VecDeque<TimedAction>,
+    pending_actions: &mut VecDeque<TimedAction>,
     property: Property,
-    until: Time,
+    trial_end: Time,
 ) -> Option<bool> {
     for _ in 0..WORK_PER_PIECE {
         if run.violation_of(property).is_some() {
             return Some(true);
         }
-        // The trial has other events than the original run, so only the time of an action counts.
-        let action = left.front().map(|timed| Instant { events: 0, at: timed.when.at });
-        match next_move(run, action, until) {
-            // An action of the original run may be refused in this one.
+
+        // The trial's events differ from the original run's, so schedule actions by time alone.
+        let next_action_at =
+            pending_actions.front().map(|timed| Instant { events: 0, at: timed.when.at });
+        match next_move(run, next_action_at, trial_end) {
             Some(Move::Action) => {
-                if let Some(timed) = left.pop_front() {
+                if let Some(timed) = pending_actions.pop_front() {
+                    // The trial may reject an action that the original run accepted.
                     let _ = run.apply(&timed.action);
                 }
             }
@@ -233,6 +290,8 @@ fn play(
             }
             None => return Some(false),
         }
+
+        // Nothing reads the trial's output, so discard it before it piles up.
         run.cluster_mut().take_facts();
         run.cluster_mut().take_finished();
     }
@@ -271,12 +330,12 @@ mod tests {
         let mut playback = history.start_seek(Destination::Events(events), None);
         while !history.approach(&mut playback, Destination::Events(events), WORK_PER_PIECE) {}
         let later = &history.recording.actions[playback.done..];
-        let mut left = later.iter().filter(|timed| !is_rule(timed)).cloned().collect();
+        let mut left = later.iter().filter(|timed| !is_rule_switch(timed)).cloned().collect();
         let property = Property::LeaderCompleteness;
         let until = playground.run().violation_of(property).unwrap().0 + TRIAL_MARGIN;
-        let mut run = with_all_rules(playback.run);
+        let mut run = with_rules_restored(playback.run);
         loop {
-            if let Some(is_broken) = play(&mut run, &mut left, property, until) {
+            if let Some(is_broken) = run_trial_slice(&mut run, &mut left, property, until) {
                 return is_broken;
             }
         }

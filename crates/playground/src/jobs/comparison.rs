@@ -1,13 +1,13 @@
-//! Comparison of two branches: the first step at which they diverge, and the other branch at the
-//! instant that is shown.
+//! Compares two branches by finding the first step where they diverge, and by keeping the other
+//! branch at the time that's on screen. Both tasks run in slices.
 //!
-//! Both are computed in pieces while real time advances. Two branches are the same up to where
-//! their recordings differ, so only from there on they are played side by side. An action that
-//! changes nothing yet, such as a rule switch, makes them diverge only where it has an effect.
+//! Two branches are identical until their recordings differ, so we only have to replay them side by
+//! side from that point on. Some actions, such as switching a rule off, change nothing at first. In
+//! that case, the branches diverge where the action first has an effect.
 
 use kvorum_determinism::time::Time;
-use kvorum_script::recording::Instant;
 use kvorum_script::recording::replay::rest;
+use kvorum_script::recording::{Instant, TimedAction};
 use kvorum_sim::cluster::{Cluster, Server};
 
 use crate::history::branch::{BranchHistory, Destination};
@@ -17,252 +17,337 @@ use crate::jobs::WORK_PER_PIECE;
 use crate::projection::difference::of_clusters;
 use crate::view::{BranchDivergence, ComparisonView, DivergentStep};
 
-/// The maximum number of steps for which two branches with different actions are followed without a
-/// difference.
+/// How many steps to replay without finding a difference before treating two branches as equal,
+/// even though their actions differ.
 const MAX_COMPARED_STEPS: u32 = 20_000;
 
-/// Comparing this many messages in flight takes as long as one event.
+/// Comparing this many messages in flight takes about as long as simulating one event.
 const MESSAGES_PER_EVENT: usize = 16;
 
-/// The comparison of the branch that is shown with another.
+/// A comparison of the current branch ("ours") with another branch ("theirs").
 #[derive(Debug)]
 pub(crate) struct Comparison {
     /// The index of the other branch.
     pub(crate) with: usize,
-    /// The index of the branch that was shown at the beginning.
+    /// The index of the branch that was current when the comparison started.
     pub(crate) ours: usize,
-    /// The other branch, at the instant that is shown or on the way to it.
+    /// The state of the other branch, which follows the time on screen.
     pub(crate) playback: Playback,
-    is_there: bool,
+    /// Whether `playback` has reached the time on screen, or the end of its branch.
+    is_caught_up: bool,
     search: DivergenceSearch,
 }
 
-/// The search for the first step that differs.
+/// The state of the search for the first step at which two branches differ.
 #[derive(Debug)]
 enum DivergenceSearch {
-    /// Playing up to the first action that the two do not share, on this branch.
-    SettingOut {
+    /// Replaying `branch` up to the first action that the two branches don't share.
+    Seeking {
         branch: usize,
         playback: Box<Playback>,
-        act: usize,
+        action_index: usize,
     },
-    /// Playing both from there on, for at most `left` more steps.
-    Following {
+    /// Replaying both branches in lockstep from that action onward.
+    Stepping {
         ours: Box<Playback>,
         theirs: Box<Playback>,
-        left: u32,
+        steps_left: u32,
     },
-    Over(BranchDivergence),
+    Finished(BranchDivergence),
+}
+
+/// One of the two branches that are being replayed in lockstep.
+struct Side<'a> {
+    history: &'a mut BranchHistory,
+    playback: &'a mut Playback,
+}
+
+/// An action or an event that was replayed on one of the branches.
+#[derive(Debug, PartialEq, Eq)]
+struct ReplayedStep {
+    instant: Instant,
+    /// The sentences that describe the step, with minor details last.
+    sentences: Vec<String>,
 }
 
 impl Comparison {
-    /// Whether this branch is one of the two.
+    /// Starts comparing the current branch with the branch at index `other`.
+    pub(crate) fn new(run: &ShownRun, other: usize) -> Self {
+        let shown_time = Destination::Time(run.playback.instant().at);
+        Self {
+            with: other,
+            ours: run.current,
+            playback: run.branches[other].history.start_seek(shown_time, None),
+            is_caught_up: false,
+            search: DivergenceSearch::new(run, run.current, other),
+        }
+    }
+
+    /// Whether `branch` is one of the two branches being compared.
     pub(crate) fn is_of(&self, branch: usize) -> bool {
         branch == self.with || branch == self.ours
     }
 
-    /// Begins to compare the branch that is shown with another.
-    pub(crate) fn new(run: &ShownRun, with: usize) -> Self {
-        let shown = Destination::Time(run.playback.instant().at);
-        let playback = run.branches[with].history.start_seek(shown, None);
-        let (ours, search) = (run.current, DivergenceSearch::new(run, run.current, with));
-        Self { with, ours, playback, is_there: false, search }
-    }
-
-    /// Continues the search, and follows the instant that is shown. Returns whether anything has
-    /// changed.
+    /// Runs one slice of the comparison. Returns true if its view may have changed.
     pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> bool {
-        let (has_moved, has_found) = (self.follow(run), self.search(run));
-        has_moved || has_found
+        let playback_changed = self.follow_shown_time(run);
+        let search_advanced = self.advance_search(run);
+        playback_changed || search_advanced
     }
 
-    /// Moves the other branch to the instant that is shown. Returns whether its state has changed.
-    fn follow(&mut self, run: &mut ShownRun) -> bool {
-        let shown = run.playback.instant();
+    /// Moves the other branch toward the time on screen. Returns true if its state has changed.
+    /// The clock alone doesn't count as a change, or the app would redraw on every frame.
+    fn follow_shown_time(&mut self, run: &mut ShownRun) -> bool {
+        let shown_time = run.playback.instant().at;
         let history = &mut run.branches[self.with].history;
-        let to = Destination::Time(shown.at);
-        let wanted = shown.at.min(history.end().at);
-        if self.is_there && self.playback.instant().at == wanted {
+        let target_time = shown_time.min(history.end().at);
+        if self.is_caught_up && self.playback.instant().at == target_time {
             return false;
         }
-        if self.playback.instant().at > wanted {
-            self.playback = history.start_seek(to, None);
+
+        // A playback can't run backward, so restart from a keyframe if it's past the target.
+        let destination = Destination::Time(shown_time);
+        if self.playback.instant().at > target_time {
+            self.playback = history.start_seek(destination, None);
         }
-        let (was_there, events) = (self.is_there, self.playback.instant().events);
-        self.is_there = history.approach(&mut self.playback, to, WORK_PER_PIECE);
-        self.playback.instant().events != events || self.is_there != was_there
+
+        let was_caught_up = self.is_caught_up;
+        let events_before = self.playback.instant().events;
+        self.is_caught_up = history.approach(&mut self.playback, destination, WORK_PER_PIECE);
+        self.playback.instant().events != events_before || self.is_caught_up != was_caught_up
     }
 
-    /// Continues the search for the divergence. Returns whether it was still running.
-    fn search(&mut self, run: &mut ShownRun) -> bool {
+    /// Runs one slice of the search for the step where the branches diverge. Returns false if there
+    /// was nothing left to do.
+    fn advance_search(&mut self, run: &mut ShownRun) -> bool {
         match &mut self.search {
-            DivergenceSearch::Over(_) => return false,
-            DivergenceSearch::SettingOut { branch, playback, act } => {
+            DivergenceSearch::Seeking { branch, playback, action_index } => {
                 let history = &mut run.branches[*branch].history;
-                if history.approach(playback, Destination::Act(*act), WORK_PER_PIECE) {
-                    let (ours, theirs) = (playback.clone(), playback.clone());
-                    self.search =
-                        DivergenceSearch::Following { ours, theirs, left: MAX_COMPARED_STEPS };
+                if history.approach(playback, Destination::Act(*action_index), WORK_PER_PIECE) {
+                    // The branches are identical up to here, so both start from the same state.
+                    self.search = DivergenceSearch::Stepping {
+                        ours: playback.clone(),
+                        theirs: playback.clone(),
+                        steps_left: MAX_COMPARED_STEPS,
+                    };
                 }
             }
-            DivergenceSearch::Following { ours, theirs, left } => {
-                let places = [self.ours, self.with];
-                // The two branches are never the same one.
-                let Ok([mine, other]) = run.branches.get_disjoint_mut(places) else {
+            DivergenceSearch::Stepping { ours, theirs, steps_left } => {
+                // This can't fail, because a branch is never compared with itself.
+                let Ok([our_branch, their_branch]) =
+                    run.branches.get_disjoint_mut([self.ours, self.with])
+                else {
                     return false;
                 };
-                let mut work = 0;
-                // Only program steps can reach this much work within one piece.
-                let max = ours.work + theirs.work + 2 * u64::from(WORK_PER_PIECE);
-                while work < WORK_PER_PIECE / 2 && ours.work + theirs.work < max {
-                    work += 1 + message_work(ours) + message_work(theirs);
-                    *left = left.saturating_sub(1);
-                    let met =
-                        meet((&mut mine.history, &mut *ours), (&mut other.history, &mut *theirs));
-                    let parting = met.or((*left == 0).then_some(BranchDivergence::Nowhere));
-                    if let Some(parting) = parting {
-                        self.search = DivergenceSearch::Over(parting);
-                        break;
-                    }
+
+                let mut ours = Side { history: &mut our_branch.history, playback: ours };
+                let mut theirs = Side { history: &mut their_branch.history, playback: theirs };
+                if let Some(divergence) = run_in_lockstep(&mut ours, &mut theirs, steps_left) {
+                    self.search = DivergenceSearch::Finished(divergence);
                 }
             }
+            DivergenceSearch::Finished(_) => return false,
         }
         true
     }
 
-    /// The comparison as a page shows it beside `run`.
+    /// Builds the view that compares the other branch with the current state of `run`.
     pub(crate) fn view(&self, run: &ShownRun) -> ComparisonView {
-        let (ours, theirs) = (run.playback.run.cluster(), self.playback.run.cluster());
-        let nodes = self.is_there.then(|| of_clusters(ours, theirs));
+        let ours = run.playback.run.cluster();
+        let theirs = self.playback.run.cluster();
+
+        // Comparing the nodes makes sense only once the other branch has caught up.
+        let node_differences = self.is_caught_up.then(|| of_clusters(ours, theirs));
         ComparisonView {
             with: self.with,
             at: theirs.now(),
             parting: self.parting().cloned(),
-            nodes,
+            nodes: node_differences,
         }
     }
 
-    /// Where the two diverge, if known.
+    /// Returns where the branches diverge, or `None` if the search is still running.
     pub(crate) fn parting(&self) -> Option<&BranchDivergence> {
         match &self.search {
-            DivergenceSearch::Over(parting) => Some(parting),
-            DivergenceSearch::SettingOut { .. } | DivergenceSearch::Following { .. } => None,
+            DivergenceSearch::Finished(divergence) => Some(divergence),
+            DivergenceSearch::Seeking { .. } | DivergenceSearch::Stepping { .. } => None,
         }
     }
 }
 
 impl DivergenceSearch {
+    /// Starts the search by seeking to the first action that the two branches don't share. They
+    /// can't diverge any earlier, because the simulation is deterministic.
     fn new(run: &ShownRun, ours: usize, theirs: usize) -> Self {
-        let actions = |branch: usize| &run.branches[branch].history.recording.actions;
-        let (mine, others) = (actions(ours), actions(theirs));
-        let act = mine.iter().zip(others).take_while(|(mine, other)| mine == other).count();
-        let branch = match (mine.get(act), others.get(act)) {
-            (None, None) => return Self::Over(BranchDivergence::Nowhere),
-            (Some(mine), Some(other)) if other.when < mine.when => theirs,
+        let our_actions = &run.branches[ours].history.recording.actions;
+        let their_actions = &run.branches[theirs].history.recording.actions;
+        let action_index = common_prefix_len(our_actions, their_actions);
+
+        // Seek on the branch whose next action comes first, so that we don't run past either one.
+        let branch = match (our_actions.get(action_index), their_actions.get(action_index)) {
+            (None, None) => return Self::Finished(BranchDivergence::Nowhere),
+            (Some(our_next), Some(their_next)) if their_next.when < our_next.when => theirs,
             (Some(_), _) => ours,
             (None, Some(_)) => theirs,
         };
-        let playback = run.branches[branch].history.start_seek(Destination::Act(act), None);
-        Self::SettingOut { branch, playback: Box::new(playback), act }
+
+        let history = &run.branches[branch].history;
+        let playback = Box::new(history.start_seek(Destination::Act(action_index), None));
+        Self::Seeking { branch, playback, action_index }
     }
 }
 
-/// Advances two branches that are equal so far: by an action that both have, or else by each
-/// branch's next actions and one event. Returns `Some` where they diverge or both end.
-fn meet(
-    (history, ours): (&mut BranchHistory, &mut Playback),
-    (other, theirs): (&mut BranchHistory, &mut Playback),
+/// Replays two branches side by side for one slice of work. Returns the result of the search, or
+/// `None` if it needs another slice.
+fn run_in_lockstep(
+    ours: &mut Side<'_>,
+    theirs: &mut Side<'_>,
+    steps_left: &mut u32,
 ) -> Option<BranchDivergence> {
-    if let Some(act) = history.act_next(ours)
-        && other.act_next(theirs) == Some(act)
+    // Every step runs on both branches, so a slice fits half as many steps as usual.
+    let max_comparison_work = WORK_PER_PIECE / 2;
+    // Only nodes that run programs are slow enough to reach this second limit first.
+    let max_replay_work = ours.playback.work + theirs.playback.work + 2 * u64::from(WORK_PER_PIECE);
+
+    let mut comparison_work = 0;
+    while comparison_work < max_comparison_work
+        && ours.playback.work + theirs.playback.work < max_replay_work
     {
-        let (mine, other) = (step(history, ours), step(other, theirs));
-        // If they diverge here, the same action had different effects.
-        return (!is_same(ours, theirs)).then(|| parting(mine, other));
+        comparison_work += 1 + message_work(ours.playback) + message_work(theirs.playback);
+        *steps_left = steps_left.saturating_sub(1);
+
+        if let Some(divergence) = step_both(ours, theirs) {
+            return Some(divergence);
+        }
+        if *steps_left == 0 {
+            return Some(BranchDivergence::Nowhere);
+        }
     }
-    let (mine, others) = (acts(history, ours), acts(other, theirs));
-    let now = ours.instant().at.max(theirs.instant().at);
-    // The actions of one branch can cause an event before `now`; that branch then rests only up to
-    // the event.
-    rest(&mut ours.run, now);
-    rest(&mut theirs.run, now);
-    if is_same(ours, theirs) {
-        let (mine, other) = (step(history, ours), step(other, theirs));
-        return match (&mine, &other) {
-            (None, None) => Some(BranchDivergence::Nowhere),
-            (Some(_), Some(_)) if is_same(ours, theirs) => None,
-            _ => Some(parting(mine, other)),
-        };
-    }
-    let common = mine.iter().zip(&others).take_while(|(mine, other)| mine == other).count();
-    let mine = mine.into_iter().nth(common).or_else(|| step(history, ours));
-    let others = others.into_iter().nth(common).or_else(|| step(other, theirs));
-    Some(parting(mine, others))
+    None
 }
 
-/// The work of comparing the messages in flight, in events.
+/// Advances two branches whose states have matched so far. Returns the result of the search if they
+/// diverge or both end, and `None` if they still match.
+fn step_both(ours: &mut Side<'_>, theirs: &mut Side<'_>) -> Option<BranchDivergence> {
+    // Apply a shared action on its own, since it can have a different effect on each branch.
+    if let Some(action) = ours.next_due_action()
+        && theirs.next_due_action() == Some(action)
+    {
+        let our_step = ours.step();
+        let their_step = theirs.step();
+        if has_same_state(ours.playback, theirs.playback) {
+            return None;
+        }
+        return Some(divergence_at(our_step, their_step));
+    }
+
+    // Apply each branch's own actions, and then line up the clocks. If an action has scheduled an
+    // event before `now`, that branch's clock stops at the event.
+    let our_actions = ours.apply_due_actions();
+    let their_actions = theirs.apply_due_actions();
+    let now = ours.playback.instant().at.max(theirs.playback.instant().at);
+    rest(&mut ours.playback.run, now);
+    rest(&mut theirs.playback.run, now);
+
+    if !has_same_state(ours.playback, theirs.playback) {
+        // Report the first actions that differ. A branch without one reports its next step.
+        let shared = common_prefix_len(&our_actions, &their_actions);
+        let our_step = our_actions.into_iter().nth(shared).or_else(|| ours.step());
+        let their_step = their_actions.into_iter().nth(shared).or_else(|| theirs.step());
+        return Some(divergence_at(our_step, their_step));
+    }
+
+    // The actions, if there were any, made no difference, so compare the next event.
+    match (ours.step(), theirs.step()) {
+        (None, None) => Some(BranchDivergence::Nowhere),
+        (Some(_), Some(_)) if has_same_state(ours.playback, theirs.playback) => None,
+        (our_step, their_step) => Some(divergence_at(our_step, their_step)),
+    }
+}
+
+fn common_prefix_len<T: PartialEq>(left: &[T], right: &[T]) -> usize {
+    left.iter().zip(right).take_while(|(left, right)| left == right).count()
+}
+
+/// Estimates the cost of comparing a playback's messages in flight, measured in events.
 fn message_work(playback: &Playback) -> u32 {
-    let flights = playback.run.cluster().network().flights().count();
-    u32::try_from(flights / MESSAGES_PER_EVENT).unwrap_or(u32::MAX)
+    let in_flight = playback.run.cluster().network().flights().count();
+    u32::try_from(in_flight / MESSAGES_PER_EVENT).unwrap_or(u32::MAX)
 }
 
-/// Two steps that differ, each with the first text that the other does not have, if any.
-fn parting(ours: Option<PlayedStep>, theirs: Option<PlayedStep>) -> BranchDivergence {
-    let describe = |step: &PlayedStep, other: Option<&PlayedStep>| {
-        let is_own = |text: &&String| other.is_none_or(|other| !other.sentences.contains(text));
-        let text = step.sentences.iter().find(is_own).or(step.sentences.first()).cloned();
-        DivergentStep { at: step.instant.at, events: step.instant.events, text }
-    };
+/// Describes the steps at which two branches diverge. A step is `None` if its branch has ended.
+fn divergence_at(ours: Option<ReplayedStep>, theirs: Option<ReplayedStep>) -> BranchDivergence {
     BranchDivergence::At {
-        ours: ours.as_ref().map(|step| describe(step, theirs.as_ref())),
-        theirs: theirs.as_ref().map(|step| describe(step, ours.as_ref())),
+        ours: ours.as_ref().map(|step| step.contrast_with(theirs.as_ref())),
+        theirs: theirs.as_ref().map(|step| step.contrast_with(ours.as_ref())),
     }
 }
 
-fn is_same(ours: &Playback, theirs: &Playback) -> bool {
-    let (mine, other) = (ours.run.cluster(), theirs.run.cluster());
-    // Digests omit leases, whose effect shows only when a read arrives.
+/// Whether two playbacks are indistinguishable for the purpose of comparing branches.
+fn has_same_state(ours: &Playback, theirs: &Playback) -> bool {
+    let our_cluster = ours.run.cluster();
+    let their_cluster = theirs.run.cluster();
+
+    // Digests leave out leases, so a difference in them would stay hidden until a read arrives.
     let leases =
         |cluster: &Cluster| -> Vec<_> { cluster.servers().map(Server::lease_end).collect() };
-    mine.digest() == other.digest()
-        && leases(mine) == leases(other)
+
+    our_cluster.digest() == their_cluster.digest()
+        && leases(our_cluster) == leases(their_cluster)
         && ours.run.violation().is_some() == theirs.run.violation().is_some()
 }
 
-/// Performs all actions of a branch that come before the next event.
-fn acts(history: &mut BranchHistory, playback: &mut Playback) -> Vec<PlayedStep> {
-    let mut done = Vec::new();
-    while history.act_next(playback).is_some() {
-        done.extend(step(history, playback));
+impl ReplayedStep {
+    /// Describes this step, preferring a sentence that sets it apart from the other branch's step.
+    fn contrast_with(&self, other: Option<&Self>) -> DivergentStep {
+        let is_shared = |sentence| other.is_some_and(|other| other.sentences.contains(sentence));
+        let distinctive = self.sentences.iter().find(|&sentence| !is_shared(sentence));
+        let text = distinctive.or(self.sentences.first()).cloned();
+
+        DivergentStep { at: self.instant.at, events: self.instant.events, text }
     }
-    done
 }
 
-/// An action or an event of a branch.
-#[derive(Debug, PartialEq, Eq)]
-struct PlayedStep {
-    instant: Instant,
-    /// Its sentences, the details last.
-    sentences: Vec<String>,
-}
-
-/// Performs the next action or event of a branch, as far as the branch was played.
-fn step(history: &mut BranchHistory, playback: &mut Playback) -> Option<PlayedStep> {
-    if !history.goes_on_after(playback) {
-        return None;
+impl Side<'_> {
+    /// Returns the branch's next recorded action if it comes before the next event.
+    fn next_due_action(&mut self) -> Option<&TimedAction> {
+        self.history.act_next(self.playback)
     }
-    let acts = playback.done;
-    let next_line = playback.event_log.numbers().end;
-    history.go_on(playback, Time::END)?;
-    let sentences = if playback.done > acts {
-        let act = history.recording.actions.get(acts);
-        act.map(|timed| format!("you ran `{}`", timed.action.label())).into_iter().collect()
-    } else {
-        let mut lines: Vec<_> = playback.event_log.lines(next_line, 0).collect();
-        lines.sort_by_key(|line| line.is_detail());
-        lines.into_iter().map(|line| line.sentence().text).collect()
-    };
-    Some(PlayedStep { instant: playback.instant(), sentences })
+
+    /// Applies all the recorded actions that come before the next event, and returns their steps.
+    fn apply_due_actions(&mut self) -> Vec<ReplayedStep> {
+        let mut steps = Vec::new();
+        while self.next_due_action().is_some() {
+            steps.extend(self.step());
+        }
+        steps
+    }
+
+    /// Replays the branch's next action or event. Returns `None` at the end of the branch.
+    fn step(&mut self) -> Option<ReplayedStep> {
+        let Self { history, playback } = self;
+        if !history.goes_on_after(playback) {
+            return None;
+        }
+
+        let next_action_index = playback.done;
+        let first_new_line = playback.event_log.numbers().end;
+        history.go_on(playback, Time::END)?;
+
+        let was_action = playback.done > next_action_index;
+        let sentences = if was_action {
+            match history.recording.actions.get(next_action_index) {
+                Some(timed) => vec![format!("you ran `{}`", timed.action.label())],
+                None => Vec::new(),
+            }
+        } else {
+            // Put minor details last, so that the step is described by its main sentence.
+            let mut lines: Vec<_> = playback.event_log.lines(first_new_line, 0).collect();
+            lines.sort_by_key(|line| line.is_detail());
+            lines.into_iter().map(|line| line.sentence().text).collect()
+        };
+        Some(ReplayedStep { instant: playback.instant(), sentences })
+    }
 }
 
 #[cfg(test)]

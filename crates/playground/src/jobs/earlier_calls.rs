@@ -1,45 +1,57 @@
-//! Writes the data that a run inherits into its exported history, since other checkers begin with
-//! an empty store.
+//! Adds the data that a run inherits to its exported history. Other tools' checkers assume that the
+//! store starts out empty, so they would otherwise see reads of values that nobody wrote.
 
 use std::collections::BTreeSet;
 
 use kvorum_raft::store::{Command, Key, Outcome};
 use kvorum_sim::cluster::{Answer, CallEvent, Cluster, InheritedData, Operation, RequestId, YOU};
 
+/// Makes up the writes that explain the data a run inherited from earlier runs.
 #[derive(Debug)]
 pub(super) struct EarlierCalls {
-    data: InheritedData,
-    used_keys: BTreeSet<Key>,
+    inherited: InheritedData,
+    /// The keys whose earlier writes have already been exported.
+    seen_keys: BTreeSet<Key>,
 }
 
 impl EarlierCalls {
-    pub(super) fn of(cluster: &Cluster) -> Self {
-        Self { data: InheritedData::of(cluster), used_keys: BTreeSet::new() }
+    /// Captures the inherited data of a cluster that's at the start of its run.
+    pub(super) fn new(cluster: &Cluster) -> Self {
+        Self { inherited: InheritedData::of(cluster), seen_keys: BTreeSet::new() }
     }
 
-    /// These calls, after the earlier writes of each key that they are the first to use.
-    pub(super) fn put_before(&mut self, calls: &[CallEvent]) -> Vec<CallEvent> {
-        let mut all = Vec::new();
+    /// Returns a copy of `calls` in which the first use of each key is preceded by the writes that
+    /// earlier runs made to that key.
+    pub(super) fn insert_into(&mut self, calls: &[CallEvent]) -> Vec<CallEvent> {
+        let mut history = Vec::new();
         for call in calls {
             if let CallEvent::Began { operation, .. } = call
                 && let Some(key) = operation.key()
-                && self.used_keys.insert(key.clone())
+                && self.seen_keys.insert(key.clone())
             {
-                if let Some(value) = self.data.value(key) {
-                    let set = Command::Set { key: key.clone(), value: value.clone() };
-                    all.extend(write(RequestId(0), set, Answer::Outcome(Outcome::Written)));
-                }
-                for (id, command) in self.data.open_writes(key) {
-                    all.extend(write(*id, command.clone(), Answer::Unknown));
-                }
+                self.push_earlier_writes(key, &mut history);
             }
-            all.push(call.clone());
+            history.push(call.clone());
         }
-        all
+        history
+    }
+
+    /// Appends writes to `history` that reproduce the state of `key` at the start of the run.
+    fn push_earlier_writes(&self, key: &Key, history: &mut Vec<CallEvent>) {
+        if let Some(value) = self.inherited.value(key) {
+            let set = Command::Set { key: key.clone(), value: value.clone() };
+            history.extend(write_events(RequestId(0), set, Answer::Outcome(Outcome::Written)));
+        }
+
+        // These writes were in a log but hadn't been applied, so they may or may not take effect.
+        for (id, command) in self.inherited.open_writes(key) {
+            history.extend(write_events(*id, command.clone(), Answer::Unknown));
+        }
     }
 }
 
-fn write(id: RequestId, command: Command, answer: Answer) -> [CallEvent; 2] {
+/// Builds the invocation and the response of a write by the user.
+fn write_events(id: RequestId, command: Command, answer: Answer) -> [CallEvent; 2] {
     [
         CallEvent::Began { id, client: YOU, operation: Operation::Write(command) },
         CallEvent::Ended { id, answer, wrote: None },

@@ -1,14 +1,14 @@
-//! Exports a branch as a file for other tools. The event log keeps only its last sentences, so the
-//! branch is replayed from its beginning. The replay runs in pieces on its own copy, unaffected by
-//! later input.
+//! Exports a branch as a file for other tools.
 //!
-//! A trace is exported by the same code, through its own [`Replay`].
+//! The event log keeps only its most recent lines, so the job has to replay the branch from the
+//! start. It does that in slices, on its own copy of the branch, so later input can't affect it.
+//! Traces are exported by the same code, through their own implementation of [`Replay`].
 
 use std::fmt::Debug;
 
 use kvorum_determinism::time::Duration;
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::cluster::{Cluster, Endpoint, Flight, NextEvent, Status};
+use kvorum_sim::cluster::{Cluster, Endpoint, NextEvent, Status};
 
 use crate::formats::export::{
     ExportedMessage, Format, MAX_EXPORT_BYTES, NodeSentence, Step, TooLong,
@@ -21,60 +21,60 @@ use crate::jobs::{WORK_PER_PIECE, percent};
 use crate::projection::{cluster, motion};
 use crate::view::{MarkKind, Motion, View};
 
-/// A branch or a trace that is replayed from its beginning, in pieces.
+/// A branch or a trace that can be replayed from the start, one slice at a time.
 pub trait Replay: Debug {
-    /// Plays the next piece, and calls `look` for each step. Returns whether the replay is
-    /// complete.
-    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool;
+    /// Runs one slice of the replay, calling `on_step` after each step. Returns true once the
+    /// replay is complete.
+    fn go_on(&mut self, on_step: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool;
 
-    /// The progress, in percent.
+    /// Returns the replay's progress as a percentage.
     fn percent(&self) -> u64;
 }
 
-/// The result of a step.
+/// The visible effects of one step of a replay.
 pub struct StepResult<'a> {
-    /// The marks that it has made on the timeline.
+    /// The marks that the step added to the timeline.
     pub marks: &'a [MarkKind],
-    /// Builds the view of the cluster after the step.
+    /// Builds a view of the cluster after the step. It's lazy because most steps aren't drawn.
     pub stage: &'a dyn Fn() -> (View, Motion),
 }
 
-/// A file that is being written.
+/// A job that exports a replay as a text file.
 #[derive(Debug)]
 pub struct Export {
     replay: Box<dyn Replay>,
     writer: Writer,
-    /// The maximum length of the file, in bytes.
-    max: usize,
+    max_bytes: usize,
 }
 
 impl Export {
     pub fn new(replay: Box<dyn Replay>, format: Format) -> Self {
-        Self { replay, writer: Writer::new(format), max: MAX_EXPORT_BYTES }
+        Self { replay, writer: Writer::new(format), max_bytes: MAX_EXPORT_BYTES }
     }
 
-    /// Sets the maximum length in bytes, instead of [`MAX_EXPORT_BYTES`].
+    /// Sets the file's size limit, which is [`MAX_EXPORT_BYTES`] by default.
     #[must_use]
-    pub fn at_most(self, max: usize) -> Self {
-        Self { max, ..self }
+    pub fn at_most(self, max_bytes: usize) -> Self {
+        Self { max_bytes, ..self }
     }
 
-    /// Writes the next piece. Returns the file once it is complete, and fails if it exceeds the
-    /// maximum length.
+    /// Exports one slice of the replay. Returns the file's contents once the replay is complete,
+    /// or an error as soon as the file exceeds its size limit.
     pub fn go_on(&mut self) -> Result<Option<String>, TooLong> {
-        let is_whole = self.replay.go_on(&mut |step, _| self.writer.take(step));
-        if self.writer.len() > self.max {
-            return Err(TooLong(self.max));
+        let is_complete = self.replay.go_on(&mut |step, _| self.writer.take(step));
+        if self.writer.len() > self.max_bytes {
+            return Err(TooLong(self.max_bytes));
         }
-        Ok(is_whole.then(|| self.writer.text()))
+        Ok(is_complete.then(|| self.writer.text()))
     }
 
-    /// The progress, in percent.
+    /// Returns the export's progress as a percentage.
     pub fn percent(&self) -> u64 {
         self.replay.percent()
     }
 
-    /// Writes the whole file at once. Fails if it exceeds the maximum length.
+    /// Runs the export to completion and returns the file's contents. Fails if the file exceeds its
+    /// size limit.
     pub fn finish(mut self) -> Result<String, TooLong> {
         loop {
             if let Some(text) = self.go_on()? {
@@ -84,55 +84,76 @@ impl Export {
     }
 }
 
-/// A replay of a branch from its beginning that reports each step.
+/// Replays a branch from the start, reporting each event and each action as a step.
 #[derive(Debug)]
 pub(crate) struct BranchReplay {
     history: BranchHistory,
     playback: Playback,
     end: RunPosition,
-    /// The number of the next sentence of the event log.
+    /// The number of the first line in the event log that hasn't been reported yet.
     next_line: u64,
     earlier_calls: EarlierCalls,
 }
 
 impl BranchReplay {
+    /// Prepares to replay a copy of `branch` from its start to `end`.
     pub(crate) fn new(branch: &BranchHistory, end: RunPosition) -> Self {
         let (history, playback) =
             BranchHistory::of(branch.recording.clone(), branch.beginning.clone(), end.instant);
-        let earlier_calls = EarlierCalls::of(playback.run.cluster());
+        let earlier_calls = EarlierCalls::new(playback.run.cluster());
         Self { history, playback, end, next_line: 0, earlier_calls }
+    }
+
+    /// Replays the next event or action and reports it to `on_step`. Returns false if there's
+    /// nothing left to replay.
+    fn replay_step(&mut self, on_step: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
+        // Look at the incoming message first, because the step removes it from the network.
+        let before = self.playback.position();
+        let cluster = self.playback.run.cluster_mut();
+        let last_message_id = cluster.network().sent();
+        let incoming = next_delivery(cluster);
+
+        if self.history.go_on_to(&mut self.playback, Destination::Position(self.end)).is_none() {
+            return false;
+        }
+
+        let new_lines = self.take_new_log_lines();
+        let cluster = self.playback.run.cluster();
+        let calls = self.earlier_calls.insert_into(cluster.calls());
+        // If the step was an action rather than an event, the message wasn't delivered.
+        let was_event = cluster.events() > before.instant.events;
+        let step = Step {
+            at: cluster.now(),
+            received: if was_event { incoming } else { None },
+            told: new_lines,
+            sent: messages_sent_after(cluster, last_message_id),
+            calls: &calls,
+        };
+
+        let marks: Vec<_> = self.history.event_index.kinds_after(before).collect();
+        let capture_view =
+            || (cluster::of_playback(&self.playback), motion::motion(&self.playback, None));
+        on_step(&step, &StepResult { marks: &marks, stage: &capture_view });
+        true
+    }
+
+    /// Returns the lines that were added to the event log since the last call.
+    fn take_new_log_lines(&mut self) -> Vec<NodeSentence> {
+        let event_log = &self.playback.event_log;
+        let lines = event_log.lines(self.next_line, 0).map(NodeSentence::of).collect();
+        self.next_line = event_log.numbers().end;
+        lines
     }
 }
 
-/// Each event and each action is a step.
 impl Replay for BranchReplay {
-    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
-        let max = self.playback.work + u64::from(WORK_PER_PIECE);
-        while self.playback.work < max {
-            let before = self.playback.position();
-            let cluster = self.playback.run.cluster_mut();
-            let (sent, ahead) = (cluster.network().sent(), arriving(cluster));
-            let to = Destination::Position(self.end);
-            if self.history.go_on_to(&mut self.playback, to).is_none() {
+    fn go_on(&mut self, on_step: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
+        let work_limit = self.playback.work + u64::from(WORK_PER_PIECE);
+        while self.playback.work < work_limit {
+            let is_complete = !self.replay_step(on_step);
+            if is_complete {
                 return true;
             }
-            let cluster = self.playback.run.cluster();
-            let is_event = cluster.events() > before.instant.events;
-            let told =
-                self.playback.event_log.lines(self.next_line, 0).map(NodeSentence::of).collect();
-            self.next_line = self.playback.event_log.numbers().end;
-            let calls = self.earlier_calls.put_before(cluster.calls());
-            let step = Step {
-                at: cluster.now(),
-                received: ahead.filter(|_| is_event),
-                told,
-                sent: sent_after(cluster, sent),
-                calls: &calls,
-            };
-            let marks: Vec<_> = self.history.event_index.kinds_after(before).collect();
-            let stage =
-                || (cluster::of_playback(&self.playback), motion::motion(&self.playback, None));
-            look(&step, &StepResult { marks: &marks, stage: &stage });
         }
         false
     }
@@ -142,37 +163,43 @@ impl Replay for BranchReplay {
     }
 }
 
-/// The message that the next event hands to its receiver, if any.
-fn arriving(cluster: &mut Cluster) -> Option<ExportedMessage> {
-    let flight = match cluster.upcoming()?.1 {
-        NextEvent::Inbox { mail, .. } => return mail.map(ExportedMessage::of),
+/// Returns the message that a node or client will handle in the cluster's next event, if any.
+fn next_delivery(cluster: &mut Cluster) -> Option<ExportedMessage> {
+    let (_, event) = cluster.upcoming()?;
+    let flight = match event {
+        NextEvent::Inbox { mail: queued, .. } => return queued.map(ExportedMessage::of),
         NextEvent::Mail(flight) if flight.lost.is_none() => flight,
         _ => return None,
     };
-    let (mail, from, to) = (ExportedMessage::of(flight), flight.from, flight.to);
-    let is_cut = match (from, to) {
-        (Endpoint::Node(from), Endpoint::Node(to)) => cluster.network().is_cut(from, to),
-        _ => false,
-    };
-    // A paused or slow node queues the message and handles it later.
-    let is_ready = match to {
-        Endpoint::Client(_) => true,
-        Endpoint::Node(to) => cluster.server(to).is_some_and(|server| {
-            server.status() == Status::Running && server.cpu() == Duration::ZERO
-        }),
-    };
-    (!is_cut && is_ready).then_some(mail)
+    let message = ExportedMessage::of(flight);
+    let sender = flight.from;
+
+    // Clients are always ready to receive, and their links can't be cut.
+    let Endpoint::Node(receiver) = flight.to else { return Some(message) };
+
+    if let Endpoint::Node(sender) = sender
+        && cluster.network().is_cut(sender, receiver)
+    {
+        return None;
+    }
+
+    // A paused or slow node only queues the message, and handles it in a later `Inbox` event.
+    let node = cluster.server(receiver)?;
+    let handles_immediately = node.status() == Status::Running && node.cpu() == Duration::ZERO;
+    handles_immediately.then_some(message)
 }
 
-/// The messages in flight whose ids are greater than `sent`.
-fn sent_after(cluster: &Cluster, sent: u64) -> Vec<ExportedMessage> {
+/// Returns the messages in flight that were sent after the one with the ID `last_id`, oldest first.
+fn messages_sent_after(cluster: &Cluster, last_id: u64) -> Vec<ExportedMessage> {
     let network = cluster.network();
-    if network.sent() == sent {
+
+    // IDs count the messages sent, so we can skip the scan if the count hasn't changed.
+    if network.sent() == last_id {
         return Vec::new();
     }
-    let is_new = |flight: &&Flight| flight.id.0 > sent;
-    let mut new: Vec<ExportedMessage> =
-        network.flights().filter(is_new).map(ExportedMessage::of).collect();
-    new.sort_unstable_by_key(|mail| mail.id);
-    new
+
+    let new_flights = network.flights().filter(|flight| flight.id.0 > last_id);
+    let mut messages: Vec<_> = new_flights.map(ExportedMessage::of).collect();
+    messages.sort_unstable_by_key(|message| message.id);
+    messages
 }

@@ -1,5 +1,5 @@
-//! Samples a time range of a branch at regular instants, for an animated picture. It plays its own
-//! copy of the branch, unaffected by later input.
+//! Produces the frames of an animation by sampling part of a branch at regular intervals. The job
+//! replays its own copy of the branch, so later input can't affect it.
 
 use std::fmt::Debug;
 
@@ -11,16 +11,16 @@ use crate::jobs::WORK_PER_PIECE;
 use crate::projection::{cluster, motion, still_facts};
 use crate::view::{Frame, StageFacts};
 
-/// A source of frames: a branch, or a trace.
+/// A branch or a trace that can be replayed to produce frames.
 pub trait FrameSource: Debug {
-    /// Plays the next piece on the way to an instant. Returns its frame once it is reached.
+    /// Runs one slice of the replay toward the time `at`. Returns the frame once it gets there.
     fn approach(&mut self, at: Time) -> Option<Frame>;
 
-    /// The typed messages and requests of the frame that was reached last, which is at `at`.
+    /// Returns the typed messages and requests of the most recent frame, whose time is `at`.
     fn facts(&self, at: Time) -> StageFacts;
 }
 
-/// A branch, and how far it was played.
+/// Produces frames by replaying a branch.
 #[derive(Debug)]
 pub(crate) struct BranchFrames {
     history: BranchHistory,
@@ -28,8 +28,9 @@ pub(crate) struct BranchFrames {
 }
 
 impl BranchFrames {
-    pub(crate) fn new(history: BranchHistory, from: Time) -> Self {
-        let playback = history.start_seek(Destination::Time(from), None);
+    /// Prepares to produce frames of the branch from the time `start` onward.
+    pub(crate) fn new(history: BranchHistory, start: Time) -> Self {
+        let playback = history.start_seek(Destination::Time(start), None);
         Self { history, playback }
     }
 }
@@ -37,7 +38,12 @@ impl BranchFrames {
 impl FrameSource for BranchFrames {
     fn approach(&mut self, at: Time) -> Option<Frame> {
         let Self { history, playback } = self;
-        history.approach(playback, Destination::Time(at), WORK_PER_PIECE).then(|| Frame {
+        let has_arrived = history.approach(playback, Destination::Time(at), WORK_PER_PIECE);
+        if !has_arrived {
+            return None;
+        }
+
+        Some(Frame {
             at: playback.instant().at,
             sentence: playback.event_log.caption(),
             view: cluster::of_playback(playback),
@@ -62,37 +68,45 @@ pub fn next_frame(film: &mut Film) -> Option<(Frame, StageFacts)> {
 #[derive(Debug)]
 pub struct Film {
     source: Box<dyn FrameSource>,
-    from: Time,
-    to: Time,
-    /// The total number of frames, and the number produced so far.
-    frames: u32,
-    made: u32,
+    start: Time,
+    end: Time,
+    total_frames: u32,
+    frames_done: u32,
 }
 
 impl Film {
-    pub fn new(source: Box<dyn FrameSource>, (from, to): (Time, Time), frames: u32) -> Self {
-        Self { source, from, to, frames, made: 0 }
+    /// Creates a film of evenly spaced frames that cover the time from `start` to `end`.
+    pub fn new(
+        source: Box<dyn FrameSource>,
+        (start, end): (Time, Time),
+        total_frames: u32,
+    ) -> Self {
+        Self { source, start, end, total_frames, frames_done: 0 }
     }
 
-    /// Plays the next piece. Returns the next frame if that is reached by then.
+    /// Runs one slice of the replay, and returns the next frame if the slice reached it. `None`
+    /// doesn't mean that the film is over; use [`Self::is_whole`] to check for that.
     pub fn go_on(&mut self) -> Option<Frame> {
         if self.is_whole() {
             return None;
         }
-        let gaps = u64::from(self.frames.saturating_sub(1).max(1));
-        let since = self.to.since(self.from) * u64::from(self.made) / gaps;
-        let frame = self.source.approach(self.from + since)?;
-        self.made += 1;
+
+        // Space the frames evenly, with the first at `start` and the last at `end`.
+        let intervals = u64::from(self.total_frames.saturating_sub(1).max(1));
+        let offset = self.end.since(self.start) * u64::from(self.frames_done) / intervals;
+
+        let frame = self.source.approach(self.start + offset)?;
+        self.frames_done += 1;
         Some(frame)
     }
 
-    /// Whether all frames are made.
+    /// Whether every frame has been produced.
     pub fn is_whole(&self) -> bool {
-        self.made >= self.frames
+        self.frames_done >= self.total_frames
     }
 
-    /// The progress, in percent.
+    /// Returns the percentage of the frames that have been produced.
     pub fn percent(&self) -> u32 {
-        self.made * 100 / self.frames.max(1)
+        self.frames_done * 100 / self.total_frames.max(1)
     }
 }

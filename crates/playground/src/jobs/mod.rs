@@ -1,5 +1,7 @@
-//! Long-running jobs. They are done in pieces while real time advances, and there is at most one at
-//! a time. A job gets a run and returns a result. It has no access to the playground.
+//! Work that takes too long to finish within one frame.
+//!
+//! A job runs in small slices so that the app stays responsive, and the playground runs at most one
+//! job at a time. Jobs have no access to the playground: each one takes a run and returns a result.
 
 pub(crate) mod bisect;
 pub mod causality;
@@ -18,25 +20,25 @@ use opening::Opening;
 use rerun::Rerun;
 use seek::Seek;
 
-/// The work of one piece of a job, in events.
+/// How much work a job does in one slice, measured in simulator events.
 pub const WORK_PER_PIECE: u32 = 4_000;
 
-/// The progress of an unfinished job, in percent.
-pub(crate) fn percent(done: u64, all: u64) -> u64 {
-    (done.saturating_mul(100) / all.max(1)).min(99)
+/// Converts a job's progress to a percentage. It stops at 99, because the job is still running.
+pub(crate) fn percent(done: u64, total: u64) -> u64 {
+    (done.saturating_mul(100) / total.max(1)).min(99)
 }
 
-/// A long-running job.
+/// The job that the playground is working on.
 #[derive(Debug)]
 pub(crate) enum Job {
-    /// Plays another run up to where it was left.
+    /// Replays a saved or shared run up to the moment where the user left it.
     Opening(Box<Opening>),
-    /// Plays up to another instant of the run that is shown.
+    /// Moves to another moment in the current run.
     Seeking(Box<Seek>),
-    /// Plays the branch again with another program.
+    /// Replays the current branch with a different program.
     Rerunning(Box<Rerun>),
-    /// Finds the causes of something.
+    /// Traces the causes of an event to answer a *Why?* question.
     Asking(Inquiry),
-    /// Finds the last instant from which a break could be avoided.
+    /// Finds the last moment at which a violation could have been avoided.
     Bisecting(Box<Bisection>),
 }

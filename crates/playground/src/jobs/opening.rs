@@ -1,13 +1,13 @@
-//! Opening a stored or shared run: it is played, in pieces, up to the instant at which it was left.
-//! Until then the page keeps showing the current run.
+//! Opens a saved or shared run by replaying it, in slices, up to the moment where the user left it.
+//! The app keeps showing the current run in the meantime.
 //!
-//! A run with a known [`Behavior`] reaches the same instants and the same digest. If its text names
-//! none, each behavior is tried, beginning with the first. If none fits, the run predates them all:
-//! it is opened with the newest behavior and every action at its recorded time, and is marked with
-//! the event at which it diverges.
+//! With the right simulation version ([`Behavior`]), the replay reaches the recorded instants and
+//! the recorded digest. If the run doesn't specify a version, we try each one, starting with the
+//! first. A run that matches none of them predates them all. It's opened with the newest version,
+//! with every action at its recorded time, and is marked with the event where it diverges.
 //!
-//! Only the current branch is played here. The others are checked in the same way when they are
-//! shown ([`Branch::check`]).
+//! Only the current branch is replayed here. [`Branch::check`] checks each of the others in the
+//! same way when the user switches to it.
 
 use std::sync::Arc;
 
@@ -26,105 +26,128 @@ use crate::view::RunId;
 /// A run that is being opened.
 #[derive(Debug)]
 pub(crate) struct Opening {
-    /// The id that the run will have.
+    /// The ID that the run will have once it's open.
     pub(crate) id: RunId,
     pub(crate) archive: Archive,
     base: Option<Arc<Base>>,
     attempt: Attempt,
-    /// The behaviors that are still to be tried, the next one last.
-    untried: Vec<Behavior>,
+    /// A stack of the simulation versions to try if this attempt diverges from the recording.
+    untried_versions: Vec<Behavior>,
 }
 
-/// The branch that will be shown, played with one behavior.
+/// An attempt to reproduce the run's current branch with one simulation version.
 #[derive(Debug)]
 struct Attempt {
     history: BranchHistory,
     playback: Playback,
-    /// The end of the branch, up to which it is played first.
+    /// The recorded end of the branch.
     end: Instant,
     phase: AttemptPhase,
-    /// Whether this attempt is accepted even if it diverges.
-    is_last: bool,
+    /// Set when no other version is left to try, so the attempt continues even if it diverges.
+    allows_divergence: bool,
 }
 
-/// The phase of an attempt.
 #[derive(Clone, Copy, Debug)]
 enum AttemptPhase {
-    /// It plays up to the end that was recorded.
-    ToEnd,
-    /// It has diverged, and performs the remaining actions by time.
-    Rest,
-    /// It seeks back to the instant at which the branch was left.
-    Back(Destination),
+    /// Replaying the branch up to its recorded end.
+    Replaying,
+    /// The replay has diverged, so the remaining actions are applied by their times alone.
+    ReplayingByTime,
+    /// Seeking back to the moment where the user left the branch.
+    SeekingBack(Destination),
 }
 
-/// The result of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Outcome {
-    Arrived,
-    Differs,
+enum AttemptOutcome {
+    Finished,
+    Diverged,
 }
 
 impl Opening {
+    /// Starts opening a saved run. Returns `None` if the archive doesn't contain its current
+    /// branch.
     pub(crate) fn new(id: RunId, SavedRun { base, archive }: SavedRun) -> Option<Self> {
         let branch = archive.branches.get(archive.current)?;
-        let mut untried = Behavior::candidates(archive.behavior);
-        let attempt =
-            Attempt::new(branch, Beginning { behavior: untried.pop()?, base: base.clone() });
-        Some(Self { id, archive, base, attempt, untried })
+
+        let mut untried_versions = Behavior::candidates(archive.behavior);
+        let beginning = Beginning { behavior: untried_versions.pop()?, base: base.clone() };
+        let attempt = Attempt::new(branch, beginning);
+
+        Some(Self { id, archive, base, attempt, untried_versions })
     }
 
-    /// The progress, in percent.
+    /// Returns how far the current attempt has replayed the branch, as a percentage.
     pub(crate) fn percent(&self) -> u64 {
-        percent(self.attempt.playback.instant().at.as_micros(), self.attempt.end.at.as_micros())
+        let now = self.attempt.playback.instant().at;
+        percent(now.as_micros(), self.attempt.end.at.as_micros())
     }
 
-    /// The work of the present attempt so far, in events.
+    /// Returns the work that the current attempt has done so far, measured in events.
     #[cfg(test)]
     pub(crate) fn work(&self) -> u64 {
         self.attempt.playback.work
     }
 
-    /// Plays the next piece. Returns whether the run has come to where it was left.
+    /// Runs one slice of the replay. Returns true once the run is back where the user left it.
     pub(crate) fn go_on(&mut self) -> bool {
         let branch = &self.archive.branches[self.archive.current];
-        match self.attempt.go_on(branch) {
-            None => return false,
-            Some(Outcome::Arrived) => return true,
-            Some(Outcome::Differs) => {}
+        let Some(outcome) = self.attempt.advance(branch) else { return false };
+        if outcome == AttemptOutcome::Finished {
+            return true;
         }
-        match self.untried.pop() {
+
+        // The replay diverged from the recording. Start over with the next simulation version, or
+        // accept the divergence if this was the last one.
+        match self.untried_versions.pop() {
             Some(behavior) => {
-                self.attempt = Attempt::new(branch, Beginning { behavior, base: self.base.clone() })
+                let beginning = Beginning { behavior, base: self.base.clone() };
+                self.attempt = Attempt::new(branch, beginning);
             }
-            None => self.attempt.is_last = true,
+            None => self.attempt.allows_divergence = true,
         }
         false
     }
 
-    /// The run, once it was opened.
+    /// Builds the opened run. Call this only after [`Self::go_on`] has returned true.
     pub(crate) fn into_run(self) -> ShownRun {
         let Self { id, archive, attempt, .. } = self;
-        let Archive { branches, current, introduction, .. } = archive;
+        let Archive { branches: archived_branches, current, introduction, .. } = archive;
         let Attempt { history, playback, .. } = attempt;
         let beginning = history.beginning.clone();
-        let mut played = Some(history);
-        let branch = |(place, branch): (usize, ArchivedBranch)| {
-            let left_at = branch.left_at();
-            let ArchivedBranch { name, left, recording, played: end, differs_from, .. } = branch;
-            let history = played.take_if(|_| place == current);
-            let mut history =
-                history.unwrap_or_else(|| BranchHistory::of(recording, beginning.clone(), end).0);
-            // A stored divergence was reported when it was found.
-            let is_divergence_reported = differs_from.is_some();
-            if let Some(event) = differs_from {
-                history.note_difference(event);
-            }
-            Branch { name, left, history, left_at, is_gone: false, is_divergence_reported }
-        };
-        let branches = branches.into_iter().enumerate().map(branch).collect();
+
+        // Only the current branch has been replayed. The others wait until the user visits them.
+        let mut current_history = Some(history);
+        let mut branches = Vec::with_capacity(archived_branches.len());
+        for (index, archived) in archived_branches.into_iter().enumerate() {
+            let replayed_history = if index == current { current_history.take() } else { None };
+            branches.push(restore_branch(archived, replayed_history, &beginning));
+        }
+
         ShownRun { id, playback, branches, current, introduction }
     }
+}
+
+/// Converts an archived branch into a branch of an open run. If the branch hasn't been replayed,
+/// its history is created from the recording alone.
+fn restore_branch(
+    archived: ArchivedBranch,
+    replayed_history: Option<BranchHistory>,
+    beginning: &Beginning,
+) -> Branch {
+    let left_at = archived.resume_point();
+    let ArchivedBranch { name, left, recording, played: end, differs_from, .. } = archived;
+
+    let mut history = replayed_history.unwrap_or_else(|| {
+        let (history, _playback) = BranchHistory::of(recording, beginning.clone(), end);
+        history
+    });
+    if let Some(event) = differs_from {
+        history.note_difference(event);
+    }
+
+    // If the archive records a divergence, the user was already told about it when it was found.
+    let is_divergence_reported = differs_from.is_some();
+    Branch { name, left, history, left_at, is_gone: false, is_divergence_reported }
 }
 
 impl Attempt {
@@ -132,55 +155,69 @@ impl Attempt {
         let (history, playback) =
             BranchHistory::of(branch.recording.clone(), beginning, branch.played);
         let end = branch.shown.max(history.end());
-        Self { history, playback, end, phase: AttemptPhase::ToEnd, is_last: false }
+        Self { history, playback, end, phase: AttemptPhase::Replaying, allows_divergence: false }
     }
 
-    /// Plays the next piece. Returns `Some` once the attempt has arrived or diverged.
-    fn go_on(&mut self, branch: &ArchivedBranch) -> Option<Outcome> {
-        let Self { history, playback, end, phase, is_last } = self;
-        let to = match phase {
-            AttemptPhase::ToEnd => Destination::Instant(*end),
-            AttemptPhase::Rest => Destination::Time(end.at),
-            AttemptPhase::Back(to) => *to,
+    /// Runs one slice of the attempt to reproduce `branch`. Returns `None` if there's more to do.
+    fn advance(&mut self, branch: &ArchivedBranch) -> Option<AttemptOutcome> {
+        let destination = match self.phase {
+            AttemptPhase::Replaying => Destination::Instant(self.end),
+            AttemptPhase::ReplayingByTime => Destination::Time(self.end.at),
+            AttemptPhase::SeekingBack(destination) => destination,
         };
-        if !history.approach(playback, to, WORK_PER_PIECE) {
+        let has_arrived = self.history.approach(&mut self.playback, destination, WORK_PER_PIECE);
+        if !has_arrived {
             return None;
         }
-        match phase {
-            AttemptPhase::ToEnd => {
-                let is_there = history.compare(playback.instant(), *end);
-                if is_there && history.acts_after(playback) {
-                    history.note_difference(end.events);
-                }
-            }
-            AttemptPhase::Rest => history.settle_end(playback),
-            AttemptPhase::Back(_) => {
-                let here = ResumePoint::of(history, playback);
-                if branch.digest.is_some_and(|digest| here.digest != Some(digest)) {
-                    history.note_difference(branch.shown.events);
-                }
-            }
+
+        // The phase is complete, so check the result against the archive where that's possible.
+        match self.phase {
+            AttemptPhase::Replaying => self.check_end(),
+            AttemptPhase::ReplayingByTime => self.history.settle_end(&self.playback),
+            AttemptPhase::SeekingBack(_) => self.check_digest(branch),
         }
-        if history.differs_from.is_some() && !*is_last {
-            return Some(Outcome::Differs);
+        let has_diverged = self.history.differs_from.is_some();
+        if has_diverged && !self.allows_divergence {
+            return Some(AttemptOutcome::Diverged);
         }
-        let back = match (*phase, history.differs_from) {
-            (AttemptPhase::Back(_), _) => return Some(Outcome::Arrived),
-            (AttemptPhase::ToEnd, Some(_)) => {
-                *phase = AttemptPhase::Rest;
-                return None;
-            }
-            (AttemptPhase::Rest, _) => Destination::Time(branch.shown.at),
-            (AttemptPhase::ToEnd, None) => branch.left_at().destination(),
-        };
-        *phase = AttemptPhase::Back(back);
-        *playback = history.start_seek(back, None);
+
+        match self.phase {
+            AttemptPhase::Replaying if has_diverged => self.phase = AttemptPhase::ReplayingByTime,
+            AttemptPhase::Replaying => self.seek_back(branch.resume_point().destination()),
+            AttemptPhase::ReplayingByTime => self.seek_back(Destination::Time(branch.shown.at)),
+            AttemptPhase::SeekingBack(_) => return Some(AttemptOutcome::Finished),
+        }
         None
+    }
+
+    /// Marks the branch as diverged unless the replay stopped exactly at the recorded end, with
+    /// every recorded action applied.
+    fn check_end(&mut self) {
+        // If the instants differ, `compare` records the divergence itself.
+        let is_at_end = self.history.compare(self.playback.instant(), self.end);
+        if is_at_end && self.history.acts_after(&self.playback) {
+            self.history.note_difference(self.end.events);
+        }
+    }
+
+    /// Marks the branch as diverged if the cluster's digest differs from the one that was saved.
+    fn check_digest(&mut self, saved: &ArchivedBranch) {
+        let replayed_digest = ResumePoint::of(&self.history, &self.playback).digest;
+        if saved.digest.is_some() && replayed_digest != saved.digest {
+            self.history.note_difference(saved.shown.events);
+        }
+    }
+
+    /// Starts the final phase, which returns to the moment where the user left the branch.
+    fn seek_back(&mut self, destination: Destination) {
+        self.phase = AttemptPhase::SeekingBack(destination);
+        self.playback = self.history.start_seek(destination, None);
     }
 }
 
 impl ArchivedBranch {
-    fn left_at(&self) -> ResumePoint {
+    /// Returns the point where the user left this branch.
+    fn resume_point(&self) -> ResumePoint {
         ResumePoint { instant: self.shown, done: self.done, digest: self.digest }
     }
 }

@@ -4,7 +4,7 @@
 //! is therefore split into small steps to keep the app responsive. The old state stays on screen
 //! until the seek is complete.
 
-use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_script::recording::Instant;
 
 use crate::history::branch::Destination;
 use crate::history::playback::Playback;
@@ -15,69 +15,80 @@ use crate::view::Landmark;
 /// A seek in progress.
 #[derive(Debug)]
 pub(crate) struct Seek {
-    /// The playback so far.
     playback: Playback,
-    /// The number of events at which it began.
-    began: u64,
+    /// The playback's event count when the seek started, for measuring progress.
+    start_events: u64,
     branch: usize,
-    to: Destination,
-    then: Arrival,
+    destination: Destination,
+    on_arrival: Arrival,
 }
 
-/// The action to take when a seek arrives.
+/// What to do when a seek reaches its destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Arrival {
     Show,
-    /// Begin another branch there.
+    /// Start a new branch from there.
     Fork,
 }
 
-/// The result of a seek.
+/// The result of a completed seek.
 #[derive(Debug)]
 pub(crate) struct SeekResult {
     pub(crate) playback: Playback,
     pub(crate) branch: usize,
     pub(crate) then: Arrival,
-    /// The landmark that was searched for and not found.
+    /// The landmark that the seek was looking for, if it didn't find one.
     pub(crate) missing: Option<Landmark>,
-    /// The recorded instant that did not occur.
+    /// The recorded instant that the seek was aiming for, if the replay never reached it.
     pub(crate) missed: Option<Instant>,
 }
 
 impl Seek {
-    /// Starts a seek to a destination on a branch.
-    pub(crate) fn new(run: &ShownRun, branch: usize, to: Destination, then: Arrival) -> Self {
-        let here = (branch == run.current).then_some(&run.playback);
-        let playback = run.branches[branch].history.start_seek(to, here);
-        let began = playback.instant().events;
-        Self { playback, began, branch, to, then }
+    /// Starts a seek to `destination` on the branch with the given index.
+    pub(crate) fn new(
+        run: &ShownRun,
+        branch: usize,
+        destination: Destination,
+        on_arrival: Arrival,
+    ) -> Self {
+        // On the current branch, the state on screen may be a closer start than any keyframe.
+        let current_playback = if branch == run.current { Some(&run.playback) } else { None };
+        let playback = run.branches[branch].history.start_seek(destination, current_playback);
+
+        let start_events = playback.instant().events;
+        Self { playback, start_events, branch, destination, on_arrival }
     }
 
-    /// Plays the next piece. Returns whether it has arrived.
+    /// Runs one slice of the seek. Returns true once it has reached its destination.
     pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> bool {
         let history = &mut run.branches[self.branch].history;
-        history.approach(&mut self.playback, self.to, WORK_PER_PIECE)
+        history.approach(&mut self.playback, self.destination, WORK_PER_PIECE)
     }
 
-    /// The result, once it has arrived.
+    /// Returns the result of a completed seek, including any target that it failed to reach.
     pub(crate) fn into_arrived(self, run: &ShownRun) -> SeekResult {
-        let Self { playback, branch, to, then, .. } = self;
-        let missing = run.branches[branch].history.missing_landmark(to);
-        let wanted = match to {
-            Destination::Instant(instant) | Destination::Position(RunPosition { instant, .. }) => {
-                Some(instant)
-            }
+        let Self { playback, branch, destination, on_arrival, .. } = self;
+        let missing_landmark = run.branches[branch].history.missing_landmark(destination);
+
+        // A branch that diverges from its recording may never pass through a recorded instant.
+        let target_instant = match destination {
+            Destination::Instant(instant) => Some(instant),
+            Destination::Position(position) => Some(position.instant),
             _ => None,
         };
-        let missed = wanted.filter(|wanted| playback.instant() != *wanted);
-        SeekResult { playback, branch, then, missing, missed }
+        let missed = target_instant.filter(|target| playback.instant() != *target);
+
+        SeekResult { playback, branch, then: on_arrival, missing: missing_landmark, missed }
     }
 
-    /// The progress, in percent.
+    /// Estimates the seek's progress as a percentage.
     pub(crate) fn percent(&self, run: &ShownRun) -> u64 {
-        let Self { playback, began, branch, to, .. } = self;
-        let history = &run.branches[*branch].history;
-        let target = history.keyframe_after(*to).unwrap_or(history.end()).events;
-        percent(playback.instant().events - began, target.saturating_sub(*began))
+        // We don't always know how many events precede the destination, so use the next keyframe.
+        let history = &run.branches[self.branch].history;
+        let estimated_end = history.keyframe_after(self.destination).unwrap_or(history.end());
+
+        let replayed_events = self.playback.instant().events - self.start_events;
+        let total_events = estimated_end.events.saturating_sub(self.start_events);
+        percent(replayed_events, total_events)
     }
 }

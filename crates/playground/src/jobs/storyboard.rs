@@ -1,5 +1,5 @@
-//! Choosing the key instants of a branch: elections, faults, commits of requests, and broken
-//! properties. The branch is played again for this, as for every export.
+//! Builds a storyboard from the key moments of a branch: elections, faults, committed requests, and
+//! violations. Like any export, it replays the branch from the start.
 
 use kvorum_sim::cluster::Topic;
 
@@ -7,10 +7,11 @@ use crate::formats::export::Step;
 use crate::jobs::export::{Replay, StepResult};
 use crate::view::{KeyInstant, MarkKind, Storyboard};
 
-/// The maximum number of instants in a storyboard: about twenty pages.
+/// The maximum number of instants in a storyboard. This many fill about twenty pages.
 const MAX_INSTANTS: usize = 60;
 
-/// The kinds of marks that make an instant a key instant, the most important first.
+/// The kinds of timeline marks that belong in a storyboard, from most to least important. A kind's
+/// *rank* is its index in this list.
 const KINDS: [MarkKind; 5] =
     [MarkKind::Violation, MarkKind::Elected, MarkKind::Fault, MarkKind::Repair, MarkKind::Commit];
 
@@ -18,42 +19,63 @@ const KINDS: [MarkKind; 5] =
 #[derive(Debug)]
 pub struct StoryboardJob {
     replay: Box<dyn Replay>,
-    chosen: InstantSelection,
+    selection: InstantSelection,
 }
 
-/// The instants selected so far. If there are too many, only every second one of the most frequent
-/// kind stays, then every fourth.
+/// The instants selected so far. Whenever there are too many, the most common kind is sampled half
+/// as often, so the selection stays evenly spread over the run.
 #[derive(Debug, Default)]
 struct InstantSelection {
-    /// Each with its number among those of its kind.
-    instants: Vec<(usize, KeyInstant)>,
-    /// For each of [`KINDS`]: the number seen, and the sampling interval.
-    kinds: [(usize, usize); KINDS.len()],
+    selected: Vec<SelectedInstant>,
+    /// The sampler for each of [`KINDS`].
+    samplers: [Sampler; KINDS.len()],
+}
+
+#[derive(Debug)]
+struct SelectedInstant {
+    /// The number of earlier instants of the same kind, including those that were left out.
+    ordinal: usize,
+    instant: KeyInstant,
+}
+
+/// Selects one out of every `interval` instants of a kind.
+#[derive(Debug)]
+struct Sampler {
+    seen: usize,
+    interval: usize,
+}
+
+impl Default for Sampler {
+    fn default() -> Self {
+        Self { seen: 0, interval: 1 }
+    }
 }
 
 impl StoryboardJob {
     pub fn new(replay: Box<dyn Replay>) -> Self {
-        let chosen = InstantSelection { instants: Vec::new(), kinds: [(0, 1); KINDS.len()] };
-        Self { replay, chosen }
+        Self { replay, selection: InstantSelection::default() }
     }
 
-    /// Plays the next piece. Returns the storyboard once all of it is played.
+    /// Runs one slice of the replay. Returns the storyboard once the replay is complete.
     pub fn go_on(&mut self) -> Option<Storyboard> {
-        let Self { replay, chosen } = self;
-        let is_done = replay.go_on(&mut |step, after| {
-            if let Some(kind) = key_kind(step, after.marks) {
-                chosen.take(kind, step, after);
+        let is_complete = self.replay.go_on(&mut |step, result| {
+            if let Some(rank) = highest_rank(step, result.marks) {
+                self.selection.sample(rank, step, result);
             }
         });
-        is_done.then(|| std::mem::take(&mut self.chosen).into_storyboard())
+
+        if !is_complete {
+            return None;
+        }
+        Some(std::mem::take(&mut self.selection).into_storyboard())
     }
 
-    /// The progress, in percent.
+    /// Returns the job's progress as a percentage.
     pub fn percent(&self) -> u64 {
         self.replay.percent()
     }
 
-    /// Plays all of it at once.
+    /// Runs the job to completion and returns the storyboard.
     pub fn finish(mut self) -> Storyboard {
         loop {
             if let Some(storyboard) = self.go_on() {
@@ -63,55 +85,82 @@ impl StoryboardJob {
     }
 }
 
-/// The most important kind of the marks that a step has made, by its place in [`KINDS`].
-fn key_kind(step: &Step<'_>, marks: &[MarkKind]) -> Option<usize> {
-    // Ignore the commit of a leader's no-op entry, which belongs to no client.
-    let is_client = step.told.iter().any(|item| item.sentence.topic == Topic::Client);
-    KINDS.iter().position(|kind| marks.contains(kind) && (*kind != MarkKind::Commit || is_client))
+/// Returns the index in [`KINDS`] of the most important mark that a step left on the timeline, or
+/// `None` if the step doesn't belong in a storyboard.
+fn highest_rank(step: &Step<'_>, marks: &[MarkKind]) -> Option<usize> {
+    let involves_client = step.told.iter().any(|line| line.sentence.topic == Topic::Client);
+
+    KINDS.iter().position(|kind| match kind {
+        // Skip commits that no client asked for, such as that of a new leader's no-op entry.
+        MarkKind::Commit => involves_client && marks.contains(kind),
+        _ => marks.contains(kind),
+    })
 }
 
 impl InstantSelection {
-    fn take(&mut self, kind: usize, step: &Step<'_>, after: &StepResult<'_>) {
-        let plain = step.told.iter().filter(|item| !item.sentence.detail);
-        let sentences = plain.map(|item| item.sentence.text.clone());
-        // Merge simultaneous steps of one kind, as when several nodes are killed.
-        if let Some((_, last)) = self.instants.last_mut()
-            && (last.at, last.kind) == (step.at, KINDS[kind])
+    /// Adds a step of the kind `KINDS[rank]` to the storyboard, unless sampling skips it.
+    fn sample(&mut self, rank: usize, step: &Step<'_>, result: &StepResult<'_>) {
+        let kind = KINDS[rank];
+        let main_lines = step.told.iter().filter(|line| !line.sentence.detail);
+        let sentences = main_lines.map(|line| line.sentence.text.clone());
+        let capture_view = result.stage;
+
+        // Simultaneous steps of one kind, such as killing several nodes, share a single picture.
+        if let Some(SelectedInstant { instant: previous, .. }) = self.selected.last_mut()
+            && previous.at == step.at
+            && previous.kind == kind
         {
-            last.sentences.extend(sentences);
-            (last.view, last.motion) = (after.stage)();
+            previous.sentences.extend(sentences);
+            (previous.view, previous.motion) = capture_view();
             return;
         }
-        let (count, every) = &mut self.kinds[kind];
-        *count += 1;
-        if !(*count - 1).is_multiple_of(*every) {
+
+        let sampler = &mut self.samplers[rank];
+        let ordinal = sampler.seen;
+        sampler.seen += 1;
+        if !ordinal.is_multiple_of(sampler.interval) {
             return;
         }
-        let ((view, motion), sentences) = ((after.stage)(), sentences.collect());
-        let instant = KeyInstant { at: step.at, kind: KINDS[kind], sentences, view, motion };
-        self.instants.push((*count - 1, instant));
-        if self.instants.len() > MAX_INSTANTS {
-            self.thin_out();
+
+        let (view, motion) = capture_view();
+        let instant =
+            KeyInstant { at: step.at, kind, sentences: sentences.collect(), view, motion };
+        self.selected.push(SelectedInstant { ordinal, instant });
+        if self.selected.len() > MAX_INSTANTS {
+            self.halve_most_common_kind();
         }
     }
 
-    fn count_of(&self, kind: usize) -> usize {
-        self.instants.iter().filter(|(_, instant)| instant.kind == KINDS[kind]).count()
+    fn count_selected(&self, kind: MarkKind) -> usize {
+        self.selected.iter().filter(|selected| selected.instant.kind == kind).count()
     }
 
-    /// Leaves out every second instant of the most frequent kind.
-    fn thin_out(&mut self) {
-        let max = (0..KINDS.len()).max_by_key(|kind| self.count_of(*kind)).unwrap_or_default();
-        self.kinds[max].1 *= 2;
-        let every = self.kinds[max].1;
-        self.instants
-            .retain(|(number, instant)| instant.kind != KINDS[max] || number.is_multiple_of(every));
+    /// Makes room by dropping every other instant of the most common kind, and samples that kind
+    /// half as often from now on.
+    fn halve_most_common_kind(&mut self) {
+        // `max_by_key` returns the last maximum, so a tie goes against the less important kind.
+        let rank = (0..KINDS.len())
+            .max_by_key(|rank| self.count_selected(KINDS[*rank]))
+            .unwrap_or_default();
+
+        let sampler = &mut self.samplers[rank];
+        sampler.interval *= 2;
+        self.selected.retain(|SelectedInstant { ordinal, instant }| {
+            instant.kind != KINDS[rank] || ordinal.is_multiple_of(sampler.interval)
+        });
     }
 
+    /// Builds the storyboard, noting each kind for which sampling left out some instants.
     fn into_storyboard(self) -> Storyboard {
-        let counts = |kind: usize| (KINDS[kind], self.count_of(kind), self.kinds[kind].0);
-        let left_out = (0..KINDS.len()).map(counts).filter(|(_, shown, all)| shown < all).collect();
-        let instants = self.instants.into_iter().map(|(_, instant)| instant).collect();
+        let mut left_out = Vec::new();
+        for (&kind, sampler) in KINDS.iter().zip(&self.samplers) {
+            let shown = self.count_selected(kind);
+            if shown < sampler.seen {
+                left_out.push((kind, shown, sampler.seen));
+            }
+        }
+
+        let instants = self.selected.into_iter().map(|selected| selected.instant).collect();
         Storyboard { instants, left_out }
     }
 }

@@ -1,10 +1,11 @@
-//! The coordinator of a background search: it receives the workers' reports and decides what
-//! follows.
+//! Coordinates a background search by receiving the workers' reports and deciding what happens
+//! next.
 //!
-//! Reports of a worker that was terminated may still be in transit, even after the next search has
-//! begun. So every worker has an id, and reports of workers that are no longer active are ignored.
-//! The workers themselves are started, received from and terminated by `src/features/search/worker_pool.rs`.
-//! There is no clock here: real time is passed in with each report.
+//! A terminated worker's reports can arrive late, even after the next search has started. Every
+//! worker therefore has a unique ID, and reports from inactive workers are ignored.
+//!
+//! This module does no I/O and has no clock, so the caller passes in the time with each report. The
+//! app starts, listens to, and terminates the workers in `src/features/search/worker_pool.rs`.
 
 use std::ops::Range;
 
@@ -15,71 +16,71 @@ use crate::history::Program;
 use crate::search::shard::{Search, SearchHit, Shard, Size, WorkerReport};
 use crate::search::worker_task::WorkerTask;
 
-/// The id of a worker of one search.
+/// Identifies a worker. IDs are unique across searches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WorkerId {
-    search: u64,
-    place: u64,
+    search_number: u64,
+    index: u64,
 }
 
-/// A search and its active workers.
+/// Tracks a search and its active workers.
 #[derive(Debug, Default)]
 pub struct Coordinator {
     status: Status,
-    /// The parameters of the last search.
-    search: Option<Search>,
+    /// The parameters of the most recent search, which let us recognize a repeat.
+    last_search: Option<Search>,
     program: Option<Program>,
-    /// The number of searches begun so far; it makes worker ids unique.
-    before: u64,
-    at_work: Vec<WorkerId>,
-    /// When the current phase began, as real time since the page loaded.
-    since: RealTime,
+    searches_started: u64,
+    active_workers: Vec<WorkerId>,
+    /// When the current phase started, in real time since the app loaded.
+    phase_started_at: RealTime,
 }
 
 /// The progress of a search.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Status {
     pub stage: SearchPhase,
-    /// The number of workers it began with.
+    /// The number of workers that the search started with.
     pub workers: u64,
     pub runs: u64,
     pub events: u64,
-    /// The duration of the search so far.
+    /// The time spent searching so far.
     pub searched: RealTime,
-    /// The duration of the shrinking so far.
+    /// The time spent shrinking a counterexample so far.
     pub shrunk: RealTime,
 }
 
 /// The phase of a search.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum SearchPhase {
-    /// No search has begun.
+    /// No search has been started.
     #[default]
     None,
     Searching,
-    /// This seed breaks the property; its run is being shrunk and has this size now.
+    /// A worker is shrinking the counterexample that it found with this seed. The size is the
+    /// smallest that it has reported so far.
     Shrinking(u64, Option<Size>),
     Found(Box<SearchHit>),
-    /// All seeds were tried, and nothing was found.
+    /// Every seed was tried without finding a counterexample.
     Over,
-    /// The user stopped it; this seed had been found by then.
+    /// The user stopped the search. If a counterexample was being shrunk, this is its seed.
     Stopped(Option<u64>),
     Failed(String),
 }
 
-/// The page's next task after a report, apart from terminating workers that are no longer active.
+/// What the app should do after a report, in addition to terminating any inactive workers.
 #[derive(Debug, PartialEq)]
 pub enum SearchUpdate {
-    /// Nothing; at most the progress has changed.
+    /// Nothing, except to show the latest status.
     Progress,
-    /// Open this run: it plays from its beginning until the property breaks.
+    /// Open this counterexample, which plays from the start up to the violation.
     Opens(Box<Archive>),
     /// Tell the user why the search failed.
     Fails(String),
 }
 
 impl Status {
-    /// Whether workers are active.
+    /// Whether any worker is still searching or shrinking.
     pub fn is_busy(&self) -> bool {
         matches!(self.stage, SearchPhase::Searching | SearchPhase::Shrinking(..))
     }
@@ -90,43 +91,43 @@ impl Coordinator {
         &self.status
     }
 
-    /// Whether this worker is still active.
+    /// Whether the worker is still needed. The app should terminate any worker that isn't.
     pub fn is_at_work(&self, worker: WorkerId) -> bool {
-        self.at_work.contains(&worker)
+        self.active_workers.contains(&worker)
     }
 
-    /// The program of the last search.
+    /// Returns the program that searches test, or `None` for the built-in Raft.
     pub fn program(&self) -> Option<&Program> {
         self.program.as_ref()
     }
 
-    /// Sets the program for the next searches; `None` for Kvorum's own Raft. After a change, no
-    /// search counts as a repeat of the last one.
+    /// Sets the program that future searches test. `None` selects the built-in Raft.
     pub fn set_program(&mut self, program: Option<Program>) {
         if self.program != program {
-            (self.program, self.search) = (program, None);
+            self.program = program;
+            // The new program hasn't been tested on any seed, so the next search isn't a repeat.
+            self.last_search = None;
         }
     }
 
-    /// The message for the worker of this shard.
+    /// Builds the task to send to the worker that's responsible for `shard`.
     pub fn order(&self, shard: Shard) -> WorkerTask {
         WorkerTask { shard, program: self.program.clone() }
     }
 
-    /// The first seed of a search for which the user asked for `asked`: repeating the same search
-    /// continues after the last find.
-    pub fn first_seed(&self, search: &Search, asked: u64) -> u64 {
+    /// Returns the seed at which `search` should start. If it repeats a search that just found a
+    /// counterexample, it skips past that seed so that the user gets a new one.
+    pub fn first_seed(&self, search: &Search, requested_seed: u64) -> u64 {
         match &self.status.stage {
-            SearchPhase::Found(find) if self.search.as_ref() == Some(search) => {
-                asked.max(find.seed.saturating_add(1))
+            SearchPhase::Found(hit) if self.last_search.as_ref() == Some(search) => {
+                requested_seed.max(hit.seed.saturating_add(1))
             }
-            _ => asked,
+            _ => requested_seed,
         }
     }
 
-    /// Begins a search of these seeds in place of the current one. Returns the shard of each
-    /// worker: together they cover every seed once, the first seeds first. `now` is the real
-    /// time since the page began.
+    /// Starts a search of `seeds`, replacing any search in progress, and returns each worker's
+    /// shard. `now` is the real time since the app loaded.
     pub fn begin(
         &mut self,
         search: &Search,
@@ -134,89 +135,105 @@ impl Coordinator {
         workers: u64,
         now: RealTime,
     ) -> Vec<(WorkerId, Shard)> {
-        self.before += 1;
-        self.search = Some(search.clone());
+        self.searches_started += 1;
+        self.last_search = Some(search.clone());
         self.status = Status { stage: SearchPhase::Searching, workers, ..Status::default() };
-        self.since = now;
-        let share = |place| {
-            let first = seeds.start.saturating_add(place);
+        self.phase_started_at = now;
+        self.active_workers.clear();
+
+        // Deal the seeds out round-robin, so that each is tried once and the lowest come first.
+        let mut assignments = Vec::new();
+        for index in 0..workers {
+            let worker = WorkerId { search_number: self.searches_started, index };
+            let first = seeds.start.saturating_add(index);
             let shard = Shard { search: search.clone(), first, stride: workers, end: seeds.end };
-            (WorkerId { search: self.before, place }, shard)
-        };
-        let shares: Vec<(WorkerId, Shard)> = (0..workers).map(share).collect();
-        self.at_work = shares.iter().map(|(worker_id, _)| *worker_id).collect();
-        shares
+            self.active_workers.push(worker);
+            assignments.push((worker, shard));
+        }
+        assignments
     }
 
-    /// Handles the report `text` of a worker.
-    pub fn hear(&mut self, worker: WorkerId, text: &str, now: RealTime) -> SearchUpdate {
+    /// Handles a message from a worker, and returns what the app should do next. Any message that
+    /// isn't a valid [`WorkerReport`] is treated as an error and ends the search.
+    pub fn hear(&mut self, worker: WorkerId, message: &str, now: RealTime) -> SearchUpdate {
+        // A terminated worker's messages can still be in transit.
         if !self.is_at_work(worker) {
             return SearchUpdate::Progress;
         }
-        self.take_time(now);
-        match WorkerReport::parse(text) {
-            Some(WorkerReport::Ran { runs, events }) => {
+        self.update_elapsed_time(now);
+
+        let Some(report) = WorkerReport::parse(message) else {
+            let reason = message.strip_prefix("failed ").unwrap_or(message);
+            return self.fail(worker, reason);
+        };
+
+        match report {
+            WorkerReport::Ran { runs, events } => {
                 self.status.runs += runs;
                 self.status.events += events;
             }
-            Some(WorkerReport::Found { seed }) => {
-                self.at_work = vec![worker];
-                self.since = now;
+            WorkerReport::Found { seed } => {
+                // This worker now shrinks its counterexample, and the others are no longer needed.
+                self.active_workers = vec![worker];
+                self.phase_started_at = now;
                 self.status.stage = SearchPhase::Shrinking(seed, None);
             }
-            Some(WorkerReport::Smaller(size)) => {
-                if let SearchPhase::Shrinking(_, reached) = &mut self.status.stage {
-                    *reached = Some(size);
+            WorkerReport::Smaller(size) => {
+                if let SearchPhase::Shrinking(_, smallest_size) = &mut self.status.stage {
+                    *smallest_size = Some(size);
                 }
             }
-            Some(WorkerReport::Small(find)) => {
-                let archive = find.archive();
-                self.end(SearchPhase::Found(find));
-                return archive.map_or(SearchUpdate::Progress, |archive| {
-                    SearchUpdate::Opens(Box::new(archive))
-                });
-            }
-            Some(WorkerReport::Over) => {
-                self.at_work.retain(|other| *other != worker);
-                if self.at_work.is_empty() {
-                    self.end(SearchPhase::Over);
+            WorkerReport::Small(hit) => {
+                let archive = hit.archive();
+                self.finish(SearchPhase::Found(hit));
+                if let Some(archive) = archive {
+                    return SearchUpdate::Opens(Box::new(archive));
                 }
             }
-            None => return self.fail(worker, text.strip_prefix("failed ").unwrap_or(text)),
+            WorkerReport::Over => {
+                self.active_workers.retain(|other| *other != worker);
+                if self.active_workers.is_empty() {
+                    self.finish(SearchPhase::Over);
+                }
+            }
         }
         SearchUpdate::Progress
     }
 
-    /// Handles the failure of a worker, which ends the search.
-    pub fn fail(&mut self, worker: WorkerId, why: &str) -> SearchUpdate {
+    /// Ends the search because a worker has failed, unless that worker was no longer needed.
+    pub fn fail(&mut self, worker: WorkerId, reason: &str) -> SearchUpdate {
         if !self.is_at_work(worker) {
             return SearchUpdate::Progress;
         }
-        self.end(SearchPhase::Failed(why.to_string()));
-        SearchUpdate::Fails(why.to_string())
+
+        self.finish(SearchPhase::Failed(reason.to_string()));
+        SearchUpdate::Fails(reason.to_string())
     }
 
-    /// Stops the search on the user's request.
+    /// Stops the search at the user's request. Does nothing if the search has already ended.
     pub fn stop(&mut self, now: RealTime) {
-        self.take_time(now);
-        let found = match &self.status.stage {
+        self.update_elapsed_time(now);
+
+        let found_seed = match &self.status.stage {
             SearchPhase::Searching => None,
             SearchPhase::Shrinking(seed, _) => Some(*seed),
             _ => return,
         };
-        self.end(SearchPhase::Stopped(found));
+        self.finish(SearchPhase::Stopped(found_seed));
     }
 
-    fn end(&mut self, stage: SearchPhase) {
-        self.at_work.clear();
-        self.status.stage = stage;
+    /// Ends the search and releases all of its workers.
+    fn finish(&mut self, final_phase: SearchPhase) {
+        self.active_workers.clear();
+        self.status.stage = final_phase;
     }
 
-    fn take_time(&mut self, now: RealTime) {
-        let took = now.saturating_sub(self.since);
+    /// Records how long the current phase has been running.
+    fn update_elapsed_time(&mut self, now: RealTime) {
+        let elapsed = now.saturating_sub(self.phase_started_at);
         match &self.status.stage {
-            SearchPhase::Searching => self.status.searched = took,
-            SearchPhase::Shrinking(..) => self.status.shrunk = took,
+            SearchPhase::Searching => self.status.searched = elapsed,
+            SearchPhase::Shrinking(..) => self.status.shrunk = elapsed,
             _ => {}
         }
     }

@@ -1,6 +1,7 @@
-//! "Find a counterexample": a worker's share of the seeds ([`shard`]), and the distribution of
-//! shares ([`coordinator`]). A worker gets its share together with the program that the nodes run,
-//! if any ([`worker_task`]).
+//! The background search behind *Find a counterexample*.
+//!
+//! The [`coordinator`] divides the seeds among the workers. Each worker receives a [`worker_task`],
+//! which contains its [`shard`] of the seeds and the program that the nodes run, if any.
 
 pub mod coordinator;
 pub mod shard;

@@ -1,8 +1,8 @@
-//! A worker's share of a search for a run that breaks a property: it tries its seeds until one
-//! breaks the property, shrinks that run and reports it as a link.
+//! One worker's share of a search for a counterexample. The worker tries its seeds until a run
+//! violates the property, shrinks that run, and reports it as a link.
 //!
-//! A worker and the page exchange lines of text, since a worker has its own memory. Both directions
-//! are written and read here, by the same types.
+//! Workers don't share memory with the app, so the two exchange lines of text. This module formats
+//! and parses the messages in both directions.
 
 use std::fmt;
 
@@ -24,230 +24,289 @@ pub use kvorum_sim::cluster::FaultKind;
 /// The number of events between two progress reports.
 const EVENTS_PER_REPORT: u64 = 100_000;
 
-/// The effort for shrinking, in events: a few seconds in a browser.
-const EFFORT: Effort = Effort(3_000_000);
+/// The number of events to spend on shrinking, which takes a few seconds in a browser.
+const SHRINK_EFFORT: Effort = Effort(3_000_000);
 
-/// A run with more events is a poor example of a race between requests, and shrinks badly: each
-/// removed action disturbs the race.
+/// A run with more events than this makes a poor example of a race between requests. It also
+/// shrinks badly, because removing any action disturbs the race.
 const MAX_EXAMPLE_EVENTS: u64 = 1_000;
 
-/// How many further seeds a worker tries for a shorter example.
+/// How many more seeds a worker tries in the hope of finding a shorter example.
 const MAX_EXTRA_SEEDS: u64 = 250;
 
-/// The real time that playing a found run takes, within the bounds of the speed.
+/// How long a counterexample should take to play, as far as the range of speeds allows.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(15);
 
 /// A worker's share of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shard {
     pub search: Search,
-    /// The seeds are `first` and every `stride`th after it, below `end`.
+    /// The shard's seeds are `first`, `first + stride`, and so on, up to but not including `end`.
     pub first: u64,
     pub stride: u64,
     pub end: u64,
 }
 
-/// A report of a worker.
+/// A message from a worker to the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WorkerReport {
-    /// This many more runs, with this many events, broke nothing.
+    /// The number of runs and events that the worker has completed since it last reported them.
     Ran { runs: u64, events: u64 },
-    /// This seed breaks the property. Its run is being shrunk.
+    /// This seed's run violates the property, and the worker is now shrinking it.
     Found { seed: u64 },
-    /// The size of the shrunk run so far.
+    /// The size of the smallest run that shrinking has produced so far.
     Smaller(Size),
-    /// The run can't be shrunk further.
+    /// Shrinking has finished, and this is the result.
     Small(Box<SearchHit>),
-    /// All seeds were tried.
+    /// The worker has tried all of its seeds without finding a counterexample.
     Over,
 }
 
-/// A run that breaks a property.
+/// A counterexample that a search has found and shrunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchHit {
     pub seed: u64,
     pub property: Property,
-    /// When it breaks.
+    /// The time of the violation.
     pub at: Time,
+    /// The size of the run before shrinking.
     pub before: Size,
+    /// The size of the run after shrinking.
     pub after: Size,
-    /// The fragment of a link to the instant where it breaks.
+    /// The URL fragment of a link to the moment of the violation.
     pub link: String,
 }
 
+/// The settings that differ between testing the built-in Raft and testing a program.
+pub(super) struct ShardOptions<'a> {
+    /// The actions that every run starts with.
+    pub(super) setup: &'a [Action],
+    /// The background faults that a run can have in addition to those that the search selects.
+    pub(super) background: Background,
+    /// The minimum number of events between two routine progress reports.
+    pub(super) events_per_report: u64,
+    pub(super) shrink_effort: Effort,
+}
+
+/// A run that violates a property but hasn't been shrunk yet.
+struct Candidate {
+    seed: u64,
+    recording: Recording,
+    property: Property,
+    /// The seed at which the worker stops looking for a shorter run and settles for this one.
+    deadline_seed: u64,
+}
+
 impl Shard {
-    /// Tries the seeds of its share, and reports through `send`.
+    /// Searches this shard's seeds for a counterexample in the built-in Raft, passing each report
+    /// to `send`.
     pub fn run(self, send: &mut dyn FnMut(&WorkerReport)) {
-        self.run_with((&[], Background::ALL), (EVENTS_PER_REPORT, EFFORT), send);
+        let options = ShardOptions {
+            setup: &[],
+            background: Background::ALL,
+            events_per_report: EVENTS_PER_REPORT,
+            shrink_effort: SHRINK_EFFORT,
+        };
+        self.run_with(&options, send);
     }
 
-    /// Like `run`, with actions that start each run, its background faults, and a custom report
-    /// interval and shrinking effort.
-    pub(super) fn run_with(
-        mut self,
-        (first, background): (&[Action], Background),
-        (events_per_report, effort): (u64, Effort),
-        send: &mut dyn FnMut(&WorkerReport),
-    ) {
-        let (mut runs, mut events, mut best) = (0, 0, None);
-        let seeks_race = self.seeks_race(first);
-        while self.first < self.end {
-            let seed = self.first;
-            self.first += self.stride.max(1);
-            let (report, recording) = record_trial(&self.search, background, seed, first);
-            runs += 1;
-            events += report.events;
-            let found = match report.finding {
+    /// Tries this shard's seeds in order until it has found and shrunk a counterexample or run out
+    /// of seeds. Progress and the final result are reported through `send`.
+    pub(super) fn run_with(self, options: &ShardOptions<'_>, send: &mut dyn FnMut(&WorkerReport)) {
+        let prefers_short_runs = self.is_looking_for_race(options.setup);
+        let stride = self.stride.max(1);
+        let mut next_seed = self.first;
+        let mut unreported_runs = 0;
+        let mut unreported_events = 0;
+        let mut best: Option<Candidate> = None;
+
+        while next_seed < self.end {
+            let seed = next_seed;
+            next_seed += stride;
+            let is_last_seed = next_seed >= self.end;
+
+            let (trial, recording) =
+                record_trial(&self.search, options.background, seed, options.setup);
+            let violated = match trial.finding {
                 Some(Finding::Broken(_, violation)) => Some(violation.property),
                 Some(Finding::Stuck) | None => None,
             };
-            if events >= events_per_report || found.is_some() || self.first >= self.end {
-                send(&WorkerReport::Ran { runs, events });
-                (runs, events) = (0, 0);
-            }
-            let is_long = seeks_race && report.events > MAX_EXAMPLE_EVENTS;
-            if let Some(property) = found.filter(|_| !is_long || best.is_none()) {
-                let extra_seeds = if is_long { MAX_EXTRA_SEEDS * self.stride.max(1) } else { 0 };
-                best = Some((seed.saturating_add(extra_seeds), seed, recording, property));
-            }
-            let is_due =
-                |(until, ..): &mut (u64, _, _, _)| seed >= *until || self.first >= self.end;
-            if let Some((_, seed, recording, property)) = best.take_if(is_due)
-                && Self::shrink_find((seed, &recording), property, effort, send)
+
+            unreported_runs += 1;
+            unreported_events += trial.events;
+            if unreported_events >= options.events_per_report || violated.is_some() || is_last_seed
             {
+                send(&WorkerReport::Ran { runs: unreported_runs, events: unreported_events });
+                unreported_runs = 0;
+                unreported_events = 0;
+            }
+
+            // Use a counterexample right away, unless it's too long. In that case, keep the first
+            // one as a fallback while we try more seeds.
+            if let Some(property) = violated {
+                let is_too_long = prefers_short_runs && trial.events > MAX_EXAMPLE_EVENTS;
+                if !is_too_long {
+                    best = Some(Candidate { seed, recording, property, deadline_seed: seed });
+                } else if best.is_none() {
+                    let deadline_seed = seed.saturating_add(MAX_EXTRA_SEEDS * stride);
+                    best = Some(Candidate { seed, recording, property, deadline_seed });
+                }
+            }
+
+            if let Some(candidate) = best.take_if(|best| seed >= best.deadline_seed || is_last_seed)
+                && let Some(hit) = candidate.shrink(options.shrink_effort, send)
+            {
+                send(&WorkerReport::Small(Box::new(hit)));
                 return;
             }
         }
         send(&WorkerReport::Over);
     }
 
-    /// Whether the search is for a wrong answer of a program without terms, which takes a race
-    /// between requests.
-    fn seeks_race(&self, first: &[Action]) -> bool {
-        let lacks_terms = |action: &Action| match action {
+    /// Whether the search is looking for a linearizability violation in a program that has no
+    /// terms. Such a violation takes a race between requests, which is hard to shrink.
+    fn is_looking_for_race(&self, setup: &[Action]) -> bool {
+        let loads_program_without_terms = |action: &Action| match action {
             Action::Program { source, .. } => source.layout().name_of(StateField::Term).is_none(),
             _ => false,
         };
-        self.search.wanted == Some(Property::Linearizability) && first.iter().any(lacks_terms)
-    }
-
-    /// Shrinks the run of a seed. Returns whether the run breaks the property when it is replayed:
-    /// the original break may have been found only by the audit at its end.
-    fn shrink_find(
-        (seed, recording): (u64, &Recording),
-        property: Property,
-        effort: Effort,
-        send: &mut dyn FnMut(&WorkerReport),
-    ) -> bool {
-        let mut is_reported = false;
-        let small = shrink(recording, property, effort, |size| {
-            if !std::mem::replace(&mut is_reported, true) {
-                send(&WorkerReport::Found { seed });
-            }
-            send(&WorkerReport::Smaller(size));
-        });
-        let Some(small) = small else { return false };
-        send(&WorkerReport::Small(Box::new(SearchHit::new(seed, property, small))));
-        true
+        self.search.wanted == Some(Property::Linearizability)
+            && setup.iter().any(loads_program_without_terms)
     }
 }
 
-/// A search with these rules switched, in clusters of at most `most_nodes` nodes, for a break of
-/// `property` (`None` for any). The faults of some runs are aimed at what the switched rules guard.
+impl Candidate {
+    /// Shrinks the run, reporting progress through `send`. Returns `None` if replaying the run
+    /// doesn't reproduce the violation, which happens when only the trial's final audit caught it.
+    fn shrink(&self, effort: Effort, send: &mut dyn FnMut(&WorkerReport)) -> Option<SearchHit> {
+        // `Found` stops the other workers, so hold it back until the violation has been reproduced.
+        let mut has_sent_found = false;
+        let report_size = |size| {
+            if !has_sent_found {
+                send(&WorkerReport::Found { seed: self.seed });
+                has_sent_found = true;
+            }
+            send(&WorkerReport::Smaller(size));
+        };
+
+        let shrunk = shrink(&self.recording, self.property, effort, report_size)?;
+        Some(SearchHit::new(self.seed, self.property, shrunk))
+    }
+}
+
+/// Builds a search for a violation of `property` (or of any property, if it's `None`) in clusters
+/// of up to `max_nodes` nodes that have the given rules switched. Some of its runs aim their faults
+/// at the situations that those rules protect against.
 pub fn search(
-    switched: &[RuleView],
+    switched_rules: &[RuleView],
     property: Option<&str>,
-    most_nodes: u32,
+    max_nodes: u32,
     faults: Vec<FaultKind>,
 ) -> Search {
-    let switched: Vec<Rule> = switched.iter().map(RuleView::rule).collect();
+    let switched: Vec<Rule> = switched_rules.iter().map(RuleView::rule).collect();
     let wanted = property.and_then(Property::named);
-    Search { aimed_at: switched.clone(), switched, wanted, most_nodes, faults }
+    Search { aimed_at: switched.clone(), switched, wanted, most_nodes: max_nodes, faults }
 }
 
 impl SearchHit {
-    /// The run from its beginning, playing; it pauses where the property breaks.
+    /// Returns the counterexample as a run that plays from the start and pauses at the violation,
+    /// or `None` if its link is invalid.
     pub fn archive(&self) -> Option<Archive> {
-        let mut archive = Archive::from(Bookmark::parse(&self.link).ok()?);
+        let bookmark = Bookmark::parse(&self.link).ok()?;
+        let mut archive = Archive::from(bookmark);
+
+        // The link points to the violation, so rewind to the start, where its digest doesn't apply.
         for branch in &mut archive.branches {
-            // The link's digest is that of another instant.
-            (branch.shown, branch.digest) = (Instant::default(), None);
+            branch.shown = Instant::default();
+            branch.digest = None;
         }
         archive.playing = true;
         Some(archive)
     }
 
-    fn new(seed: u64, property: Property, small: ShrunkRun) -> Self {
-        let ShrunkRun { recording, shown, digest, before, after, .. } = small;
-        let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYBACK_TIME);
-        let at = shown.at;
-        let bookmark = Bookmark { digest: Some(digest), speed, ..Bookmark::new(recording, shown) };
-        Self { seed, property, at, before, after, link: bookmark.to_fragment() }
+    /// Describes a shrunk counterexample and creates a link to the moment of its violation.
+    fn new(seed: u64, property: Property, shrunk: ShrunkRun) -> Self {
+        let ShrunkRun { recording, shown: violation, digest, before, after, .. } = shrunk;
+
+        let speed = Speed::passing(violation.at.since(Time::ZERO), PLAYBACK_TIME);
+        let bookmark =
+            Bookmark { digest: Some(digest), speed, ..Bookmark::new(recording, violation) };
+
+        Self { seed, property, at: violation.at, before, after, link: bookmark.to_fragment() }
     }
 }
 
-/// `first 0 stride 2 end 20000 nodes 5 property election-safety rules a,b aims a faults kill,cut`.
 impl fmt::Display for Shard {
+    /// Writes the shard as alternating keys and values, for example
+    /// `first 0 stride 2 end 20000 nodes 5 property any rules a,b aims a faults kill,cut`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { search, first, stride, end } = self;
-        let property = search.wanted.map_or("any", Property::name);
-        let names = |rules: &[Rule]| {
-            rules.iter().map(|rule| rule.about().name).collect::<Vec<_>>().join(",")
-        };
-        let (rules, aims) = (names(&search.switched), names(&search.aimed_at));
-        let faults: Vec<&str> = search.faults.iter().map(|kind| kind.name()).collect();
-        let faults = faults.join(",");
         let nodes = search.most_nodes;
+        let property = search.wanted.map_or("any", Property::name);
         write!(f, "first {first} stride {stride} end {end} nodes {nodes} property {property} ")?;
+
+        let rules = join_rule_names(&search.switched);
+        let aims = join_rule_names(&search.aimed_at);
+        let faults = search.faults.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(",");
         write!(f, "rules {rules} aims {aims} faults {faults}")
     }
 }
 
+fn join_rule_names(rules: &[Rule]) -> String {
+    rules.iter().map(|rule| rule.about().name).collect::<Vec<_>>().join(",")
+}
+
 impl Shard {
-    /// Parses the output of [`Display`](fmt::Display).
+    /// Parses the output of [`Display`](fmt::Display), which consists of alternating keys and
+    /// values.
     pub fn parse(line: &str) -> Option<Self> {
+        // Split at every single space, because an empty list is written as an empty word.
         let words: Vec<&str> = line.split(' ').collect();
-        let of = |name: &str| {
-            let place = words.iter().step_by(2).position(|word| *word == name)?;
-            words.get(place * 2 + 1).copied()
+        let value_of = |key: &str| {
+            let pair = words.chunks(2).find(|pair| pair[0] == key)?;
+            pair.get(1).copied()
         };
-        let number = |name: &str| of(name)?.parse::<u64>().ok();
-        let names =
-            |name: &str| of(name).map(|list| list.split(',').filter(|item| !item.is_empty()));
-        let wanted = match of("property")? {
+        let number_of = |key: &str| value_of(key)?.parse::<u64>().ok();
+
+        let wanted = match value_of("property")? {
             "any" => None,
             name => Some(Property::named(name)?),
         };
-        let rules = |name: &str| names(name)?.map(Rule::named).collect::<Option<_>>();
         let search = Search {
-            switched: rules("rules")?,
-            aimed_at: rules("aims")?,
+            switched: parse_list(value_of("rules")?, Rule::named)?,
+            aimed_at: parse_list(value_of("aims")?, Rule::named)?,
             wanted,
-            most_nodes: u32::try_from(number("nodes")?).ok()?,
-            faults: names("faults")?.map(FaultKind::named).collect::<Option<_>>()?,
+            most_nodes: u32::try_from(number_of("nodes")?).ok()?,
+            faults: parse_list(value_of("faults")?, FaultKind::named)?,
         };
+
         Some(Self {
             search,
-            first: number("first")?,
-            stride: number("stride")?,
-            end: number("end")?,
+            first: number_of("first")?,
+            stride: number_of("stride")?,
+            end: number_of("end")?,
         })
     }
 }
 
-/// `ran 12 100000`, `found 7`, `smaller 5 20 3000`,
-/// `small 7 liveness 900 5 20 3000 3 2 40 run=1...`, `over`.
+/// Parses a comma-separated list, which may be empty. Returns `None` if any item is invalid.
+fn parse_list<T>(list: &str, parse_item: fn(&str) -> Option<T>) -> Option<Vec<T>> {
+    list.split(',').filter(|item| !item.is_empty()).map(parse_item).collect()
+}
+
 impl fmt::Display for WorkerReport {
+    /// Writes the report as a keyword followed by its fields, for example `ran 12 100000`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words = |Size { nodes, actions, events }: &Size| format!("{nodes} {actions} {events}");
         match self {
             Self::Ran { runs, events } => write!(f, "ran {runs} {events}"),
             Self::Found { seed } => write!(f, "found {seed}"),
-            Self::Smaller(size) => write!(f, "smaller {}", words(size)),
-            Self::Small(find) => {
-                let SearchHit { seed, property, at, before, after, link } = find.as_ref();
-                let (at, before, after) = (at.as_micros(), words(before), words(after));
-                write!(f, "small {seed} {property} {at} {before} {after} {link}")
+            Self::Smaller(size) => write!(f, "smaller {}", format_size(size)),
+            Self::Small(hit) => {
+                let SearchHit { seed, property, at, before, after, link } = hit.as_ref();
+                let micros = at.as_micros();
+                let before = format_size(before);
+                let after = format_size(after);
+                write!(f, "small {seed} {property} {micros} {before} {after} {link}")
             }
             Self::Over => write!(f, "over"),
         }
@@ -258,31 +317,47 @@ impl WorkerReport {
     /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split(' ').collect();
-        let number = |word: &str| word.parse::<u64>().ok();
-        let size = |words: &[&str]| {
-            let [nodes, actions, events] = words else { return None };
-            let (nodes, actions) = (nodes.parse().ok()?, actions.parse().ok()?);
-            Some(Size { nodes, actions, events: number(events)? })
-        };
-        Some(match words.as_slice() {
-            ["ran", runs, events] => Self::Ran { runs: number(runs)?, events: number(events)? },
-            ["found", seed] => Self::Found { seed: number(seed)? },
-            ["smaller", rest @ ..] => Self::Smaller(size(rest)?),
-            ["small", seed, property, at, sizes @ .., link] => {
-                let (before, after) = sizes.split_at_checked(3)?;
+
+        let report = match words.as_slice() {
+            ["ran", runs, events] => {
+                Self::Ran { runs: runs.parse().ok()?, events: events.parse().ok()? }
+            }
+            ["found", seed] => Self::Found { seed: seed.parse().ok()? },
+            ["smaller", size @ ..] => Self::Smaller(parse_size(size)?),
+            ["small", seed, property, micros, sizes @ .., link] => {
+                let (before, after) = sizes.split_at_checked(WORDS_PER_SIZE)?;
                 Self::Small(Box::new(SearchHit {
-                    seed: number(seed)?,
+                    seed: seed.parse().ok()?,
                     property: Property::named(property)?,
-                    at: Time::from_micros(number(at)?),
-                    before: size(before)?,
-                    after: size(after)?,
+                    at: Time::from_micros(micros.parse().ok()?),
+                    before: parse_size(before)?,
+                    after: parse_size(after)?,
                     link: (*link).to_string(),
                 }))
             }
             ["over"] => Self::Over,
             _ => return None,
-        })
+        };
+        Some(report)
     }
+}
+
+/// The number of words that [`format_size`] writes.
+const WORDS_PER_SIZE: usize = 3;
+
+/// Formats the size of a run for a worker's report, for example `5 20 3000`.
+fn format_size(Size { nodes, actions, events }: &Size) -> String {
+    format!("{nodes} {actions} {events}")
+}
+
+/// Parses the words that [`format_size`] writes.
+fn parse_size(words: &[&str]) -> Option<Size> {
+    let [nodes, actions, events] = words else { return None };
+    Some(Size {
+        nodes: nodes.parse().ok()?,
+        actions: actions.parse().ok()?,
+        events: events.parse().ok()?,
+    })
 }
 
 #[cfg(test)]

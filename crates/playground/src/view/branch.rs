@@ -1,74 +1,75 @@
-//! Branches of a run as a page shows them: the list, where two diverge, and the timeline of one.
+//! Views of a run's branches: the list of branches, the comparison of two, and each one's timeline.
 
 use std::collections::VecDeque;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 
-/// A job that takes a while, with its progress in percent.
+/// A long-running job and its progress as a percentage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JobProgress {
-    /// Playing up to another instant.
+    /// Replaying the run to reach another moment.
     Seeking(u64),
-    /// A run is being opened.
+    /// Opening a saved or shared run.
     Opening(u64),
-    /// Playing the run again to find the causes of something.
+    /// Replaying the run to find the causes of an event.
     Explaining(u64),
-    /// Trying, by replays with all rules on, up to which instant a broken property could be
-    /// avoided.
+    /// Replaying the run with all rules on, to find the last moment at which a violation could have
+    /// been avoided.
     Bisecting(u64),
 }
 
-/// The progress of the script that runs in the console.
+/// The progress of the script that's running in the console.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ScriptProgress {
-    /// The current line, counted from 1.
+    /// The current line number, starting at 1.
     pub line: usize,
-    /// The number of its lines.
+    /// The total number of lines.
     pub lines: usize,
 }
 
 /// A branch of the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BranchView {
-    /// `A`, `B`, ... `Z`, `AA`.
+    /// By default, branches are named `A` through `Z`, then `AA`, and so on.
     pub name: String,
-    /// The index of the branch that it was forked from, and when.
+    /// The index of the branch that this one was forked from, and the time of the fork.
     pub left: Option<(usize, Time)>,
-    /// Whether it was deleted. It stays in the list to keep the indexes stable.
+    /// Whether the branch was deleted. It stays in the list so that indexes don't change.
     pub is_gone: bool,
-    /// Whether this branch is shown.
+    /// Whether this is the branch on screen.
     pub current: bool,
-    /// The number of actions in it.
+    /// The number of recorded actions.
     pub actions: usize,
-    /// The first event at which it diverges from its recording, if any.
+    /// The first event at which the branch diverges from its recording, if any.
     pub differs_from: Option<u64>,
 }
 
-/// The comparison of the branch that is shown with another.
+/// A comparison of the current branch with another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ComparisonView {
     /// The index of the other branch.
     pub with: usize,
-    /// The instant of the other branch: the one that is shown, or its end if that is earlier.
+    /// The time in the other branch. It follows the time on screen, but stops at that branch's end.
     pub at: Time,
-    /// Where the two diverge; `None` while that is being computed.
+    /// Where the branches diverge, or `None` while that's being computed.
     pub parting: Option<BranchDivergence>,
-    /// The nodes that differ; `None` while the other branch is played up to `at`.
+    /// The nodes that differ, or `None` while the other branch is catching up.
     pub nodes: Option<Vec<NodeDifference>>,
 }
 
 /// Where two branches diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BranchDivergence {
-    /// They are the same as far as both were played.
+    /// No difference was found in the steps that were compared.
     Nowhere,
-    /// The first step that differs, in each; `None` where a branch was not played this far.
+    /// The first step that differs in each branch. A step is `None` if its branch ends earlier.
     At { ours: Option<DivergentStep>, theirs: Option<DivergentStep> },
 }
 
 impl BranchDivergence {
-    /// When they diverge.
+    /// Returns the time of the earlier of the two divergent steps, or `None` if the branches don't
+    /// diverge.
     pub fn at(&self) -> Option<Time> {
         match self {
             Self::Nowhere => None,
@@ -77,60 +78,59 @@ impl BranchDivergence {
     }
 }
 
-/// A step of a branch.
+/// The step at which one branch diverges from another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DivergentStep {
     pub at: Time,
-    /// The number of events before and including it.
+    /// The number of events up to and including this step.
     pub events: u64,
-    /// A description of the step; `None` if there is nothing to report.
+    /// A description of the step, or `None` if there's nothing to report.
     pub text: Option<String>,
 }
 
-/// How a node differs from its counterpart in another branch or at another instant, or from another
-/// node.
+/// How a node differs from another node, or from itself in another branch or at another time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeDifference {
     pub id: NodeId,
-    /// Each field that differs: its name and its two values.
+    /// The name and both values of each field that differs.
     pub rows: Vec<(&'static str, String, String)>,
 }
 
-/// A pinned instant that others are compared with.
+/// A moment that the user has pinned in order to compare other moments with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PinView {
-    /// Where to return to.
+    /// The position to jump to in order to see the pinned moment.
     pub spot: crate::view::Spot,
     pub at: Time,
-    /// The name of its branch.
+    /// The name of the branch that contains the pinned moment.
     pub branch: String,
-    /// Whether this instant is shown.
+    /// Whether the pinned moment is the one on screen.
     pub is_shown: bool,
 }
 
-/// The timeline of a branch, from its beginning to its end, in the order of time. It is not part of
-/// [`View`](super::View), since an hour has many thousands of marks.
+/// The terms and notable events of a whole branch, in chronological order. It's kept out of
+/// [`View`](super::View) because an hour of cluster time produces many thousands of marks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Timeline {
-    /// Each term that had a leader or a candidate, from when it began.
+    /// Each term that had a leader or a candidate.
     pub terms: VecDeque<TermView>,
     marks: VecDeque<MarkView>,
-    /// The number of marks of each kind, so that a count needs no pass over the marks.
+    /// The number of marks of each kind, cached to avoid scanning `marks`.
     counts: [usize; MarkKind::COUNT],
 }
 
 impl Timeline {
-    /// All marks, in the order of time.
+    /// Returns all the marks in chronological order.
     pub fn marks(&self) -> &VecDeque<MarkView> {
         &self.marks
     }
 
-    /// The number of marks of a kind.
+    /// Returns the number of marks of the given kind.
     pub fn count(&self, kind: MarkKind) -> usize {
         self.counts[kind as usize]
     }
 
-    /// Appends a mark.
+    /// Appends a mark to the timeline.
     pub(crate) fn mark(&mut self, mark: MarkView) {
         self.counts[mark.kind as usize] += 1;
         self.marks.push_back(mark);
@@ -143,18 +143,21 @@ impl Timeline {
         }
     }
 
-    /// A copy of the first `terms` terms and the first `marks` marks.
-    pub(crate) fn first(&self, terms: usize, marks: usize) -> Self {
-        let terms = self.terms.iter().take(terms).copied().collect();
-        let mut first = Self { terms, ..Self::default() };
-        for mark in self.marks.iter().take(marks) {
-            first.mark(*mark);
+    /// Returns a copy of the timeline that contains only its first `term_count` terms and its first
+    /// `mark_count` marks.
+    pub(crate) fn first(&self, term_count: usize, mark_count: usize) -> Self {
+        let terms = self.terms.iter().take(term_count).copied().collect();
+        let mut prefix = Self { terms, ..Self::default() };
+
+        // Add the marks one by one so that they're counted.
+        for mark in self.marks.iter().take(mark_count) {
+            prefix.mark(*mark);
         }
-        first
+        prefix
     }
 }
 
-/// A term on the timeline; it lasts until the next.
+/// A term on the timeline. It lasts until the next term starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TermView {
     pub term: u64,
@@ -176,7 +179,7 @@ pub enum MarkKind {
     Fault,
     Repair,
     Violation,
-    /// A request of a client that is driven by hand was answered.
+    /// A manual request got a response.
     Answer,
 }
 

@@ -1,5 +1,7 @@
-//! Messages and requests as typed data. The app and its exports draw these types, and the released
-//! [`Motion`] and [`MessageView`] are derived from them, so no picture depends on wording.
+//! Messages and requests as typed data.
+//!
+//! The app and its exports draw these types, so rewording a label never changes a picture. The
+//! public library's [`Motion`] and [`MessageView`] are derived from them.
 
 use std::fmt;
 
@@ -12,20 +14,20 @@ use super::{
     ROUTINE, Shape, excerpt,
 };
 
-/// The released label of a pre-vote and of its reply.
+/// The label that the public library gives to a pre-vote and its reply.
 pub const PRE_VOTE: &str = "pre";
 
-/// The most entries whose commands a [`MessageContent::Append`] carries.
+/// The maximum number of entries whose commands a [`MessageContent::Append`] includes.
 pub const MAX_DESCRIBED_ENTRIES: usize = 2;
 
-/// Enough of a request for its longest key and the beginning of its value.
+/// Long enough to show the longest possible key and the start of its value.
 const MAX_REQUEST_CHARS: usize = 300;
 
 /// The messages and requests that a still picture shows alongside its [`View`](super::View).
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StageFacts {
     pub traffic: Traffic,
-    /// The latest manual requests, the newest first.
+    /// The most recent manual requests, newest first.
     pub requests: Vec<RequestFacts>,
 }
 
@@ -140,31 +142,40 @@ pub struct RequestFacts {
 }
 
 impl MessageFacts {
-    /// A message of which only the shape and position are known.
+    /// Describes a message when nothing is known about it except its shape and position.
     pub fn plain(view: MessageView) -> Self {
         let is_routine = view.shape == Shape::Heartbeat;
         Self { view, kind: None, content: MessageContent::Empty, is_routine, is_first: false }
     }
 
+    /// Whether this is a pre-vote request or the response to one.
     pub fn is_pre_vote(&self) -> bool {
         matches!(self.kind, Some(MessageKind::PreVote | MessageKind::PreVoteResponse))
     }
 
+    /// Whether the message has the filter's kind, as well as its sender and receiver if it
+    /// specifies them.
     pub fn matches(&self, MessageFilter { kind, from, to }: MessageFilter) -> bool {
         self.kind == Some(kind)
             && from.is_none_or(|node| self.view.from == MessageEnd::Node(node))
             && to.is_none_or(|node| self.view.to == MessageEnd::Node(node))
     }
 
-    /// The label that [`MessageView::label`] documents.
-    fn released_label(&self) -> String {
+    /// Builds the text that the public library exposes as [`MessageView::label`].
+    fn public_label(&self) -> String {
+        // A heartbeat's shape already shows that it's routine, but other messages need the label.
+        if self.is_routine && self.view.shape != Shape::Heartbeat {
+            return ROUTINE.to_string();
+        }
+
         match &self.content {
-            _ if self.is_routine && self.view.shape != Shape::Heartbeat => ROUTINE.to_string(),
             MessageContent::TooFast => String::new(),
             MessageContent::Rejection(rejection) => rejection.to_string(),
+            // This comes after `Rejection` so that a denied pre-vote shows the reason instead.
             _ if self.is_pre_vote() => PRE_VOTE.to_string(),
             MessageContent::Append { count: 0, .. } if self.is_routine => String::new(),
             MessageContent::Append { count: 0, .. } => "still leader?".to_string(),
+            // An AppendEntries with entries is labeled with their indexes.
             MessageContent::Append { prev, count: 1, .. } => (prev.index + 1).to_string(),
             MessageContent::Append { prev, count, .. } => {
                 format!("{}-{}", prev.index + 1, prev.index + count)
@@ -181,15 +192,16 @@ impl MessageFacts {
     }
 }
 
+/// Describes a client's request, truncating it if it's long.
 #[inline(never)]
 fn request_label(operation: &Operation) -> String {
     excerpt(operation, MAX_REQUEST_CHARS)
 }
 
-/// An answer in a word or two, as the lessons quote it.
+/// Summarizes the outcome of a request in a word or two. The lessons quote these words.
 #[inline(never)]
 pub fn brief_answer(answer: &Answer) -> String {
-    let words = match answer {
+    let label = match answer {
         Answer::Outcome(Outcome::Written) => "saved",
         Answer::Outcome(Outcome::NotFound) | Answer::Value(None) => "not found",
         Answer::Outcome(Outcome::Mismatch(_)) | Answer::Differed => "not changed",
@@ -199,10 +211,10 @@ pub fn brief_answer(answer: &Answer) -> String {
         Answer::Failed(_) => "failed",
         _ => return excerpt(answer, MAX_EXCERPT_CHARS),
     };
-    words.to_string()
+    label.to_string()
 }
 
-/// A node's reply to a client, in a few words.
+/// Summarizes a node's reply to a client in a few words.
 #[inline(never)]
 pub fn reply_label(reply: &Reply) -> String {
     match reply {
@@ -215,9 +227,9 @@ pub fn reply_label(reply: &Reply) -> String {
 
 impl From<Traffic> for Motion {
     fn from(Traffic { messages, timers, .. }: Traffic) -> Self {
-        let release =
-            |message: MessageFacts| MessageView { label: message.released_label(), ..message.view };
-        Self { messages: messages.into_iter().map(release).collect(), timers }
+        let to_labeled_view =
+            |message: MessageFacts| MessageView { label: message.public_label(), ..message.view };
+        Self { messages: messages.into_iter().map(to_labeled_view).collect(), timers }
     }
 }
 

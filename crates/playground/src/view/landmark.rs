@@ -9,13 +9,13 @@ use super::MarkKind;
 pub enum Landmark {
     /// A leader was elected.
     Election,
-    /// A leader saw an entry to be committed.
+    /// A leader committed an entry.
     Commit,
-    /// A fault was injected, or ended.
+    /// A fault was injected or ended.
     Fault,
-    /// A property broke.
+    /// A property was violated.
     Violation,
-    /// A request of the user was answered.
+    /// One of the user's requests got a response.
     Answer,
 }
 
@@ -23,7 +23,7 @@ impl Landmark {
     pub const ALL: [Self; 5] =
         [Self::Election, Self::Commit, Self::Fault, Self::Violation, Self::Answer];
 
-    /// Whether marks of this kind belong to it.
+    /// Whether a timeline mark of the given kind counts as this landmark.
     pub fn includes(self, kind: MarkKind) -> bool {
         match self {
             Self::Election => kind == MarkKind::Elected,
@@ -35,7 +35,7 @@ impl Landmark {
     }
 }
 
-/// `election`, `reply to you`.
+/// Writes the landmark's name for use in a sentence, such as `election` or `reply to you`.
 impl fmt::Display for Landmark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {

@@ -1,50 +1,78 @@
-//! Whether a node belongs to the cluster. A node can't tell: to itself, it is joining for as long
-//! as no leader has written to it.
+//! Works out whether a node belongs to the cluster. The node's own state isn't enough, because a
+//! node considers itself to be joining until a leader contacts it, even if that never happens.
+
+use kvorum_raft::NodeId;
 
 use super::{AnswerKind, NodeView, RequestTraceView, RoleView};
 
+/// A node's relationship to the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Membership {
-    /// It is a member, or a client or the leader is making it one.
+    /// The node is a member, or a client or the leader is in the process of adding it.
     #[default]
     Member,
-    /// It gets the log, and nobody asks to give it a vote.
+    /// The node receives the log, but no request to make it a voter is pending.
     Learner,
-    /// The request to add it has ended without success.
+    /// The request to add the node has failed.
     NotJoined,
-    /// It runs on after its removal.
+    /// The node was removed from the cluster but is still running.
     Removed,
 }
 
 impl Membership {
-    /// `requests` are those of the view, the newest first.
+    /// Works out whether `node` belongs to the cluster, based on the configurations of `nodes` and
+    /// on the recent `requests`, which must be ordered newest first.
     pub fn of(node: &NodeView, nodes: &[&NodeView], requests: &[RequestTraceView]) -> Self {
-        let is_outside = matches!(node.role, Some(RoleView::Joining | RoleView::Learner));
-        if !is_outside || node.process.is_some() {
+        let is_nonvoter = matches!(node.role, Some(RoleView::Joining | RoleView::Learner));
+        let is_real_process = node.process.is_some();
+        if !is_nonvoter || is_real_process {
             return Self::Member;
         }
-        let name = node.id.to_string();
-        let names_it = |request: &&RequestTraceView| {
-            let is_change = !request.is_write() && !request.operation.starts_with("get ");
-            is_change && request.operation.split(' ').any(|word| word == name)
-        };
+
+        // Trust the latest leader's configuration. Without a leader, accept any node's.
         let leaders = nodes.iter().filter(|other| other.role == Some(RoleView::Leader));
-        let leader = leaders.max_by_key(|leader| leader.term);
-        let deciders = leader.map_or(nodes, std::slice::from_ref);
-        let configs = || deciders.iter().filter_map(|other| other.config.as_ref());
-        let is_listed = configs().any(|config| config.contains(node.id));
-        let removes = |request: &RequestTraceView| {
-            let has_failed =
-                request.answer.as_ref().is_some_and(|it| it.kind != AnswerKind::Success);
-            request.operation.starts_with("remove") && !has_failed
+        let authorities = match leaders.max_by_key(|leader| leader.term) {
+            Some(leader) => std::slice::from_ref(leader),
+            None => nodes,
         };
-        match requests.iter().find(names_it) {
-            Some(request) if removes(request) && !is_listed => Self::Removed,
-            Some(request) if request.answer.is_none() => Self::Member,
-            _ if configs().any(|config| config.is_voter(node.id)) => Self::Member,
-            _ if node.is_learner => Self::Learner,
-            _ if is_listed => Self::Member,
-            _ => Self::NotJoined,
+        let configs = || authorities.iter().filter_map(|other| other.config.as_ref());
+        let is_in_config = configs().any(|config| config.contains(node.id));
+
+        if let Some(request) = latest_request_about(node.id, requests) {
+            if is_pending_or_successful_removal(request) && !is_in_config {
+                return Self::Removed;
+            }
+            // Don't report a failure to join while the request is still pending.
+            if request.answer.is_none() {
+                return Self::Member;
+            }
+        }
+
+        if configs().any(|config| config.is_voter(node.id)) {
+            Self::Member
+        } else if node.is_learner {
+            Self::Learner
+        } else if is_in_config {
+            Self::Member
+        } else {
+            Self::NotJoined
         }
     }
+}
+
+/// Finds the most recent administrative request that names `node`, such as `remove n4`. `requests`
+/// must be ordered newest first.
+fn latest_request_about(node: NodeId, requests: &[RequestTraceView]) -> Option<&RequestTraceView> {
+    let node_name = node.to_string();
+    requests.iter().find(|request| {
+        // Skip reads and writes, because a key or a value could look like a node's name.
+        let accesses_store = request.is_write() || request.operation.starts_with("get ");
+        !accesses_store && request.operation.split(' ').any(|word| word == node_name)
+    })
+}
+
+fn is_pending_or_successful_removal(request: &RequestTraceView) -> bool {
+    let has_failed =
+        request.answer.as_ref().is_some_and(|answer| answer.kind != AnswerKind::Success);
+    request.operation.starts_with("remove") && !has_failed
 }

@@ -54,69 +54,72 @@ pub use verdict::{
     CauseKind, CauseView, Contradiction, ContraryFact, Explanation, TurningPoint, Verdict,
 };
 
-/// The problem of a member that Kvorum does not ask. Saved traces mark such a member with these
-/// words.
+/// The failure shown for a member of a real cluster that Kvorum has no endpoint for. Saved traces
+/// identify such members by this exact text, so don't reword it.
 pub const NO_ENDPOINT: &str = "no endpoint that you named answers for it";
 
-/// Whether a node is a member of a real cluster that Kvorum does not ask.
+/// Whether the node belongs to a real cluster but isn't polled, because the user didn't provide an
+/// endpoint for it.
 pub fn is_unasked(node: &NodeView) -> bool {
     node.failure.as_deref() == Some(NO_ENDPOINT)
 }
 
-/// The first key-value pairs of a store. Equal stores share the allocation.
+/// The first few key-value pairs in a store. Identical stores share one allocation.
 pub type StoreHead = Arc<[(String, String)]>;
 
-/// Everything that a page shows, except messages in flight and timers ([`Motion`]).
+/// Everything that the app shows, except for messages in flight and timers, which are in
+/// [`Motion`].
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct View {
     pub clock: ClockView,
     pub summary: Summary,
-    /// In the order of their names.
+    /// The nodes, sorted by name.
     pub nodes: Vec<NodeView>,
-    /// Links that are cut, as (from, to).
+    /// The links that are cut, as `(from, to)` pairs.
     pub cuts: Vec<(NodeId, NodeId)>,
-    /// Links whose settings differ from the network's, one per direction.
+    /// The links whose settings differ from the network's. Each direction is listed separately.
     pub links: Vec<LinkView>,
-    /// The sides of a partition: groups of nodes that can reach each other. Empty without a
+    /// The groups of nodes that can reach each other during a partition. It's empty if there's no
     /// partition.
     pub sides: Vec<Vec<NodeId>>,
-    /// `None` while no node runs.
+    /// The committed contents of the store, or `None` if no node is running.
     pub committed: Option<CommittedData>,
-    /// The latest manual requests, the newest first.
+    /// The most recent manual requests, newest first.
     pub request_traces: Vec<RequestTraceView>,
     pub network: NetworkView,
-    /// All branches, in the order of creation.
+    /// All branches, in the order they were created.
     pub branches: Vec<BranchView>,
     pub comparison: Option<ComparisonView>,
     /// The progress of the running job.
     pub progress: Option<JobProgress>,
-    /// The script that is run in the console.
+    /// The progress of the script that's running in the console.
     pub script: Option<ScriptProgress>,
 }
 
-/// A link in one direction whose settings differ from the network's.
+/// One direction of a link whose settings differ from the network's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkView {
     pub from: NodeId,
     pub to: NodeId,
-    /// Minimum and maximum.
+    /// The minimum and maximum latency.
     pub latency: (Duration, Duration),
-    /// Parts per million.
+    /// The chance that a message is lost, in parts per million.
     pub loss: u32,
+    /// The chance that a message is duplicated, in parts per million.
     pub duplicate: u32,
 }
 
-/// The clock of the cluster and of the playback.
+/// The cluster's clock and the state of playback.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClockView {
     pub now: Time,
     pub playing: bool,
     pub speed: crate::view::Speed,
-    /// Events handled so far.
+    /// The number of events handled so far.
     pub events: u64,
-    /// How far this branch was played.
+    /// The latest time that this branch has reached.
     pub end: Time,
-    /// Whether the branch goes on after `now`.
+    /// Whether the user is viewing the past, so the branch continues after `now`.
     pub past: bool,
 }
 
@@ -125,9 +128,10 @@ pub struct ClockView {
 pub enum RaftDeviation {
     #[default]
     No,
-    /// The rules that are off and the disks that lie now: `step-down off, disk of n2 lies`.
+    /// Lists the rules that are currently off and the disks that are lying, for example
+    /// `step-down off, disk of n2 lies`.
     Rules(String),
-    /// Nothing deviates now, but earlier in the run rules were off, or a disk was wiped or lied.
+    /// The run follows Raft now, but earlier a rule was off, or a disk was wiped or lied.
     Before,
 }
 
@@ -143,39 +147,40 @@ impl fmt::Display for RaftDeviation {
     }
 }
 
-/// The summary line at the top of the page.
+/// The summary line at the top of the app.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Summary {
     pub leader: Option<NodeId>,
-    /// Other leaders of the same term; there are some only where a rule is broken.
+    /// Any other leaders in the same term. This is empty unless the run breaks one of Raft's rules.
     pub rivals: Vec<NodeId>,
-    /// The leader's term. Without a leader, the highest term of any node, read from disk if the
-    /// node is down.
+    /// The leader's term. If there's no leader, it's the highest term on any node, including the
+    /// terms stored on the disks of nodes that are down.
     pub term: u64,
-    /// The size of a majority, and the number of members.
+    /// The size of a majority.
     pub quorum: usize,
+    /// The number of members in the cluster.
     pub members: usize,
-    /// Members that run.
+    /// The number of members that are running.
     pub running: usize,
     pub modified: RaftDeviation,
-    /// `None` while all properties hold.
+    /// `None` as long as every property holds.
     pub violation: Option<ViolationSummary>,
-    /// The parts that any node has.
+    /// The parts of Raft's state that at least one node has.
     pub parts: Parts,
     /// Whether any node runs a program.
     pub has_programs: bool,
-    /// Whether too little of a real cluster was observed to judge any property. For a simulated
-    /// one, whether the judge of linearizability gave up.
+    /// For a real cluster, whether too little was observed to check any property. For a simulated
+    /// cluster, whether the linearizability checker gave up.
     pub is_unjudged: bool,
-    /// Whether a real cluster is observed only by polling its API. Then `running` counts the
-    /// members that answer.
+    /// Whether a real cluster is observed only by polling its API. In that case, `running` counts
+    /// the members that respond.
     pub is_only_asked: bool,
 }
 
-/// The broken properties, for the summary.
+/// The violated properties, as they appear in the summary line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ViolationSummary {
-    /// `election-safety`, `2 properties`.
+    /// The property's name, such as `election-safety`, or a count, such as `2 properties`.
     pub what: String,
     /// A sentence about the latest violation.
     pub sentence: String,
@@ -186,11 +191,12 @@ pub struct ViolationSummary {
 pub struct CommittedData {
     /// The running nodes that have applied fewer entries.
     pub lagging: Vec<NodeId>,
-    /// The running nodes that have applied as many entries but hold different data. Empty unless a
-    /// rule is broken.
+    /// The running nodes that have applied just as many entries but hold different data. This is
+    /// empty unless the run breaks one of Raft's rules.
     pub differing: Vec<NodeId>,
-    /// The first entries in the order of keys; `len` counts all.
+    /// The first few key-value pairs, sorted by key.
     pub entries: StoreHead,
+    /// The total number of keys in the store.
     pub len: usize,
 }
 
@@ -198,25 +204,26 @@ pub struct CommittedData {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestTraceView {
     pub id: u64,
-    /// The client that sent it.
+    /// The client that sent the request.
     pub client: MessageEnd,
-    /// `set color blue`.
+    /// The operation in script syntax, for example `set color blue`.
     pub operation: String,
-    /// From its beginning to its end, or to now.
+    /// How long the request took, or how long it has been pending.
     pub took: Duration,
-    /// How it ended; `None` while it is pending.
+    /// How the request ended, or `None` if it's still pending.
     pub answer: Option<AnswerView>,
-    /// The hops it has passed, and those it will pass if nothing fails.
+    /// The hops that the request has passed, followed by those that it will pass if nothing fails.
     pub hops: Vec<HopView>,
 }
 
 impl RequestTraceView {
-    /// Whether it changes a key.
+    /// Whether the request sets, compares and sets, or deletes a key.
     pub fn is_write(&self) -> bool {
         ["set ", "cas ", "delete "].iter().any(|verb| self.operation.starts_with(verb))
     }
 
-    /// The script line that makes the same request: `as c2 set color blue`, without `via`.
+    /// Returns a script line that repeats this request, such as `as c2 set color blue`. The line
+    /// has no `via` clause, so it doesn't specify a node.
     pub fn line(&self) -> String {
         match self.client {
             MessageEnd::You => self.operation.clone(),
@@ -232,46 +239,47 @@ pub struct AnswerView {
     pub text: String,
 }
 
-/// The kind of an answer.
+/// The kind of outcome that a request had.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AnswerKind {
-    /// The operation was done.
+    /// The operation succeeded.
     Success,
-    /// There is no such key, or compare and set found another value.
+    /// The key doesn't exist, or a compare-and-set found a different value.
     Negative,
-    /// No answer arrived in time.
+    /// No response arrived in time.
     Unknown,
 }
 
-/// A hop of a request.
+/// One step on a request's path through the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HopView {
-    /// `you`, `n5`, `leader n2`, `2 of 3`, `answer`.
+    /// A short name, such as `you`, `n5`, `leader n2`, `2 of 3`, or `answer`.
     pub label: String,
     /// A sentence about the hop, for a tooltip.
     pub title: String,
-    /// The time since the request began; `None` while the hop is still ahead.
+    /// How long the request took to get here, or `None` if it hasn't yet.
     pub at: Option<Duration>,
-    /// Whether it failed there, as by a timeout.
+    /// Whether the request failed at this hop, for example by timing out.
     pub failed: bool,
 }
 
-/// The settings of the network, the timers and the workload.
+/// The settings of the network, the timers, and the workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NetworkView {
-    /// Minimum and maximum.
+    /// The minimum and maximum latency.
     pub latency: (Duration, Duration),
-    /// Parts per million.
+    /// The chance that a message is lost, in parts per million.
     pub loss: u32,
+    /// The chance that a message is duplicated, in parts per million.
     pub duplicate: u32,
-    /// Minimum and maximum.
+    /// The minimum and maximum election timeout.
     pub election_timeout: (Duration, Duration),
     pub heartbeat: Duration,
-    /// The number of clients of the background workload, 0 while it is off.
+    /// The number of clients in the background workload, or 0 if it's off.
     pub workload_clients: u32,
     /// The number of named clients that have made requests.
     pub named_clients: usize,
-    /// The intensity of random faults, in parts per million, 0 for none.
+    /// The intensity of random faults in parts per million, or 0 if they're off.
     pub chaos: u32,
 }
 
@@ -282,36 +290,36 @@ impl NetworkView {
     }
 }
 
-/// A line of the event log.
+/// A line in the event log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sentence {
-    /// Consecutive.
+    /// The line's number. Consecutive lines have consecutive IDs.
     pub id: u64,
     pub at: Time,
     pub text: String,
-    /// The sentence for newcomers: in everyday words, and without sections of the paper.
+    /// A version for newcomers, which uses everyday words and doesn't cite the paper.
     pub plain: String,
     pub topic: Topic,
-    /// Whether a summary may leave it out.
+    /// Whether this is a minor detail that a summary can leave out.
     pub detail: bool,
-    /// Whether it must not be missed: a new leader, a leader's death, or a broken property.
+    /// Whether the user shouldn't miss this event: a new leader, a leader's death, or a violation.
     pub headline: bool,
 }
 
 /// A remark about the user's latest action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remark {
-    /// Grows with each remark.
+    /// A counter that increases with each remark.
     pub number: u64,
-    /// One sentence or a few.
+    /// One or more sentences.
     pub text: String,
-    /// The branch that keeps the future that an action in the past replaced.
+    /// If the user acted in the past, the index of the branch that preserves the original future.
     pub kept_in: Option<usize>,
-    /// Whether no other input has followed.
+    /// Whether there has been no other input since the remark.
     pub is_latest: bool,
 }
 
-/// A line of the console.
+/// A line in the console.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsoleLine {
     pub id: u64,
@@ -327,10 +335,10 @@ pub enum ConsoleKind {
     Error,
 }
 
-/// The longest text of an entry, in characters.
+/// The maximum length of a log entry's description, in characters.
 pub const MAX_EXCERPT_CHARS: usize = 80;
 
-/// Cuts a text to [`MAX_EXCERPT_CHARS`] characters.
+/// Truncates `text` to [`MAX_EXCERPT_CHARS`] characters.
 pub(crate) fn cut(text: String) -> String {
     shortened(text, MAX_EXCERPT_CHARS)
 }

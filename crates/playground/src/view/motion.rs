@@ -1,4 +1,5 @@
-//! The moving parts: messages in flight and timers; and the details of a message.
+//! The parts of the picture that move, namely messages in flight and timers, along with the details
+//! on a message's card.
 
 use std::fmt;
 
@@ -14,23 +15,23 @@ use super::{excerpt, fields, type_of};
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Motion {
     pub messages: Vec<MessageView>,
-    /// For each running node with an election timer: the fraction of it that is left, 1 to 0.
+    /// The fraction of each running election timer that is left, from 1 down to 0.
     pub timers: Vec<(NodeId, f32)>,
 }
 
-/// A sender or a receiver of a message.
+/// The sender or receiver of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageEnd {
     Node(NodeId),
     /// The user.
     You,
-    /// A named client, by its number.
+    /// A named client, identified by its number.
     Named(u32),
-    /// A client of the background workload.
+    /// A client in the background workload.
     Client(u32),
 }
 
-/// `n2`, `you`, `c3`, `w3`, as in scripts.
+/// Writes the name that scripts use, such as `n2`, `you`, `c3`, or `w3`.
 impl fmt::Display for MessageEnd {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -42,20 +43,20 @@ impl fmt::Display for MessageEnd {
     }
 }
 
-/// The kind of a message as it is drawn; each has its own shape.
+/// The shape that a message is drawn with, which depends on its kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Shape {
     /// An AppendEntries without entries.
     Heartbeat,
-    /// An AppendEntries with entries; the label names their indexes.
+    /// An AppendEntries with entries, labeled with their indexes.
     Append,
     /// The follower's log matches.
     AppendOk,
     /// The consistency check failed.
     AppendRefused,
-    /// A chunk of a snapshot; the label names the snapshot's last index.
+    /// A chunk of a snapshot, labeled with the snapshot's last index.
     Snapshot,
-    /// TimeoutNow: the leader asks the receiver to start an election at once.
+    /// A TimeoutNow, in which the leader asks the receiver to start an election immediately.
     Handover,
     VoteRequest,
     VoteGranted,
@@ -63,7 +64,7 @@ pub enum Shape {
     Request,
     Answer,
     Redirect,
-    /// A program's own message type, which is also its label.
+    /// A message type that a program defines, labeled with the type's name.
     Message,
 }
 
@@ -74,50 +75,52 @@ pub struct MessageView {
     pub shape: Shape,
     pub from: MessageEnd,
     pub to: MessageEnd,
-    /// The fraction of its path that is behind it, 0 to 1.
+    /// How much of its path the message has traveled, from 0 to 1.
     pub progress: f32,
-    /// Whether it will be lost halfway.
+    /// Whether the message will be lost halfway.
     pub lost: bool,
-    /// The sender's term; 0 for clients' messages.
+    /// The sender's term, or 0 for a message to or from a client.
     pub term: u64,
-    /// `8` or `5-8` for entries, `pre` for a pre-vote, a manual request or its answer, the reason
-    /// for a refusal, or [`ROUTINE`]; else empty.
+    /// The text beside the message, which may be empty. It can be a range of entries (`8` or
+    /// `5-8`), `pre` for a pre-vote, a manual request or its response, the reason for a rejection,
+    /// or [`ROUTINE`].
     pub label: String,
 }
 
-/// The label of a response that tells the leader nothing new. A refusal has it if the refused
-/// message has only overtaken the entries before it.
+/// The label for a response that tells the leader nothing new. A rejection also gets this label if
+/// the rejected message merely overtook the entries before it.
 pub const ROUTINE: &str = "routine";
 
-/// The name of the field of a [`MessageDetail`] that says why the message is a refusal.
+/// The name of the field in a [`MessageDetail`] that gives the reason for a rejection.
 pub const REASON: &str = "reason";
 
 /// The details of a message in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageDetail {
     pub id: u64,
-    /// The paper's name: `AppendEntries`; a client's message is a `request` or an `answer`.
+    /// The message's name in the paper, such as `AppendEntries`. For a message to or from a client,
+    /// it's `request` or `answer`.
     pub kind: &'static str,
     pub from: MessageEnd,
     pub to: MessageEnd,
     pub sent_at: Time,
-    /// [`Time::END`] while the cluster is run by hand.
+    /// This is [`Time::END`] while the user is running the cluster by hand.
     pub arrives_at: Time,
-    /// Why it will be lost, if it will.
+    /// The reason that the message will be lost, or `None` if it won't be.
     pub lost: Option<String>,
     pub fields: Vec<(&'static str, String)>,
-    /// The message itself, if a program has sent it.
+    /// The message itself, if a program sent it.
     pub data: Option<ProgramValue>,
-    /// The message as a real process has sent it.
+    /// The raw message, if a real process sent it.
     pub text: Option<WireText>,
 }
 
-/// A message of a real process.
+/// A message that a real process sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WireText {
-    /// Its type; empty if it has none.
+    /// The message's type, or an empty string if it has none.
     pub name: String,
-    /// The beginning of its JSON.
+    /// The start of the message's JSON.
     pub json: String,
 }
 
@@ -128,101 +131,112 @@ impl MessageDetail {
     /// The name of the field that marks a real cluster's message as no longer in flight.
     pub const ENDED: &str = "too late to hold";
 
-    /// The longest value of a program's message that is shown, in characters.
+    /// The maximum number of characters to show for each value in a program's message.
     pub(crate) const MAX_VALUE_CHARS: usize = 240;
 
-    /// Whether it is no longer in flight, so that it can only be read.
+    /// Whether the message is no longer in flight, so the user can read it but can't act on it.
     pub fn has_ended(&self) -> bool {
         self.fields.iter().any(|(name, _)| *name == Self::ENDED)
     }
 
-    /// Its heading: the `type` of a program's message, or else its kind.
+    /// Returns the heading for the message's card. That's the `type` that a real process or a
+    /// program gave the message, or else its kind.
     pub fn title(&self) -> String {
-        let name = self.text.as_ref().map(|text| text.name.clone()).filter(|name| !name.is_empty());
-        name.or_else(|| type_of(self.data.as_ref()?)).unwrap_or_else(|| self.kind.to_string())
+        if let Some(wire_text) = &self.text
+            && !wire_text.name.is_empty()
+        {
+            return wire_text.name.clone();
+        }
+
+        let program_type = self.data.as_ref().and_then(type_of);
+        program_type.unwrap_or_else(|| self.kind.to_string())
     }
 
-    /// The names and values on its card: the first fields of a program's message, or else `fields`.
+    /// Returns the names and values to list on the message's card. A program's message shows its
+    /// own fields, truncated to fit, and any other message shows `self.fields`.
     pub fn rows(&self) -> Vec<(String, String)> {
         const MAX_ROWS: usize = 20;
-        let own = self.data.as_ref().map_or(&[][..], fields);
-        if own.is_empty() {
-            return self
-                .fields
-                .iter()
-                .map(|(name, value)| (name.to_string(), value.clone()))
-                .collect();
+        const MAX_NAME_CHARS: usize = 40;
+
+        let program_fields = self.data.as_ref().map(fields).unwrap_or_default();
+        if program_fields.is_empty() {
+            let rows = self.fields.iter().map(|(name, value)| (name.to_string(), value.clone()));
+            return rows.collect();
         }
-        let rows = own
-            .iter()
-            .take(MAX_ROWS)
-            .map(|(name, value)| (excerpt(name, 40), excerpt(value, Self::MAX_VALUE_CHARS)));
-        let more = (own.len() > MAX_ROWS)
-            .then(|| ("…".to_string(), format!("{} more", own.len() - MAX_ROWS)));
-        rows.chain(more).collect()
+
+        let mut rows = Vec::new();
+        for (name, value) in program_fields.iter().take(MAX_ROWS) {
+            rows.push((excerpt(name, MAX_NAME_CHARS), excerpt(value, Self::MAX_VALUE_CHARS)));
+        }
+        if program_fields.len() > MAX_ROWS {
+            let omitted = program_fields.len() - MAX_ROWS;
+            rows.push(("…".to_string(), format!("{omitted} more")));
+        }
+        rows
     }
 
-    /// Whether the user holds the message back. It stays held until it is released or its arrival
-    /// time comes.
+    /// Whether the user is holding the message back. It stays held until the user releases it or
+    /// its arrival time comes.
     pub fn is_held(&self) -> bool {
         self.fields.iter().any(|(name, _)| *name == Self::HELD)
     }
 }
 
 impl Shape {
-    /// The shape of a message.
+    /// Chooses the shape to draw for a message from a client, a program, or the built-in Raft.
     pub(crate) fn of(body: &Body) -> Self {
         match body {
             Body::Request(_) => Self::Request,
             Body::Answer(answer) if answer.is_redirect() => Self::Redirect,
             Body::Answer(_) => Self::Answer,
-            Body::Program(message) => {
-                body.raft_kind().map_or(Self::Message, |kind| Self::of_program(kind, message))
-            }
-            Body::Raft(envelope) => match &envelope.message {
-                Message::PreVote { .. } | Message::RequestVote { .. } => Self::VoteRequest,
-                Message::PreVoteResponse { vote_granted }
-                | Message::RequestVoteResponse { vote_granted } => {
-                    if *vote_granted {
-                        Self::VoteGranted
-                    } else {
-                        Self::VoteRefused
-                    }
-                }
-                Message::AppendEntries { entries, .. } if entries.is_empty() => Self::Heartbeat,
-                Message::AppendEntries { .. } => Self::Append,
-                Message::AppendEntriesResponse { result: AppendResult::Matched { .. }, .. }
-                | Message::InstallSnapshotResponse { .. } => Self::AppendOk,
-                Message::InstallSnapshot { .. } => Self::Snapshot,
-                Message::TimeoutNow => Self::Handover,
-                Message::AppendEntriesResponse {
-                    result: AppendResult::Conflict { .. } | AppendResult::Outdated,
-                    ..
-                } => Self::AppendRefused,
+            Body::Program(message) => match body.raft_kind() {
+                Some(kind) => Self::of_program(kind, message),
+                None => Self::Message,
             },
+            Body::Raft(envelope) => Self::of_raft(&envelope.message),
         }
     }
 
-    /// The shape of a program's Raft message, derived from the paper's field names.
+    /// Chooses the shape to draw for a message from the built-in Raft.
+    fn of_raft(message: &Message) -> Self {
+        match message {
+            Message::PreVote { .. } | Message::RequestVote { .. } => Self::VoteRequest,
+            Message::PreVoteResponse { vote_granted }
+            | Message::RequestVoteResponse { vote_granted } => {
+                if *vote_granted {
+                    Self::VoteGranted
+                } else {
+                    Self::VoteRefused
+                }
+            }
+            Message::AppendEntries { entries, .. } if entries.is_empty() => Self::Heartbeat,
+            Message::AppendEntries { .. } => Self::Append,
+            Message::AppendEntriesResponse { result, .. } => match result {
+                AppendResult::Matched { .. } => Self::AppendOk,
+                AppendResult::Conflict { .. } | AppendResult::Outdated => Self::AppendRefused,
+            },
+            Message::InstallSnapshot { .. } => Self::Snapshot,
+            Message::InstallSnapshotResponse { .. } => Self::AppendOk,
+            Message::TimeoutNow => Self::Handover,
+        }
+    }
+
+    /// Chooses the shape to draw for a Raft message that a program sent, assuming that the program
+    /// uses the paper's field names.
     fn of_program(kind: MessageKind, message: &ProgramValue) -> Self {
-        let says = |name: &str| matches!(message.get(name), Some(ProgramValue::Bool(true)));
-        let has_entries = || {
-            message
-                .get("entries")
-                .and_then(ProgramValue::as_list)
-                .is_some_and(|entries| !entries.is_empty())
-        };
+        let is_true = |field: &str| matches!(message.get(field), Some(ProgramValue::Bool(true)));
+
         match kind {
             MessageKind::PreVote | MessageKind::RequestVote => Self::VoteRequest,
-            MessageKind::PreVoteResponse | MessageKind::RequestVoteResponse
-                if says("voteGranted") =>
-            {
-                Self::VoteGranted
+            MessageKind::PreVoteResponse | MessageKind::RequestVoteResponse => {
+                if is_true("voteGranted") { Self::VoteGranted } else { Self::VoteRefused }
             }
-            MessageKind::PreVoteResponse | MessageKind::RequestVoteResponse => Self::VoteRefused,
-            MessageKind::AppendEntries if has_entries() => Self::Append,
-            MessageKind::AppendEntries => Self::Heartbeat,
-            MessageKind::AppendEntriesResponse if says("success") => Self::AppendOk,
+            MessageKind::AppendEntries => {
+                let entries = message.get("entries").and_then(ProgramValue::as_list);
+                let has_entries = entries.is_some_and(|entries| !entries.is_empty());
+                if has_entries { Self::Append } else { Self::Heartbeat }
+            }
+            MessageKind::AppendEntriesResponse if is_true("success") => Self::AppendOk,
             MessageKind::AppendEntriesResponse => Self::AppendRefused,
             MessageKind::InstallSnapshot => Self::Snapshot,
             MessageKind::InstallSnapshotResponse => Self::AppendOk,
@@ -231,7 +245,7 @@ impl Shape {
     }
 }
 
-/// The sender's term; 0 for clients' messages.
+/// Returns the term that a message carries, or 0 if it has none.
 pub(crate) fn term_of(body: &Body) -> u64 {
     match body {
         Body::Raft(envelope) => envelope.term.0,
@@ -253,8 +267,12 @@ impl From<Endpoint> for MessageEnd {
 
 impl From<ClientId> for MessageEnd {
     fn from(client: ClientId) -> Self {
+        if client.is_own() {
+            return Self::You;
+        }
+
+        // Only the clients of the background workload are unnamed.
         match client.name() {
-            _ if client.is_own() => Self::You,
             Some(number) => Self::Named(number),
             None => Self::Client(client.0),
         }

@@ -1,4 +1,4 @@
-//! The view of one node: its role, its log, and what it knows of the others.
+//! The view of a single node: its role, its log, and what it knows about the other nodes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,27 +11,27 @@ use kvorum_sim::program::ProgramValue;
 use super::program::entry_words;
 use super::{Part, Parts, ProcessView, ProgramView, StoreHead, cut};
 
-/// The role of a node, as the page names it.
+/// A node's role, as the app displays it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoleView {
     Follower,
-    /// Asks in a pre-vote whether it could win an election, without starting a new term.
+    /// Holding a pre-vote to see whether it could win an election, without starting a new term.
     PreCandidate,
     Candidate,
     Leader,
-    /// Believes that it is the leader, but can commit nothing: another node leads a later term.
+    /// Believes that it's the leader, but can't commit anything because a later term has a leader.
     OldLeader,
-    /// Receives the log and has no vote.
+    /// Receives the log but doesn't vote.
     Learner,
-    /// Runs, but is not a member of the configuration that it knows.
+    /// Running, but not a member of the configuration that it knows about.
     Joining,
-    /// In an observed cluster: no observation has revealed the role yet.
+    /// A node in a real cluster whose role hasn't been observed yet.
     Unknown,
     /// Runs a program that has no roles.
     Running,
 }
 
-/// `Leader`, `Old leader`, as a card shows it.
+/// Writes the role as it appears on the node's card.
 impl fmt::Display for RoleView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -48,86 +48,97 @@ impl fmt::Display for RoleView {
     }
 }
 
-/// The card of a node. This type is released and can't grow, so new data travels beside it.
+/// The data on a node's card. The public library exports this type, so it can't gain fields, and
+/// any new data has to be passed alongside it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeView {
     pub id: NodeId,
     pub status: Status,
-    /// `None` while the node is down: the disk stores no role.
+    /// `None` while the node is down, because the role isn't stored on disk.
     pub role: Option<RoleView>,
-    /// Whether it has no vote in the cluster's configuration, also while it is down.
+    /// Whether the node is a nonvoting member of the cluster. Unlike `role`, this is still known
+    /// while the node is down.
     pub is_learner: bool,
     pub term: u64,
     pub voted_for: Option<NodeId>,
-    /// For a candidate: the votes it has and the votes it needs.
+    /// For a candidate, the number of votes that it has and the number that it needs.
     pub votes: Option<(usize, usize)>,
     /// Whether the current term and vote are on disk.
     pub settled: bool,
-    /// The leader that this node knows of.
+    /// The node that this node believes is the leader.
     pub leader: Option<NodeId>,
-    /// The last entries of its log, oldest first.
+    /// The most recent entries in the log, oldest first.
     pub log: Vec<EntryView>,
-    /// The index of its last entry, even if a snapshot has replaced that.
+    /// The index of the last entry, even if a snapshot has replaced it.
     pub log_len: u64,
-    /// 0 while a simulated node is down; [`EntryView::safety`] still tells what is committed.
+    /// This is 0 while a simulated node is down, but [`EntryView::safety`] still shows which
+    /// entries are committed.
     pub commit_index: u64,
     pub last_applied: u64,
-    /// The last entry in its latest snapshot, 0 for none; the log may keep some of what is in it.
+    /// The index of the last entry in the node's latest snapshot, or 0 if it has none. The log may
+    /// still contain some of the entries that the snapshot covers.
     pub snapshot: u64,
-    /// The snapshot that is being received: the index of its last entry, and the bytes received so
-    /// far.
+    /// If the node is receiving a snapshot, the index of the snapshot's last entry and the number
+    /// of bytes received so far.
     pub incoming: Option<(u64, u64)>,
-    /// The configuration in force on this node, if it has one.
+    /// The configuration that this node is using, if it has one.
     pub config: Option<Config>,
-    /// For a leader: its progress for each other member.
+    /// For a leader, the replication progress of every other member.
     pub followers: Vec<FollowerView>,
-    /// For a leader: when its lease ends, in true time.
+    /// For a leader, when its lease expires, in true time rather than by its own clock.
     pub lease_end: Option<Time>,
-    /// For a leader: the node it transfers leadership to.
+    /// For a leader, the node that it's transferring leadership to.
     pub transfer: Option<NodeId>,
-    /// The number of client sessions in its store.
+    /// The number of client sessions in the store.
     pub sessions: usize,
-    /// The error of its clock in words; empty for an exact clock.
+    /// A description of how the node's clock is wrong, or an empty string if it's accurate.
     pub clock: String,
-    /// The rate of its clock, in millionths of the true rate.
+    /// The rate of the node's clock, in millionths of the true rate.
     pub clock_rate: u32,
-    /// The processing time of each input.
+    /// How long the node takes to process each input.
     pub cpu: Duration,
-    /// The digest of its store, four hexadecimal digits; `None` while it is down.
+    /// The store's digest as four hexadecimal digits, or `None` while the node is down.
     pub digest: Option<String>,
-    /// The first entries of its store, in the order of keys; `store_len` counts all.
+    /// The first few key-value pairs in the store, sorted by key.
     pub store: StoreHead,
+    /// The total number of keys in the store.
     pub store_len: usize,
-    /// The number of messages that wait while it is paused.
+    /// The number of messages that are queued while the node is paused.
     pub waiting: usize,
     /// The latency of an fsync.
     pub fsync: Duration,
-    /// The state of its disk.
     pub disk: DiskState,
-    /// The reason why the node waits, if it does.
+    /// What the node is waiting for, if anything.
     pub blocked: Option<Blockage>,
-    /// The memory of its program, if it runs one.
+    /// The memory of the node's program, if it runs one.
     pub memory: Option<ProgramValue>,
-    /// Why its program has ended by itself, or why a real node does not answer.
+    /// Why the node's program stopped on its own, or why a real node isn't responding.
     pub failure: Option<String>,
-    /// `None` for a node that runs Kvorum's own Raft.
+    /// `None` for a node that runs the built-in Raft.
     pub program: Option<ProgramView>,
     /// `None` for a simulated node.
     pub process: Option<Arc<ProcessView>>,
 }
 
 impl NodeView {
-    /// The parts that the node has. The fields for the other parts mean nothing.
+    /// Returns the parts of Raft's state that this node has. Programs and real processes can lack
+    /// some of them, and the fields for those parts are meaningless.
     pub fn parts(&self) -> Parts {
-        let of_program = self.program.as_ref().map(|program| program.parts);
-        of_program.or(self.process.as_ref().map(|process| process.parts)).unwrap_or(Parts::ALL)
+        if let Some(program) = &self.program {
+            return program.parts;
+        }
+        if let Some(process) = &self.process {
+            return process.parts;
+        }
+        Parts::ALL
     }
 
+    /// Whether the node has this part of Raft's state.
     pub fn has(&self, part: Part) -> bool {
         self.parts().has(part)
     }
 
-    /// A view with only an id and a status.
+    /// Creates a view with the given ID and status, and neutral values in all the other fields.
     pub fn blank(id: NodeId, status: Status) -> Self {
         Self {
             id,
@@ -168,43 +179,42 @@ impl NodeView {
     }
 }
 
-/// A leader's progress for another member.
+/// A leader's record of how much of its log another member has.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FollowerView {
     pub id: NodeId,
-    /// The index of the last entry it is known to have, 0 for none.
+    /// The index of the last entry that the follower is known to have, or 0 if there is none.
     pub match_index: u64,
     /// The index of the next entry to send.
     pub next_index: u64,
-    /// How the leader replicates to it.
     pub pace: ProgressStateView,
 }
 
 /// How a leader replicates to a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProgressStateView {
-    /// The leader searches for the index up to which the logs agree.
+    /// The leader is searching for the last index at which their logs match.
     Probing,
-    /// The leader sends entries without waiting for responses.
+    /// The leader is sending entries without waiting for responses.
     Streaming,
-    /// The leader sends a snapshot, of which `bytes` have arrived.
+    /// The leader is sending a snapshot, and `bytes` of it have arrived.
     Snapshot { bytes: u64 },
 }
 
-/// How safe an entry is.
+/// How safe a log entry is from being lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Safety {
     /// Only in this node's memory.
     InMemory,
     /// On this node's disk.
     OnDisk,
-    /// A real process has it; whether it is on disk is unknown.
+    /// A real process has the entry, but we can't tell whether it's on disk.
     Seen,
-    /// This node knows it to be committed, or knew it before it went down.
+    /// This node knows that the entry is committed, or knew it before going down.
     Committed,
 }
 
-/// An entry of a log.
+/// An entry in a node's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EntryView {
     pub index: u64,
@@ -213,12 +223,12 @@ pub struct EntryView {
     pub what: EntryText,
 }
 
-/// The content of an entry: `set color blue`, `empty`, `members n1 n2 n3`. It is formatted only
-/// when it is displayed, since most entries of a log never are.
+/// The contents of a log entry, such as `set color blue` or `members n1 n2 n3`. Formatting is
+/// deferred because most entries are never displayed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EntryText {
     Payload(Payload),
-    /// The text that was read from the wire of an observed cluster.
+    /// Text that was read from a real cluster's network traffic.
     Told(Arc<str>),
     /// An element of a program's `log`.
     Program(ProgramValue),

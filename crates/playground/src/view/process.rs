@@ -1,4 +1,4 @@
-//! The view of a real cluster's node, whose state is only partly observable.
+//! The view of a node in a real cluster, whose state can be observed only in part.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -7,20 +7,21 @@ use kvorum_determinism::time::Time;
 
 use super::Parts;
 
-/// The additional data of a node that is a real process.
+/// Extra information about a node that's a real process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProcessView {
-    /// The parts of Raft's state that were seen.
+    /// The parts of Raft's state that have been observed.
     pub parts: Parts,
-    /// Whether its messages are seen. Without them its vote and its entries are unknown.
+    /// Whether Kvorum can see the node's messages. Without them, its vote and entries are unknown.
     pub has_wire: bool,
-    /// Whether it reports how far it has applied its log.
+    /// Whether the node reports how much of its log it has applied.
     pub reports: bool,
-    /// Its name in its own cluster, and its address; empty where it has none.
+    /// The name that the node has in its own cluster, or an empty string.
     pub name: String,
+    /// The node's address, or an empty string.
     pub url: String,
-    /// The latest lines that it has printed, the oldest first.
+    /// The most recent lines that the process has printed, oldest first.
     pub printed: Arc<VecDeque<(Time, Arc<str>)>>,
-    /// The problems that were reported for it, the oldest first.
+    /// The problems that have been reported for the node, oldest first.
     pub problems: Vec<Arc<str>>,
 }

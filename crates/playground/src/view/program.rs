@@ -1,4 +1,4 @@
-//! The view of a node that runs a program, and its data as text.
+//! The view of a node that runs a program, and functions that format the program's data as text.
 
 use std::fmt::{self, Write};
 use std::sync::Arc;
@@ -8,8 +8,8 @@ use kvorum_sim::program::ProgramValue;
 
 use super::MAX_EXCERPT_CHARS;
 
-/// A part of Raft's state. Kvorum's own nodes have all parts; a program has those that its memory
-/// names.
+/// A part of Raft's state. The built-in Raft has all of them, but a program has only the parts that
+/// appear as fields in its memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
     Role,
@@ -24,7 +24,7 @@ impl Part {
     pub const ALL: [Self; 6] =
         [Self::Role, Self::Term, Self::Vote, Self::Log, Self::Commit, Self::Store];
 
-    /// Its name in the memory of a program.
+    /// Returns the name of the field that holds this part in a program's memory.
     pub const fn field(self) -> &'static str {
         match self {
             Self::Role => "state",
@@ -35,92 +35,119 @@ impl Part {
             Self::Store => "store",
         }
     }
+
+    /// Returns the bit that represents this part in a [`Parts`] set.
+    const fn bit(self) -> u8 {
+        1 << self as u8
+    }
 }
 
-/// A set of parts; by default, all.
+/// A set of [`Part`]s. The default set contains all of them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Parts {
-    /// One bit for each part.
+    /// A bit is set for each part that's absent, so that the default of 0 is the full set.
     missing: u8,
 }
 
 impl Parts {
     pub const ALL: Self = Self { missing: 0 };
 
-    /// The parts for which `has` is true.
+    /// Builds the set of the parts for which `has` returns true.
     pub fn of(has: impl Fn(Part) -> bool) -> Self {
-        let missing = Part::ALL.into_iter().filter(|part| !has(*part));
-        Self { missing: missing.map(|part| 1 << part as u8).sum() }
+        let mut missing = 0;
+        for part in Part::ALL {
+            if !has(part) {
+                missing |= part.bit();
+            }
+        }
+        Self { missing }
     }
 
     pub const fn has(self, part: Part) -> bool {
-        self.missing & (1 << part as u8) == 0
+        self.missing & part.bit() == 0
     }
 
-    /// Whether this field of a memory is shown as one of these parts.
+    /// Whether `field` in a program's memory holds one of the parts in this set.
     pub fn covers(self, field: &str) -> bool {
         Part::ALL.into_iter().any(|part| self.has(part) && part.field() == field)
     }
 }
 
-/// The additional data of a node that runs a program.
+/// Extra information about a node that runs a program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProgramView {
-    /// The parts in its memory; while it is down, those on its disk.
+    /// The parts in the program's memory, or on its disk while the node is down.
     pub parts: Parts,
-    /// Whether other nodes of the cluster run Kvorum's own Raft.
+    /// Whether other nodes in the cluster run the built-in Raft.
     pub is_mixed: bool,
-    /// The fields for its card, each with a short text of its value.
+    /// The name and abbreviated value of each field to show on the node's card.
     pub card: Vec<(String, String)>,
-    /// The data on its disk.
+    /// The data on the node's disk.
     pub saved: Option<ProgramValue>,
-    /// When each timer runs out, in true time.
+    /// When each timer expires, in true time rather than by the node's own clock.
     pub timers: Vec<(Arc<str>, Time)>,
 }
 
-/// The fields of an object; other data has none.
+/// Returns the fields to display for an object, or an empty slice for any other kind of value.
 pub fn fields(data: &ProgramValue) -> &[(Arc<str>, ProgramValue)] {
     data.visible_fields()
 }
 
-/// The first `max` characters of a text. The rest is never formatted: a program's data can have
-/// megabytes.
+/// Formats `value`, replacing anything after the first `max_chars` characters with an ellipsis.
+/// Formatting stops at the limit, because a program's data can be megabytes long.
 #[inline(never)]
-pub fn excerpt(data: &dyn fmt::Display, max: usize) -> String {
-    struct Bounded(String, usize);
-
-    impl Write for Bounded {
-        fn write_str(&mut self, text: &str) -> fmt::Result {
-            for letter in text.chars() {
-                self.1 = self.1.checked_sub(1).ok_or(fmt::Error)?;
-                self.0.push(letter);
-            }
-            Ok(())
-        }
+pub fn excerpt(value: &dyn fmt::Display, max_chars: usize) -> String {
+    let mut writer = BoundedWriter { text: String::new(), chars_left: max_chars };
+    let is_truncated = write!(writer, "{value}").is_err();
+    if is_truncated {
+        writer.text.push('…');
     }
-
-    let mut text = Bounded(String::new(), max);
-    if write!(text, "{data}").is_err() {
-        text.0.push('…');
-    }
-    text.0
+    writer.text
 }
 
-/// The `type` of a message, as one short line.
+/// Collects a limited number of characters, and then aborts formatting by returning an error.
+struct BoundedWriter {
+    text: String,
+    chars_left: usize,
+}
+
+impl Write for BoundedWriter {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        for character in text.chars() {
+            if self.chars_left == 0 {
+                return Err(fmt::Error);
+            }
+            self.chars_left -= 1;
+            self.text.push(character);
+        }
+        Ok(())
+    }
+}
+
+/// Returns the `type` field of a program's message, shortened to fit on one line. Returns `None` if
+/// the field is missing, empty, or not a string.
 #[inline(never)]
 pub fn type_of(message: &ProgramValue) -> Option<String> {
+    const MAX_TYPE_CHARS: usize = 40;
+
     let name = message.get("type")?.as_str().filter(|name| !name.is_empty())?;
-    Some(excerpt(&name, 40).replace(char::is_control, " "))
+    Some(excerpt(&name, MAX_TYPE_CHARS).replace(char::is_control, " "))
 }
 
-/// The type of a message as the label of its sign, which has room for 12 letters.
+/// Shortens the name of a message type to fit the label on a message in flight.
 pub fn label_of_type(name: &str) -> String {
-    excerpt(&name, if name.chars().count() > 12 { 11 } else { 12 })
+    const MAX_LABEL_CHARS: usize = 12;
+
+    // If the name has to be truncated, leave room for the ellipsis.
+    let is_too_long = name.chars().count() > MAX_LABEL_CHARS;
+    let max_chars = if is_too_long { MAX_LABEL_CHARS - 1 } else { MAX_LABEL_CHARS };
+    excerpt(&name, max_chars)
 }
 
-/// An entry of a log, without its term.
+/// Summarizes an entry in a program's log. It leaves out the term, which is displayed separately.
 #[inline(never)]
 pub(super) fn entry_words(entry: &ProgramValue) -> String {
-    let rest = fields(entry).iter().filter(|(name, _)| **name != *"term");
-    excerpt(&ProgramValue::Record(rest.cloned().collect()), MAX_EXCERPT_CHARS)
+    let other_fields = fields(entry).iter().filter(|(name, _)| name.as_ref() != "term");
+    let entry_without_term = ProgramValue::Record(other_fields.cloned().collect());
+    excerpt(&entry_without_term, MAX_EXCERPT_CHARS)
 }

@@ -4,7 +4,10 @@ use std::fmt;
 
 use kvorum_determinism::time::{Duration, RealTime};
 
-/// The speed of playback, as it was chosen.
+/// The time scale at which the cluster runs in real time.
+const MICROS_PER_MILLI: u32 = 1_000;
+
+/// The playback speed that the user has chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Speed {
     /// Slow while interesting messages are in flight, and fast while the cluster is idle.
@@ -17,16 +20,16 @@ impl Speed {
     pub const SLOWEST: Self = Self::Fixed(TimeScale::SLOWEST);
     /// A thousand times real time.
     pub const FASTEST: Self = Self::Fixed(TimeScale::FASTEST);
-    /// As fast as possible: every `Advance` handles as many events as it may.
+    /// As fast as possible. Every `Advance` input handles as many events as it's allowed to.
     pub const UNBOUNDED: Self = Self::Fixed(TimeScale::UNBOUNDED);
 
-    /// Decodes a speed from links, stored runs and addresses: a time scale, or 0 for
-    /// [`Self::Automatic`].
+    /// Decodes a speed from the number used in links, saved runs, and URLs. The number is a time
+    /// scale, or 0 for [`Self::Automatic`].
     pub const fn new(number: u32) -> Self {
         if number == 0 { Self::Automatic } else { Self::Fixed(TimeScale::new(number)) }
     }
 
-    /// The number of this speed, as [`Self::new`] takes it.
+    /// Encodes the speed as the number that [`Self::new`] accepts.
     pub const fn get(self) -> u32 {
         match self {
             Self::Automatic => 0,
@@ -34,9 +37,10 @@ impl Speed {
         }
     }
 
-    /// The speed at which `cluster` passes in `real` time, as [`TimeScale::passing`].
-    pub fn passing(cluster: Duration, real: RealTime) -> Self {
-        Self::Fixed(TimeScale::passing(cluster, real))
+    /// Returns the speed at which `cluster_time` takes `real_time` to play. See
+    /// [`TimeScale::passing`].
+    pub fn passing(cluster_time: Duration, real_time: RealTime) -> Self {
+        Self::Fixed(TimeScale::passing(cluster_time, real_time))
     }
 }
 
@@ -47,7 +51,7 @@ impl Default for Speed {
     }
 }
 
-/// `auto`, or the time scale.
+/// Writes `auto` or the time scale.
 impl fmt::Display for Speed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -57,18 +61,19 @@ impl fmt::Display for Speed {
     }
 }
 
-/// How much cluster time passes in real time: microseconds in each millisecond, so 1,000 is real
-/// time.
+/// The number of microseconds of cluster time that pass per millisecond of real time. A scale of
+/// 1,000 runs the cluster in real time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TimeScale(u32);
 
 impl TimeScale {
     pub const SLOWEST: Self = Self(1);
     pub const FASTEST: Self = Self(1_000_000);
-    /// As [`Speed::UNBOUNDED`].
+    /// See [`Speed::UNBOUNDED`].
     pub const UNBOUNDED: Self = Self(u32::MAX);
 
-    /// The time scale, clamped to the bounds.
+    /// Creates a time scale between [`Self::SLOWEST`] and [`Self::FASTEST`], clamping the value if
+    /// necessary. The exception is `u32::MAX`, which means [`Self::UNBOUNDED`].
     pub const fn new(micros_per_milli: u32) -> Self {
         match Self(micros_per_milli) {
             Self(0) => Self::SLOWEST,
@@ -78,41 +83,58 @@ impl TimeScale {
         }
     }
 
-    /// The time scale at which `cluster` passes in `real` time, clamped to the bounds. It is never
-    /// [`Self::UNBOUNDED`].
-    pub fn passing(cluster: Duration, real: RealTime) -> Self {
-        let cluster = u128::from(cluster.as_micros());
-        let scale = (cluster * 1_000).checked_div(real.as_micros());
-        let max = u128::from(Self::FASTEST.0);
-        u32::try_from(scale.unwrap_or(max).min(max)).map_or(Self::FASTEST, Self::new)
+    /// Returns the time scale at which `cluster_time` takes `real_time` to play. The result is
+    /// always between [`Self::SLOWEST`] and [`Self::FASTEST`].
+    pub fn passing(cluster_time: Duration, real_time: RealTime) -> Self {
+        let scaled_cluster_time =
+            u128::from(cluster_time.as_micros()) * u128::from(MICROS_PER_MILLI);
+        let Some(scale) = scaled_cluster_time.checked_div(real_time.as_micros()) else {
+            return Self::FASTEST;
+        };
+
+        // Clamp before calling `new`, which would treat `u32::MAX` as unbounded.
+        let scale = scale.min(u128::from(Self::FASTEST.0));
+        u32::try_from(scale).map_or(Self::FASTEST, Self::new)
     }
 
-    /// How much cluster time passes in `real` time, if the machine is fast enough.
-    pub fn covers(self, real: RealTime) -> Duration {
-        let cluster = real.as_micros().saturating_mul(u128::from(self.0)) / 1_000;
-        Duration::from_micros(u64::try_from(cluster).unwrap_or(u64::MAX))
+    /// Returns how much cluster time passes during `real_time`, if the machine can keep up.
+    pub fn covers(self, real_time: RealTime) -> Duration {
+        let scale = u128::from(self.0);
+        let micros = real_time.as_micros().saturating_mul(scale) / u128::from(MICROS_PER_MILLI);
+        Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
     }
 
-    /// Microseconds of cluster time per millisecond of real time.
+    /// Returns the microseconds of cluster time per millisecond of real time.
     pub const fn get(self) -> u32 {
         self.0
     }
 }
 
-/// `1/20`, `1×`, `50×`, `max`.
 impl fmt::Display for TimeScale {
+    /// Writes the scale relative to real time, for example `1/20`, `1×`, `2.5×`, `50×`, or `max`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self == Self::UNBOUNDED {
             return write!(f, "max");
         }
-        if self.0 >= 1_000 {
-            let tenths = (u64::from(self.0) + 50) / 100;
-            return match tenths % 10 {
-                _ if tenths >= 100 => write!(f, "{}×", (tenths + 5) / 10),
-                0 => write!(f, "{}×", tenths / 10),
-                rest => write!(f, "{}.{rest}×", tenths / 10),
-            };
+
+        // Each division below adds half of the divisor first, to round to the nearest integer.
+        let scale = self.0;
+        if scale < MICROS_PER_MILLI {
+            let slowdown = (MICROS_PER_MILLI + scale / 2) / scale;
+            return write!(f, "1/{slowdown}");
         }
-        write!(f, "1/{}", (1_000 + self.0 / 2) / self.0)
+
+        let one_tenth = MICROS_PER_MILLI / 10;
+        let tenths = (scale + one_tenth / 2) / one_tenth;
+        let whole = tenths / 10;
+        let decimal = tenths % 10;
+
+        // Show a decimal place only below 10×, and only if it isn't zero.
+        if whole >= 10 || decimal == 0 {
+            let rounded = (tenths + 5) / 10;
+            write!(f, "{rounded}×")
+        } else {
+            write!(f, "{whole}.{decimal}×")
+        }
     }
 }

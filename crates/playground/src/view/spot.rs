@@ -1,16 +1,15 @@
-//! The identity of a run, and a position in it.
+//! Types that identify a run and a position in it.
 
 use std::fmt;
 
 use kvorum_script::recording::RunPosition;
 
-/// The id of a run of a playground. Ids are never reused, not even that of a run that failed to
-/// open.
+/// Identifies a run within a playground. IDs are never reused, even if a run fails to open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RunId(u64);
 
 impl RunId {
-    /// The id of the run that is created next.
+    /// Returns the ID to give to the next run.
     pub(crate) fn next(self) -> Self {
         Self(self.0 + 1)
     }
@@ -22,10 +21,10 @@ impl fmt::Display for RunId {
     }
 }
 
-/// A position in a run to return to.
+/// A position in a run that the user can jump back to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Spot {
-    /// The run that it belongs to; in another run it has no meaning.
+    /// The run that the position belongs to. It's meaningless in any other run.
     #[doc(hidden)]
     pub run: RunId,
     #[doc(hidden)]

@@ -1,4 +1,5 @@
-//! Instants of a run that are drawn one after the other: key instants, and the frames of a film.
+//! Sequences of still pictures of a run: the key instants in a storyboard, and the frames of a
+//! film.
 
 use kvorum_determinism::time::Time;
 
@@ -7,28 +8,28 @@ use super::{MarkKind, Motion, View};
 /// The key instants of a branch.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Storyboard {
-    /// In the order of time.
+    /// The instants in chronological order.
     pub instants: Vec<KeyInstant>,
-    /// For each kind that was thinned out: the kind, the number shown, and the total.
+    /// A `(kind, shown, total)` tuple for each kind that had too many instants to show them all.
     pub left_out: Vec<(MarkKind, usize, usize)>,
 }
 
-/// An instant at which something decisive happened.
+/// An instant at which something important happened.
 #[derive(Clone, Debug, PartialEq)]
 pub struct KeyInstant {
     pub at: Time,
     pub kind: MarkKind,
-    /// Its sentences in the event log, without details.
+    /// The event log's sentences about this instant, without minor details.
     pub sentences: Vec<String>,
     pub view: View,
     pub motion: Motion,
 }
 
-/// A frame of a film.
+/// One frame of a film.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Frame {
     pub at: Time,
-    /// The latest event, in plain words; empty if there is none.
+    /// A plain description of the latest event. It's empty if nothing has happened yet.
     pub sentence: String,
     pub view: View,
     pub motion: Motion,

@@ -52,8 +52,8 @@ impl Subject {
     pub fn has_entry(&self, node: NodeId, index: u64, term: u64) -> bool {
         self.entries.iter().any(|range| {
             (range.first..=range.last).contains(&index)
-                && range.node.is_none_or(|only| only == node)
-                && range.term.is_none_or(|only| only == term)
+                && range.node.is_none_or(|wanted| wanted == node)
+                && range.term.is_none_or(|wanted| wanted == term)
         })
     }
 }

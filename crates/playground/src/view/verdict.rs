@@ -1,4 +1,5 @@
-//! Verdicts of the judges, the facts that contradict a property, and causes.
+//! The checkers' results, the facts that show how a property was violated, and the causes of
+//! events.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
@@ -6,110 +7,124 @@ use kvorum_script::Question;
 
 use crate::view::Spot;
 
-/// The judges' verdict on a property.
+/// The result of checking one property.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// `election-safety`.
+    /// The property's name, such as `election-safety`.
     pub property: &'static str,
     /// The property in a few plain words.
     pub title: &'static str,
     /// The property as a plain sentence.
     pub means: &'static str,
-    /// The section of the paper or the thesis.
+    /// The section of the paper or thesis that describes the property.
     pub section: &'static str,
-    /// When it broke, and a sentence that says how; `None` while it holds.
+    /// When and how the property was violated, or `None` as long as it holds.
     pub broken: Option<(Time, String)>,
 }
 
-/// The facts that contradict each other where a property was broken.
+/// The conflicting facts that make up a violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contradiction {
     pub property: &'static str,
-    /// The event at which it broke.
+    /// The event that violated the property.
     pub broken_by: CauseView,
-    /// The older one first.
+    /// The facts, oldest first.
     pub facts: Vec<ContraryFact>,
 }
 
-/// One of the facts of a [`Contradiction`].
+/// One of the facts in a [`Contradiction`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ContraryFact {
-    /// The fact in short: `n5 leads term 4`.
+    /// A short statement of the fact.
     pub title: String,
-    /// The event that established it.
+    /// The event that made the fact true.
     pub made_by: CauseView,
 }
 
-/// The last instant at which a broken property could still be avoided with all rules on, or why
-/// there is no such instant.
+/// The last moment at which restoring all the rules would have prevented a violation, or the reason
+/// that there's no such moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TurningPoint {
     pub property: &'static str,
-    /// The position and the time of that instant.
+    /// The position of the turning point, if there is one.
     pub spot: Option<Spot>,
+    /// The time of the turning point, if there is one.
     pub at: Option<Time>,
     /// The result, in plain words.
     pub text: String,
 }
 
-/// The answer to a *Why?* question: an event and all its causes.
+/// The answer to a *Why?* question, consisting of an event and all of its causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
     pub question: Question,
-    /// The instant as of which it is explained.
+    /// The time that the explanation refers to.
     pub at: Time,
-    /// The causes in the order of time, ending with the event that was asked for; or why there is
-    /// no answer.
+    /// The causes in chronological order, ending with the event that the user asked about. The
+    /// error explains why the question has no answer.
     pub answer: Result<Vec<CauseView>, String>,
-    /// For a trace: a sentence that names the causes that were not seen, if there are any.
+    /// For a trace, a sentence that lists any causes that weren't observed.
     pub unseen: Option<String>,
 }
 
 impl Explanation {
-    /// As the console prints it: one line for each event.
+    /// Formats the explanation for the console, with one numbered line per event.
     pub fn lines(&self) -> Vec<String> {
-        let line = |(number, step): (usize, &CauseView)| {
-            let causes: Vec<String> =
-                step.causes.iter().map(|place| (place + 1).to_string()).collect();
-            let from = if causes.is_empty() {
-                String::new()
-            } else {
-                format!(" (from {})", causes.join(", "))
-            };
-            format!("{number}. {} {}{from}", step.at, step.text)
+        let steps = match &self.answer {
+            Ok(steps) => steps,
+            Err(reason) => return vec![reason.clone()],
         };
-        match &self.answer {
-            Ok(steps) => (1..).zip(steps).map(line).chain(self.unseen.clone()).collect(),
-            Err(instead) => vec![instead.clone()],
+
+        let mut lines = Vec::new();
+        for (index, step) in steps.iter().enumerate() {
+            lines.push(format_step(index + 1, step));
         }
+        if let Some(unseen_causes) = &self.unseen {
+            lines.push(unseen_causes.clone());
+        }
+        lines
     }
+}
+
+/// Formats one step of an explanation as a numbered line. If the step has direct causes, the line
+/// ends with their line numbers, as in `(from 1, 3)`.
+fn format_step(line_number: usize, step: &CauseView) -> String {
+    let cause_lines: Vec<String> =
+        step.causes.iter().map(|index| (index + 1).to_string()).collect();
+    let suffix = if cause_lines.is_empty() {
+        String::new()
+    } else {
+        format!(" (from {})", cause_lines.join(", "))
+    };
+
+    format!("{line_number}. {} {}{suffix}", step.at, step.text)
 }
 
 /// An event in an explanation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CauseView {
     pub at: Time,
-    /// The number of events before and including it.
+    /// The number of events up to and including this one.
     pub events: u64,
-    /// Where to return to.
+    /// The position to jump to in order to see the event.
     pub spot: Spot,
-    /// The node it happened on, if any.
+    /// The node where the event happened, if any.
     pub node: Option<NodeId>,
-    /// A plain sentence.
+    /// A plain description of the event.
     pub text: String,
     pub kind: CauseKind,
-    /// The indexes in the list of its direct causes; empty for a root.
+    /// The indexes of this event's direct causes within the explanation. A root cause has none.
     pub causes: Vec<usize>,
 }
 
 /// The kind of a [`CauseView`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CauseKind {
-    /// The configuration of the cluster.
+    /// The cluster's initial configuration.
     Beginning,
     /// A timer expired.
     Timer,
-    /// An action of the user.
+    /// An action by the user.
     Action,
     /// A random fault.
     Chance,
@@ -119,12 +134,12 @@ pub enum CauseKind {
     Server,
     /// A disk finished a write.
     Disk,
-    /// A property was broken.
+    /// A property was violated.
     Broken,
 }
 
 impl CauseKind {
-    /// Its name: `timer`, `action`.
+    /// Returns a lowercase name for this kind of cause, such as `timer` or `action`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Beginning => "beginning",
@@ -138,7 +153,7 @@ impl CauseKind {
         }
     }
 
-    /// Whether a summary may leave it out.
+    /// Whether causes of this kind are minor details that a summary can leave out.
     pub const fn is_detail(self) -> bool {
         matches!(self, Self::Disk)
     }
