@@ -1,4 +1,7 @@
-//! The playground's read accessors for the page: plain data, as of the instant that is shown.
+//! The getters that the app uses to draw a playground. They return plain data for the current
+//! instant, which may be in the past if the user has rewound.
+//!
+//! A few are free functions because methods of `Playground` become part of the public library.
 
 use std::rc::Rc;
 
@@ -25,16 +28,19 @@ use super::view::{
 };
 use super::{Permission, Playground, Problem, Program, ProgramChange};
 
-/// The most keys of one node that the console offers.
+/// The most keys that the console suggests from each node's store.
 const MAX_COMPLETED_KEYS: usize = 1_000;
 
-/// The keys for the cards. It is no method, since the library offers all of those.
+/// The keys to display on the node cards, or `None` if no key has been used yet.
 pub fn card_keys(playground: &Playground) -> Option<CardKeys> {
     let playback = &playground.shown.run.playback;
-    playback.recent_keys.latest().map(|_| CardKeys::of(playback))
+    let has_recent_keys = playback.recent_keys.latest().is_some();
+
+    // `CardKeys::of` is downloaded after startup, so don't call it until there's a key to show.
+    has_recent_keys.then(|| CardKeys::of(playback))
 }
 
-/// The AppendEntries that followers have rejected without accepting any entries since.
+/// The AppendEntries requests that followers have rejected, unless they've accepted entries since.
 pub fn failed_checks(playground: &Playground) -> Vec<FailedCheck> {
     playground.shown.run.playback.failed_checks.current(playground.run().cluster())
 }
@@ -42,16 +48,19 @@ pub fn failed_checks(playground: &Playground) -> Vec<FailedCheck> {
 /// The branch that the app offers for comparison along with the latest remark. It offers none after
 /// an undo, because a newcomer who undoes an action has never heard of branches.
 pub fn branch_to_compare(playground: &Playground) -> Option<usize> {
-    playground.remark()?.kept_in.filter(|_| !playground.remarks.is_undo)
+    if playground.remarks.is_undo {
+        return None;
+    }
+    playground.remark()?.kept_in
 }
 
-/// The typed form of [`Playground::other_motion`].
+/// Like [`Playground::other_motion`], but as structured data.
 pub fn other_traffic(playground: &Playground) -> Option<Traffic> {
     let comparison = playground.shown.comparison.as_ref()?;
-    Some(motion::traffic(&comparison.playback, playground.passing()))
+    Some(motion::traffic(&comparison.playback, playground.time_scale_if_playing()))
 }
 
-/// The latest manual requests on the other branch of the comparison.
+/// The latest manually sent requests in the branch being compared.
 pub fn other_requests(playground: &Playground) -> Vec<RequestFacts> {
     let comparison = playground.shown.comparison.as_ref();
     comparison.map(|comparison| cluster::requests(&comparison.playback)).unwrap_or_default()
@@ -63,20 +72,23 @@ impl Playground {
         &self.shown.run.introduction
     }
 
-    /// The title of the run: the one that it was given, or else its size and seed.
+    /// The run's title. If the user hasn't given it one, describes its size and seed instead.
     pub fn title(&self) -> String {
-        let given = self.introduction().title();
-        if !given.is_empty() {
-            return given.to_string();
+        let custom_title = self.introduction().title();
+        if !custom_title.is_empty() {
+            return custom_title.to_string();
         }
+
         let ClusterConfig { nodes, seed } = self.recording().cluster_config;
         format!("{nodes} {}, seed {seed}", if nodes == 1 { "node" } else { "nodes" })
     }
 
-    /// Everything that a page shows, except messages in flight and timers ([`Playground::motion`]).
+    /// Everything that the app displays except messages in flight and timers, which change on every
+    /// frame. For those, see [`Playground::motion`].
     pub fn view(&self) -> View {
         let cluster = self.run().cluster();
         let run = &self.shown.run;
+
         View {
             branches: self.branch_views(),
             comparison: self.shown.comparison.as_ref().map(|comparison| comparison.view(run)),
@@ -94,95 +106,98 @@ impl Playground {
         }
     }
 
-    /// Whether any node runs a program at this instant.
+    /// Whether any node is running a custom program instead of the built-in Raft.
     pub fn has_programs(&self) -> bool {
         self.run().cluster().has_programs()
     }
 
-    /// Whether the nodes run Raft as in the paper at this instant.
+    /// Whether the nodes are running Raft exactly as the paper describes it.
     pub fn is_paper(&self) -> bool {
         self.run().cluster().is_paper()
     }
 
-    /// The parts of Raft's state that any node has at this instant.
+    /// The parts of Raft's state that at least one node has.
     pub fn parts(&self) -> Parts {
         program::parts(self.run().cluster())
     }
 
-    /// The timeline of this branch.
+    /// The current branch's timeline.
     pub fn timeline(&self) -> &Timeline {
         self.history().event_index.timeline()
     }
 
-    /// Each property at this instant: it holds with its evidence, is broken, or is not judged.
+    /// The status of each property: holding (with evidence), violated, or not checked.
     #[inline(never)]
     pub fn judgments(&self) -> Judgments {
         self.run().judgments()
     }
 
-    /// The properties that the judges check at this instant, with their texts and violations.
+    /// The properties being checked, with their descriptions and any violations.
     pub fn verdicts(&self) -> Vec<Verdict> {
         cluster::verdicts(self.run())
     }
 
-    /// The first wrong step of the nodes' program, once a property has broken.
+    /// The first step at which the nodes' program broke Raft's rules. Returns `None` until a
+    /// property has been violated.
     pub fn wrong_step(&self) -> Option<WrongStep> {
         let run = self.run();
-        run.violation().and_then(|_| run.wrong_step())
+        if run.violation().is_some() { run.wrong_step() } else { None }
     }
 
-    /// Like [`Playground::wrong_step`], but also while all properties hold.
+    /// Like [`Playground::wrong_step`], but doesn't wait for a property to be violated.
     pub fn forbidden_step(&self) -> Option<WrongStep> {
         self.run().wrong_step()
     }
 
-    /// The moving parts at this instant: messages and timers.
+    /// The things that the app animates, namely messages and timers.
     pub fn motion(&self) -> Motion {
-        motion::motion(&self.shown.run.playback, self.passing())
+        motion::motion(&self.shown.run.playback, self.time_scale_if_playing())
     }
 
-    /// The moving parts for a still picture: each message has its label, however fast time passes.
+    /// Like [`Playground::motion`], but for a still picture, in which every message is labeled
+    /// regardless of the playback speed.
     pub fn still_motion(&self) -> Motion {
         motion::motion(&self.shown.run.playback, None)
     }
 
-    /// The speed at which time passes, or `None` while paused.
-    pub(super) fn passing(&self) -> Option<TimeScale> {
+    /// How fast simulated time is passing, or `None` while paused.
+    pub(super) fn time_scale_if_playing(&self) -> Option<TimeScale> {
         self.playing.then_some(self.time_scale())
     }
 
-    /// The recent past as a space-time diagram, at this instant.
+    /// A space-time diagram of the recent past.
     pub fn spacetime(&self) -> Spacetime {
         self.shown.run.playback.message_traces.spacetime(self.run().cluster())
     }
 
-    /// The clients' operations of the recent past, at this instant, with a linearization.
+    /// Recent client operations, along with a linearization of them.
     pub fn operations(&self) -> Operations {
         self.shown.run.playback.operation_history.operations(self.run().cluster().now())
     }
 
-    /// Changes whenever [`Playground::operations`] does, apart from the time.
+    /// A cache key that changes whenever [`Playground::operations`] does, ignoring the current
+    /// time.
     pub fn operations_version(&self) -> Version {
         (self.shown.run.playback.operation_history.count(), self.jumps, self.shown.run.id)
     }
 
-    /// The retained sentences of the event log from number `from` on. Numbers only grow, even after
-    /// a seek into the past.
+    /// The event log's sentences, starting at number `from` or the oldest one that's still kept.
+    /// The numbers keep increasing even after a rewind.
     pub fn sentences(&self, from: u64) -> impl DoubleEndedIterator<Item = Sentence> {
         self.lines(from).map(LogLine::sentence)
     }
 
-    /// The lines of the event log, not yet formatted as sentences.
+    /// Like [`Playground::sentences`], but without formatting the lines as text.
     pub fn lines(&self, from: u64) -> impl DoubleEndedIterator<Item = LogLine<'_>> {
-        self.shown.run.playback.event_log.lines(from, self.numbers)
+        self.shown.run.playback.event_log.lines(from, self.line_number_offset)
     }
 
-    /// The retained lines of the console from number `from` on.
+    /// The console's lines, starting at number `from` or the oldest one that's still kept.
     pub fn console(&self, from: u64) -> impl DoubleEndedIterator<Item = &ConsoleLine> {
         self.console.lines(from)
     }
 
-    /// The name for the next new node.
+    /// The ID that the next node to be added will get.
     pub fn next_node(&self) -> NodeId {
         self.run().cluster().next_node_id()
     }
@@ -192,27 +207,30 @@ impl Playground {
         kvorum_script::parse_script(text).err().map(Problem::Mistake)
     }
 
-    /// The words that can complete a console line.
+    /// Suggests completions for the last word of a console line.
     pub fn completions(&self, line: &str) -> Vec<String> {
         let cluster = self.run().cluster();
         let nodes: Vec<String> = cluster.servers().map(|server| server.id().to_string()).collect();
-        let stores = cluster.servers().filter_map(program::store_of);
-        let typed = line.rsplit(' ').next().unwrap_or_default().trim_start_matches('"');
-        let fitting = stores.flat_map(|store| {
-            store.into_iter().filter(|(key, _)| key.contains(typed)).take(MAX_COMPLETED_KEYS)
-        });
-        let mut keys: Vec<String> = fitting.map(|(key, _)| key.to_string()).collect();
+        let last_word = line.rsplit(' ').next().unwrap_or_default().trim_start_matches('"');
+
+        // Stores can be large, so filter their keys before copying them.
+        let mut keys = Vec::new();
+        for store in cluster.servers().filter_map(program::store_of) {
+            let matching = store.into_iter().filter(|(key, _)| key.contains(last_word));
+            keys.extend(matching.take(MAX_COMPLETED_KEYS).map(|(key, _)| key.to_string()));
+        }
         keys.sort_unstable();
         keys.dedup();
+
         kvorum_script::complete(line, &nodes, &keys)
     }
 
-    /// The keys in the store of the running node with the highest commit index.
+    /// The keys stored on the running node with the highest commit index.
     pub fn keys(&self) -> Vec<String> {
         program::latest_store(self.run().cluster()).iter().map(|(key, _)| key.to_string()).collect()
     }
 
-    /// Pins the instant that is shown.
+    /// Saves a copy of the cluster so that other instants can be compared with this one.
     #[inline(never)]
     pub(super) fn set_pin(&mut self) {
         let cluster = self.run().cluster().clone();
@@ -227,64 +245,71 @@ impl Playground {
         Some(PinView { spot: pin.spot, at: pin.cluster.now(), branch, is_shown })
     }
 
-    /// How one node differs from `with`, or each node if `node` is `None`. Each row has the value
-    /// of `with` first and the current value second. Nodes without differences are left out.
-    pub fn differences(&self, node: Option<NodeId>, with: DiffBase) -> Vec<NodeDifference> {
+    /// Compares one node, or every node if `node` is `None`, with `base`. Each row has the base's
+    /// value first and the current value second. Nodes with no differences are left out.
+    pub fn differences(&self, node: Option<NodeId>, base: DiffBase) -> Vec<NodeDifference> {
         let cluster = self.run().cluster();
-        let is_meant = |difference: &NodeDifference| node.is_none_or(|id| difference.id == id);
-        let mut differences = match with {
-            DiffBase::Pin => {
-                self.shown.pin.as_ref().map_or(Vec::new(), |pin| of_clusters(&pin.cluster, cluster))
-            }
+        let mut differences = match base {
+            DiffBase::Pin => match &self.shown.pin {
+                Some(pin) => of_clusters(&pin.cluster, cluster),
+                None => Vec::new(),
+            },
             DiffBase::Node(other) => of_nodes(cluster, other),
         };
-        differences.retain(is_meant);
+
+        if let Some(id) = node {
+            differences.retain(|difference| difference.id == id);
+        }
         differences
     }
 
-    /// An upper bound on the bytes of program data in this branch's keyframes.
+    /// An upper bound on the size of the program data in the current branch's keyframes.
     pub fn kept_program_bytes(&self) -> usize {
         self.history().program_bytes()
     }
 
-    /// Charts of this branch.
+    /// The charts for the current branch.
     pub fn charts(&self) -> Charts {
         self.history().event_index.charts(self.end())
     }
 
-    /// The details of a message in flight; `None` once it has arrived or is lost.
+    /// The details of a message in flight, or `None` once it has arrived or been lost.
     pub fn message(&self, id: u64) -> Option<MessageDetail> {
         inspection::message(&self.shown.run.playback, id)
     }
 
-    /// Up to `max` messages in flight, the oldest first, and the total number in flight.
+    /// Up to `max` messages in flight, oldest first, and the total number in flight.
     pub fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize) {
         inspection::messages(&self.shown.run.playback, max)
     }
 
-    /// The actions that repair everything broken or slow in the environment.
+    /// The actions that would clear every fault and slowdown in the environment.
     pub fn repairs(&self) -> Vec<Action> {
         inspection::repairs(self.run().cluster()).collect()
     }
 
-    /// The actions that repair everything and reset all rules to their defaults.
+    /// The actions that would clear every fault and reset every rule to its default.
     pub fn restorations(&self) -> Vec<Action> {
         self.repairs().into_iter().chain(self.default_rules()).collect()
     }
 
-    /// The actions that reset all rules to their defaults, and end a hold. Raft as in the paper
-    /// stays.
+    /// The actions that would reset every rule to its default and release any held timers and
+    /// messages. A cluster that runs the paper's version of Raft keeps doing so.
     pub fn default_rules(&self) -> Vec<Action> {
-        let release = (self.run().cluster().hold() != Hold::Off).then_some(Hold::Off.action());
-        rules::resets(self.run().cluster()).into_iter().chain(release).collect()
+        let cluster = self.run().cluster();
+        let mut actions = rules::resets(cluster);
+        if cluster.hold() != Hold::Off {
+            actions.push(Hold::Off.action());
+        }
+        actions
     }
 
-    /// Whether anything in the environment is broken or slow.
+    /// Whether the environment has any faults or slowdowns.
     pub fn is_broken(&self) -> bool {
         inspection::repairs(self.run().cluster()).next().is_some()
     }
 
-    /// All rules, with their state at this instant.
+    /// Every rule, with its current state.
     pub fn rules(&self) -> Vec<RuleView> {
         rules::rules(self.run().cluster())
     }
@@ -294,31 +319,33 @@ impl Playground {
         self.console.script_progress()
     }
 
-    /// The latest remark.
+    /// The most recent feedback on the user's input, such as what an undo removed.
     pub fn remark(&self) -> Option<&Remark> {
         self.remarks.latest.as_ref()
     }
 
-    /// The restriction on actions in this run; `None` if all are allowed.
+    /// The restriction on actions in this run, or `None` if all actions are allowed.
     pub fn permission(&self) -> Option<&Permission> {
         self.shown.effective_permission()
     }
 
-    /// The other branch of the comparison at the instant that is shown: its cluster, and how far it
-    /// was played.
+    /// The view of the branch being compared, at the current instant. Its clock also says how far
+    /// that branch has been played.
     pub fn other_view(&self) -> Option<View> {
         let comparison = self.shown.comparison.as_ref()?;
-        let of = comparison.playback.run.cluster();
+        let other_branch = self.shown.run.branches.get(comparison.with)?;
+        let other_cluster = comparison.playback.run.cluster();
+
         let clock = ClockView {
-            now: of.now(),
-            events: of.events(),
-            end: self.shown.run.branches.get(comparison.with)?.history.end().at,
+            now: other_cluster.now(),
+            events: other_cluster.events(),
+            end: other_branch.history.end().at,
             ..ClockView::default()
         };
         Some(View { clock, ..cluster::of_playback(&comparison.playback) })
     }
 
-    /// The moving parts (messages, timers) of the other branch of the comparison.
+    /// The messages and timers in the branch being compared.
     pub fn other_motion(&self) -> Option<Motion> {
         other_traffic(self).map(Motion::from)
     }
@@ -328,38 +355,38 @@ impl Playground {
         self.shown.comparison.as_ref()?.parting()?.at()
     }
 
-    /// The latest explanation.
+    /// The result of the most recent *Why?* question.
     pub fn explanation(&self) -> Option<Rc<Explanation>> {
         self.shown.cause_cache.explanation.clone()
     }
 
-    /// The contradictory facts of the properties that broke on this branch, as far as explanations
-    /// have found them. Some may break only after the instant that is shown.
+    /// For each violation in this branch that has been explained, the facts that contradict each
+    /// other. This can include violations after the current instant.
     pub fn contradictions(&self) -> Vec<Contradiction> {
         self.shown.cause_cache.broken_in(self.shown.run.current).cloned().collect()
     }
 
-    /// The latest turning point that was found.
+    /// The result of the most recent [bisection](crate::Input::Bisect).
     pub fn turning_point(&self) -> Option<&TurningPoint> {
         self.shown.turning_point.as_ref()
     }
 
-    /// The program that the shown branch begins with.
+    /// The custom program that the current branch starts with, if any.
     pub fn program(&self) -> Option<Program> {
         Program::of(self.recording())
     }
 
-    /// The effect of the last change of the program, while its branch is shown.
+    /// The effect of the last edit to the program, if the current branch is the one it created.
     pub fn change(&self) -> Option<&ProgramChange> {
-        self.shown.change.as_ref().filter(|change| change.is_of(self.branch()))
+        self.shown.program_change.as_ref().filter(|change| change.created_branch(self.branch()))
     }
 
-    /// The node whose program had the latest effects, and the source lines that caused them.
+    /// The node whose program most recently produced effects, and the source lines responsible.
     pub fn lines_that_ran(&self) -> Option<(NodeId, &[u32])> {
         self.shown.run.playback.ran.as_ref().map(|(node, lines)| (*node, &lines[..]))
     }
 
-    /// The programs of the run that is being opened.
+    /// The custom programs used by the run that's being opened.
     pub fn programs_to_open(&self) -> Vec<Source> {
         match &self.job {
             Some(Job::Opening(opening)) => opening.archive.programs(),
@@ -367,20 +394,21 @@ impl Playground {
         }
     }
 
-    /// Whether this playground mirrors another one.
+    /// Whether this playground is mirroring another one.
     pub fn is_mirror(&self) -> bool {
-        self.mirrored.is_some()
+        self.mirror_target.is_some()
     }
 
-    /// Whether the mirror has reached the last position that it received.
+    /// Whether no job is running and, if this is a mirror, it has caught up with its source.
     pub fn has_arrived(&self) -> bool {
-        let here = self.shown.run.playback.position();
-        self.progress().is_none() && self.mirrored.is_none_or(|target| target.position == here)
+        let position = self.shown.run.playback.position();
+        let has_caught_up = self.mirror_target.is_none_or(|target| target.position == position);
+        self.progress().is_none() && has_caught_up
     }
 
-    /// Whether the mirror's state differs from the source's at the same position, which means that
-    /// their versions differ.
+    /// Whether the mirror's state differs from its source's at the same position. That means the
+    /// two are running different versions of Kvorum.
     pub fn has_diverged(&self) -> bool {
-        self.mirrored.is_some_and(|target| target.has_diverged)
+        self.mirror_target.is_some_and(|target| target.has_diverged)
     }
 }

@@ -86,11 +86,13 @@ pub fn disabled_extensions(playground: &Playground) -> Option<Vec<Extension>> {
 /// Whether the branch changes Raft in any way besides switching extensions. Unlike
 /// [`disabled_extensions`], this includes the actions after the current position, as a link does.
 pub fn has_other_modifications(playground: &Playground) -> bool {
+    let switches_extension = |action: &Action| match action {
+        Action::Rule { rule, .. } => Extension::ALL.iter().any(|known| known.rule() == *rule),
+        _ => false,
+    };
+
     let mut recording = playground.recording().clone();
-    recording.actions.retain(|timed| match timed.action {
-        Action::Rule { rule, .. } => Extension::ALL.iter().all(|known| known.rule() != rule),
-        _ => true,
-    });
+    recording.actions.retain(|timed| !switches_extension(&timed.action));
     !recording.modified().is_empty()
 }
 
@@ -122,11 +124,13 @@ pub fn start(playground: &mut Playground, demonstration: Demonstration) -> Resul
     }
 
     playground.revision += 1;
-    playground.direct(Director::follow_input);
+    playground.with_director(Director::follow_input);
     playground.director.note_demonstration(demonstration);
     Ok(())
 }
 
+/// Returns the guide that suggests demonstrations, unless the user isn't free to try one or a
+/// property has already been violated.
 fn guide(playground: &Playground) -> Option<Guide<'_>> {
     let is_restricted = playground.is_mirror() || playground.shown.permission.is_some();
     if is_restricted || playground.has_plans() || playground.run().violation().is_some() {
@@ -139,13 +143,16 @@ fn turn_off(extension: Extension) -> Action {
     Action::Rule { rule: extension.rule(), on: false }
 }
 
+/// Partitions the leader from the majority. Check-quorum is turned off so that it stays a leader
+/// while the majority elects another.
 fn split_off_leader(playground: &mut Playground, leader: NodeId) -> Result<(), Problem> {
     let nodes: Vec<_> = playground.view().nodes.into_iter().map(Rc::new).collect();
     let split = Action::Partition(partition(&nodes, Some(leader)));
     playground.act_all(&[turn_off(Extension::CheckQuorum), split])
 }
 
-/// By now the leader may have stepped down, so it's too late to just turn off check-quorum.
+/// Rewinds to the last partition and repeats it with check-quorum turned off. Turning it off now
+/// would be too late, because the leader may already have stepped down.
 fn replay_split(playground: &mut Playground) -> Result<(), StartError> {
     let position = before_last_split(playground).ok_or(StartError::Unavailable)?;
     let split = playground.recording().actions[position.done].action.clone();
@@ -153,20 +160,24 @@ fn replay_split(playground: &mut Playground) -> Result<(), StartError> {
 
     playground.seek(Destination::Act(position.done))?;
     while playground.finish_seeking() == Err(Problem::Seeking) {}
-    // Acting in the past would fork too, but its note about the new branch would cover the captions.
+
+    // Acting in the past would fork too, but its note about the new branch would hide the captions.
     playground.fork()?;
     // If the director saw the jump and the split together, it would treat the split as old news.
-    playground.direct(Director::follow_input);
+    playground.with_director(Director::follow_input);
 
     Ok(playground.act_all(&[turn_off(Extension::CheckQuorum), split])?)
 }
 
+/// The position just before the most recent partition, if there has been one.
 fn before_last_split(playground: &Playground) -> Option<RunPosition> {
     let performed = &playground.recording().actions[..playground.spot().position.done];
     let index = performed.iter().rposition(|timed| matches!(timed.action, Action::Partition(_)))?;
     Some(RunPosition { instant: performed[index].when, done: index })
 }
 
+/// Kills a majority of the voters and turns off pre-vote, so that the survivors keep increasing
+/// their terms in elections that they can't win.
 fn kill_majority(playground: &mut Playground, leader: NodeId) -> Result<(), Problem> {
     let cluster = playground.cluster();
     let voters = cluster.members().voters();
@@ -183,6 +194,8 @@ fn kill_majority(playground: &mut Playground, leader: NodeId) -> Result<(), Prob
     playground.act_all(&actions)
 }
 
+/// Crashes the leader while it holds the only copy of a write.
+///
 /// A leader sends an entry to its followers as soon as it appends it, so killing the leader isn't
 /// enough to lose a write. It also has to be isolated until it crashes.
 fn crash_with_write(playground: &mut Playground, leader: NodeId) -> Result<(), StartError> {
@@ -199,8 +212,7 @@ fn crash_with_write(playground: &mut Playground, leader: NodeId) -> Result<(), S
     playground.handle_events(event_count)?;
     for action in &crash {
         playground.act(action)?;
-        let (history, playback) = playground.shown.run.parts();
-        history.join_last(playback);
+        playground.merge_into_previous_undo_step();
     }
     Ok(())
 }

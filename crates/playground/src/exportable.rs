@@ -1,4 +1,4 @@
-//! The common interface of everything that can be exported: a run, or a trace.
+//! The export interface that simulated runs and recorded traces have in common.
 
 use kvorum_determinism::time::Time;
 
@@ -7,26 +7,26 @@ use super::view::{Motion, StageFacts};
 use super::view_source::delegate_to_playground;
 use super::{Export, Film, Format, Playground, StoryboardJob, ViewSource};
 
-/// A source of files for other programs, and of pictures. The methods of [`Playground`] with the
-/// same names have more documentation.
+/// Something that can be exported as files or pictures. For details, see the [`Playground`] methods
+/// with the same names.
 ///
-/// It is separate from [`ViewSource`] so that the page loads the export code only when the user
-/// asks for an export.
+/// This is separate from [`ViewSource`] so that the app doesn't have to download the export code
+/// until the user asks for an export.
 pub trait Exportable: ViewSource {
     fn title(&self) -> String;
     fn export(&self, format: Format) -> Export;
     fn storyboard(&self) -> StoryboardJob;
-    fn film(&self, stretch: (Time, Time), frames: u32) -> Film;
+    fn film(&self, time_range: (Time, Time), frames: u32) -> Film;
     fn still_motion(&self) -> Motion;
 
-    /// The typed messages and requests for a still picture, for Kvorum's own renderers.
+    /// The messages and requests in a still picture, as structured data for Kvorum's own renderers.
     #[doc(hidden)]
     fn still_facts(&self) -> StageFacts {
         StageFacts { traffic: self.traffic(), requests: self.request_facts() }
     }
 
-    /// This source as a playground, or `None` for a trace: only a run has branches and pinned
-    /// instants.
+    /// Returns the playground, or `None` if this is a trace. Only a playground has branches and a
+    /// pinned instant.
     fn as_run(&self) -> Option<&Playground> {
         None
     }
@@ -37,7 +37,7 @@ impl Exportable for Playground {
         title() -> String;
         export(format: Format) -> Export;
         storyboard() -> StoryboardJob;
-        film(stretch: (Time, Time), frames: u32) -> Film;
+        film(time_range: (Time, Time), frames: u32) -> Film;
         still_motion() -> Motion;
     }
 

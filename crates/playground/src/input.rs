@@ -19,114 +19,113 @@ use crate::history::{Introduction, Limit, Program};
 use crate::permission::Permission;
 use crate::view::{Landmark, Speed, Spot};
 
-/// An input of the user.
+/// A command for a playground, usually from the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// Performs an action.
     Act(Action),
-    /// Performs several actions as one, which are undone together. Actions that are refused are
-    /// skipped.
+    /// Performs several actions as a single undo step, skipping any that are rejected.
     Together(Vec<Action>),
-    /// Sends a request from outside the page, as a separate client. It never starts a branch.
-    /// [`Playground::take_outside_answers`](crate::Playground::take_outside_answers)
-    /// returns its result.
+    /// Sends a request from outside the app, using a separate client. This never starts a branch.
+    /// Collect the response with
+    /// [`Playground::take_outside_answers`](crate::Playground::take_outside_answers).
     Outside {
         ticket: Ticket,
         operation: Operation,
         via: Option<NodeId>,
-        /// `None` picks a free client.
+        /// The client to send it from, or `None` to pick the least busy one.
         client: Option<ClientId>,
     },
-    /// Executes a script command. For a request or a wait, plays until it ends, and then pauses.
+    /// Executes a script command. If it's a request or a wait, plays until it completes and then
+    /// pauses.
     Follow(Command),
-    /// Lets time pass.
+    /// Resumes playback.
     Play,
     Pause,
-    /// Handles exactly one event, and pauses.
+    /// Handles exactly one event and pauses.
     Step,
-    /// Goes back by one event, and pauses.
+    /// Rewinds by one event and pauses.
     StepBack,
-    /// Goes to this instant, and pauses there.
+    /// Jumps to the given time and pauses.
     Seek(Time),
-    /// Goes to the end of what was played.
+    /// Jumps to the furthest point that has been played.
     SeekEnd,
-    /// Returns to a position, and pauses there.
+    /// Returns to a saved position and pauses.
     Return(Spot),
-    /// Undoes the last action, by a new branch that starts just before it.
+    /// Undoes the last action by starting a new branch just before it.
     Undo,
-    /// Starts a branch at this instant, without the current branch's future. At the end of a branch
-    /// it changes nothing.
+    /// Starts a new branch at the current instant, leaving the recorded future behind. This does
+    /// nothing at the end of a branch.
     Fork,
-    /// Goes to the first such landmark after this instant, and pauses. If none was played yet, time
-    /// passes until one comes, for at most a minute of cluster time.
+    /// Jumps to the next landmark of this kind and pauses. If there isn't one yet, plays for up to
+    /// a minute of simulated time to find one.
     Next(Landmark),
-    /// Goes to the last such landmark before this instant, and pauses.
+    /// Jumps to the previous landmark of this kind and pauses.
     Previous(Landmark),
     /// Switches to another branch, at the instant where the user left it.
     Branch(usize),
     Rename(usize, String),
-    /// Deletes a branch that is not shown. Branches that forked from it stay.
+    /// Deletes a branch other than the current one. Branches that were forked from it are kept.
     Delete(usize),
     /// Sets the title and the note that are shared with the run.
     Introduce(Introduction),
-    /// Compares another branch with the one that is shown, or stops comparing.
+    /// Compares another branch with the current one, or stops comparing.
     Compare(Option<usize>),
-    /// Pins the instant that is shown, so that others are compared with it, or removes the pin.
+    /// Pins the current instant so that others can be compared with it, or removes the pin.
     Pin(bool),
-    /// Pauses, and finds the causes of a fact at the current instant. Each `Advance` computes a
-    /// piece of the answer.
+    /// Pauses and starts looking for the causes of a fact at the current instant. Each `Advance`
+    /// does part of the work.
     Why(Question),
-    /// Finds the last instant from which a broken property could still be avoided by the rules,
-    /// goes there, and pauses.
+    /// Finds the last instant at which restoring the rules would have prevented the named property
+    /// from being violated. Then jumps there and pauses.
     Bisect(&'static str),
-    /// Opens a stored or shared run at the instant at which it was left. The run is played up to
-    /// there in pieces while real time advances. Until then nothing else changes, and changes of
-    /// the current run are refused.
-    /// [`Playground::opening_id`](crate::Playground::opening_id) returns the id that
-    /// the run will have.
+    /// Opens a saved or shared run at the instant where it was left. Each `Advance` replays part of
+    /// it. Until that's finished, the current run stays on screen and can't be changed.
+    /// [`Playground::opening_id`](crate::Playground::opening_id) returns the ID that the new run
+    /// will have.
     Open(Box<Archive>),
-    /// Does nothing: `Open` also opens a run that diverges from its recording.
+    /// Does nothing, because `Open` now accepts runs that diverge from their recordings.
     #[deprecated(since = "0.3.0", note = "`Open` opens every run")]
     OpenByTime,
-    /// Plays the branch again with this program, up to the same instant, in pieces while real time
-    /// advances. If the branch has no program, a new cluster begins with it.
+    /// Replays the branch up to the current time with this program, doing part of the work on each
+    /// `Advance`. If the branch doesn't have a program yet, starts a new cluster that runs it.
     Program(Program),
     /// Cancels a long-running operation: opening a run, a long seek, a wait, or a script.
     GiveUp,
-    /// Starts, updates or ends the mirroring of another playground.
+    /// Starts, updates, or stops mirroring another playground.
     Mirror(MirrorUpdate),
     /// Changes the playback speed.
     Speed(Speed),
-    /// Restricts the actions in this run; `None` allows all again.
+    /// Restricts the actions allowed in this run. `None` lifts the restriction.
     Permit(Option<Permission>),
     /// Reports that this much real time has passed.
     Advance(RealTime),
     /// A line typed into the console, or a script of several lines.
     Console(String),
-    /// Replaces the run by a new cluster.
+    /// Replaces the run with a new cluster.
     Restart {
         nodes: u32,
         seed: u64,
     },
 }
 
-/// How an input relates to the current run, which decides whether it is accepted while a job runs.
+/// A category of inputs, which determines whether an input is accepted while a job is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum InputClass {
-    /// Time passes.
+    /// Reports that time has passed.
     Time,
-    /// It changes how the run is played or viewed, and is accepted at any time.
+    /// Changes how the run is played or viewed. No job blocks this.
     Playback,
-    /// It seeks to an instant that does not depend on the current one.
-    Seeks,
-    /// It applies to the instant that is shown.
+    /// Jumps to a destination that doesn't depend on the current instant.
+    Seek,
+    /// Depends on the current instant.
     AtInstant,
-    /// It changes the run, whatever instant is shown.
-    OfRun,
-    /// It starts another run, or starts to open one.
-    BeginsRun,
-    /// It comes from the playground that is mirrored.
-    Mirrors,
+    /// Changes the run in a way that doesn't depend on the current instant.
+    EditRun,
+    /// Creates or opens another run.
+    NewRun,
+    /// Comes from the playground that's being mirrored.
+    Mirror,
 }
 
 impl Input {
@@ -135,7 +134,7 @@ impl Input {
             Self::Advance(_) => InputClass::Time,
             Self::Play | Self::Pause | Self::Speed(_) | Self::Permit(_) => InputClass::Playback,
             Self::Pin(false) | Self::Compare(None) | Self::GiveUp => InputClass::Playback,
-            Self::Seek(_) | Self::SeekEnd | Self::Return(_) | Self::Branch(_) => InputClass::Seeks,
+            Self::Seek(_) | Self::SeekEnd | Self::Return(_) | Self::Branch(_) => InputClass::Seek,
             Self::Act(_) | Self::Together(_) | Self::Follow(_) => InputClass::AtInstant,
             Self::Outside { .. } => InputClass::AtInstant,
             Self::Step | Self::StepBack | Self::Undo | Self::Fork => InputClass::AtInstant,
@@ -143,123 +142,124 @@ impl Input {
             Self::Compare(Some(_)) | Self::Pin(true) => InputClass::AtInstant,
             Self::Why(_) | Self::Bisect(_) => InputClass::AtInstant,
             Self::Rename(..) | Self::Delete(_) | Self::Introduce(_) | Self::Program(_) => {
-                InputClass::OfRun
+                InputClass::EditRun
             }
-            Self::Restart { .. } | Self::Open(_) => InputClass::BeginsRun,
-            #[expect(deprecated, reason = "programs from before have it")]
+            Self::Restart { .. } | Self::Open(_) => InputClass::NewRun,
+            #[expect(deprecated, reason = "the variant is kept for existing library users")]
             Self::OpenByTime => InputClass::Playback,
-            Self::Mirror(_) => InputClass::Mirrors,
-            Self::Console(line) => class_of(line),
+            Self::Mirror(_) => InputClass::Mirror,
+            Self::Console(line) => class_of_script(line),
         }
     }
 }
 
-/// The input class of a line or a script, decided by its first command.
-fn class_of(text: &str) -> InputClass {
+/// Classifies a console line or a script by its first command.
+fn class_of_script(text: &str) -> InputClass {
     let commands = parse_script(text).unwrap_or_default();
     match commands.first() {
-        Some((_, Command::Cluster(..))) => InputClass::BeginsRun,
+        Some((_, Command::Cluster(..))) => InputClass::NewRun,
         None | Some((_, Command::Help)) => InputClass::Playback,
         Some(_) => InputClass::AtInstant,
     }
 }
 
-/// The caller's id for a request, returned with its answer.
+/// An ID that the caller chooses for a request, and gets back with the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// A message to a playground that mirrors another one.
+/// A message to a mirror from its source, which is the playground being mirrored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MirrorUpdate {
-    /// The source shows this run, or this branch of its run.
+    /// The source has switched to this run, or to this branch of its run.
     Run(Recording, Behavior),
     /// The source has appended these actions.
     Actions(Vec<TimedAction>),
     /// The source's current position.
     Position {
         instant: Instant,
-        /// The number of actions performed so far, if more actions of the same instant follow.
+        /// The number of actions performed so far. It's only needed if more actions are recorded at
+        /// the same instant.
         done: Option<usize>,
-        /// The cluster's digest there.
+        /// The cluster's digest at that position.
         digest: Digest,
         playing: bool,
         speed: Speed,
     },
-    /// Stops mirroring: this playground takes the run over from the instant that is shown.
+    /// Stops mirroring. The mirror continues on its own from the instant that it's showing.
     End,
 }
 
-/// Why an input was refused. `Display` gives a sentence for the user.
+/// The reason why an input was rejected. `Display` formats it as a message for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Problem {
-    /// The cluster refuses the action.
+    /// The cluster rejected the action.
     Refused(ActionError),
     /// The line can't be parsed.
     Mistake(Mistake),
-    /// An expectation typed into the console is not met.
+    /// An `expect` command in the console failed.
     Unmet(String),
-    /// A name such as `leader` matches no node at the moment.
+    /// An alias such as `leader` doesn't match any node right now.
     Nobody(AliasError),
     /// A script's wait timed out.
     Waited(WaitTimeout),
-    /// A script's `curl` request is malformed. Holds the body of the HTTP answer.
+    /// A script's `curl` request is malformed. Contains the body of the HTTP response.
     BadRequest(String),
-    /// A problem in a script, with its line number, counted from 1.
+    /// A problem in a script, along with its 1-based line number.
     InScript(usize, Box<Self>),
-    /// Another script is still being run.
+    /// Another script is still running.
     ScriptRuns,
-    /// A script has a `cluster` line after others.
+    /// The `cluster` command on this line isn't the first command in its script.
     LateCluster(usize),
-    /// The time of an `at` line has already passed.
+    /// The time given in an `at` line has already passed.
     IsOver,
-    /// The line has an event count, which only recordings may have.
+    /// The line has an event count, which is only allowed in recordings.
     Recorded,
     /// There is no action to undo.
     NothingToUndo,
     /// There is no such branch.
     NoBranch,
-    /// The name is empty.
+    /// The new branch name is empty.
     NoName,
     /// There is no such landmark before this instant.
     NoneBefore(Landmark),
-    /// No such landmark is known, and some marks there were dropped.
+    /// The landmark wasn't found, but it may be among the old timeline markers that were discarded.
     NotKept(Landmark),
-    /// No such landmark came within the time that was searched.
+    /// No such landmark occurred within the time that was searched.
     NoneAfter(Landmark),
-    /// Never returned: a run that diverges from its recording is opened anyway.
+    /// This is never returned, because a run that diverges from its recording is opened anyway.
     #[deprecated(since = "0.3.0", note = "`Input::Open` opens every run")]
     Diverged,
     /// A seek or a rerun is in progress.
     Seeking,
     /// Another run is being opened.
     Opening,
-    /// The run to be opened has no branch.
+    /// The run being opened has no branches.
     NothingToOpen,
-    /// The run to be opened has a program, but no engine is installed.
+    /// The run uses a custom program, but no engine is installed to run it.
     NeedsEngine,
-    /// The engine rejects the program.
+    /// The engine rejected the program.
     Program(Failure),
-    /// The playground mirrors another one, so it is read-only.
+    /// The playground is read-only because it's mirroring another one.
     IsMirror,
-    /// A request from outside came while the past is shown.
+    /// An external request arrived while the playground was showing the past.
     ShowsPast,
-    /// A request from outside came while playback is paused.
+    /// An external request arrived while playback was paused.
     StandsStill,
     /// The action is not allowed in this run.
     NotPermitted(Permission),
-    /// A limit was reached beyond which the run could not be saved or shared.
+    /// The run has reached a limit beyond which it couldn't be saved or shared.
     Full(Limit),
 }
 
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Refused(refused) => refused.fmt(f),
+            Self::Refused(error) => error.fmt(f),
             Self::Mistake(mistake) => mistake.fmt(f),
-            Self::Unmet(how) => write!(f, "not as expected: {how}"),
-            Self::Nobody(nobody) => nobody.fmt(f),
-            Self::Waited(in_vain) => in_vain.fmt(f),
-            Self::BadRequest(answer) => answer.fmt(f),
+            Self::Unmet(details) => write!(f, "not as expected: {details}"),
+            Self::Nobody(error) => error.fmt(f),
+            Self::Waited(timeout) => timeout.fmt(f),
+            Self::BadRequest(body) => body.fmt(f),
             Self::InScript(line, problem) => write!(f, "line {line}: {problem}"),
             Self::ScriptRuns => {
                 write!(f, "a script is still running; stop it or wait for it to finish")
@@ -285,7 +285,7 @@ impl fmt::Display for Problem {
             Self::NoneAfter(landmark) => {
                 write!(f, "there was no {landmark} in the next minute of simulated time")
             }
-            #[expect(deprecated, reason = "programs from before have it")]
+            #[expect(deprecated, reason = "the variant is kept for existing library users")]
             Self::Diverged => write!(
                 f,
                 "this run can't be replayed to the point where it was saved; it was either edited \

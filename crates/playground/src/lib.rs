@@ -43,6 +43,7 @@ use history::run::ShownRun;
 use jobs::Job;
 use reducer::console::Console;
 use reducer::context::RunContext;
+use reducer::job_control::AskedFrom;
 use reducer::mirror::MirrorTarget;
 use reducer::outside::OutsideRequests;
 use reducer::remarks::Remarks;
@@ -69,107 +70,117 @@ pub use served::ServedStore;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
 pub use view_source::ViewSource;
 
-/// The maximum number of events that one `Advance` handles, so that a frame stays short. The rest
-/// is not made up later; time just passes more slowly.
+/// The most events that one `Advance` handles, which keeps frames short. If more are due, simulated
+/// time slows down instead of catching up later.
 const EVENTS_PER_ADVANCE: u32 = 1_000;
 
-/// The maximum number of events of one `Advance` in a playground that plays in small pieces.
+/// The lower limit that [`Playground::in_small_pieces`] selects.
 const EVENTS_PER_SMALL_ADVANCE: u32 = 50;
 
 /// A simulated cluster under a user's control.
 #[derive(Debug)]
 pub struct Playground {
-    /// The current run, and the results that belong to it.
+    /// The current run, along with everything that's discarded when it's replaced.
     shown: RunContext,
-    /// The running job.
+    /// The long-running job in progress. There's at most one at a time.
     job: Option<Job>,
-    /// The id of the run that was created last.
-    last_id: RunId,
-    /// Added to the event log's sentence numbers, so that they keep growing across seeks.
-    numbers: u64,
-    /// The jump counter: see [`Playground::jumps`].
+    /// The most recently allocated run ID.
+    last_run_id: RunId,
+    /// Added to the event log's line numbers so that they keep increasing after a rewind.
+    line_number_offset: u64,
+    /// See [`Playground::jumps`].
     jumps: u64,
     playing: bool,
     speed: Speed,
     director: Director,
-    /// Real time below one tick of the automatic speed that carries over to the next `Advance`.
-    unplayed: RealTime,
-    /// Cluster time below one microsecond that carries over to the next `Advance`, in nanoseconds.
-    leftover: u64,
+    /// The *Auto* speed plays whole ticks, so any remainder carries over to the next `Advance`.
+    unplayed_real_time: RealTime,
+    /// The simulated clock counts microseconds, so any remainder carries over to the next
+    /// `Advance`.
+    leftover_nanos: u64,
     revision: u64,
     console: Console,
-    outside: OutsideRequests,
-    /// The position to reach, while this playground mirrors another one.
-    mirrored: Option<MirrorTarget>,
+    outside_requests: OutsideRequests,
+    /// The position to catch up with, if this playground is mirroring another one.
+    mirror_target: Option<MirrorTarget>,
     remarks: Remarks,
-    /// At most [`EVENTS_PER_ADVANCE`].
+    /// Never more than [`EVENTS_PER_ADVANCE`].
     events_per_advance: u32,
 }
 
 impl Playground {
-    /// A cluster of `nodes` nodes, playing at the default speed.
+    /// Creates a cluster with the given number of nodes, playing at the default speed.
     pub fn new(nodes: u32, seed: u64) -> Self {
         Self::with_behavior(nodes, seed, Behavior::NEWEST)
     }
 
-    /// Like [`Playground::new`], with the behavior of an earlier version.
+    /// Like [`Playground::new`], but uses the given simulation version instead of the newest one.
     pub fn with_behavior(nodes: u32, seed: u64, behavior: Behavior) -> Self {
-        let (id, cluster_config) = (RunId::default(), ClusterConfig { nodes, seed });
+        let id = RunId::default();
+        let cluster_config = ClusterConfig { nodes, seed };
+
         Self {
             shown: RunContext::new(ShownRun::new(id, cluster_config, behavior.into())),
             job: None,
-            last_id: id,
-            numbers: 0,
+            last_run_id: id,
+            line_number_offset: 0,
             jumps: 0,
             playing: true,
             speed: Speed::default(),
             director: Director::default(),
-            unplayed: RealTime::ZERO,
-            leftover: 0,
+            unplayed_real_time: RealTime::ZERO,
+            leftover_nanos: 0,
             revision: 0,
             console: Console::default(),
-            outside: OutsideRequests::default(),
-            mirrored: None,
+            outside_requests: OutsideRequests::default(),
+            mirror_target: None,
             remarks: Remarks::default(),
             events_per_advance: EVENTS_PER_ADVANCE,
         }
     }
 
-    /// Lowers the number of events per `Advance`. This is for untrusted scripts, whose wait
-    /// conditions are checked after each event and may be slow.
+    /// Lowers the number of events per `Advance`. Use this for untrusted scripts, because their
+    /// wait conditions are checked after every event and may be slow.
     #[doc(hidden)]
     pub fn in_small_pieces(mut self) -> Self {
         self.events_per_advance = EVENTS_PER_SMALL_ADVANCE;
         self
     }
 
-    /// Applies an input, or fails with a sentence for the user.
+    /// Applies an input. If it's rejected, the error is a message that can be shown to the user.
     pub fn apply(&mut self, input: Input) -> Result<(), Problem> {
-        if let Input::Advance(real) = input {
-            return self.advance(real);
+        if let Input::Advance(elapsed) = input {
+            return self.advance(elapsed);
         }
-        // A terminal or a class must not interrupt a story. The director reads requests once time
-        // passes.
+
+        // A request from an HTTP client or a class shouldn't interrupt the captions, so we don't
+        // notify the director. It'll notice the request on the next `Advance`.
         if matches!(input, Input::Outside { .. }) {
             return self.reduce(input);
         }
-        let is_mirrored = matches!(input, Input::Mirror(_));
+
+        let is_mirror_update = matches!(input, Input::Mirror(_));
         let result = self.reduce(input);
-        if is_mirrored {
+
+        // Only the user's own input gets to interrupt the current caption.
+        if is_mirror_update {
             self.follow_run(RealTime::ZERO);
         } else {
-            self.direct(Director::follow_input);
+            self.with_director(Director::follow_input);
         }
         result
     }
 
+    /// Checks that an input is allowed right now, and dispatches it to its handler.
     fn reduce(&mut self, input: Input) -> Result<(), Problem> {
-        self.admit_or_refuse(&input)?;
+        self.admit_or_report(&input)?;
+
         if let Some(remark) = &mut self.remarks.latest {
             remark.is_latest = false;
         }
+
         match input {
-            #[expect(deprecated, reason = "programs from before have it")]
+            #[expect(deprecated, reason = "the variant is kept for existing library users")]
             Input::Advance(_) | Input::OpenByTime => {}
             Input::Act(action) => {
                 self.act(&action)?;
@@ -180,7 +191,7 @@ impl Playground {
                 self.settle_by_hand()?;
             }
             Input::Outside { ticket, operation, via, client } => {
-                self.ask_from_outside(ticket, operation, via, client)?;
+                self.send_outside_request(ticket, operation, via, client)?;
             }
             Input::Follow(command) => self.follow(command)?,
             Input::Play => self.set_playing(true),
@@ -198,30 +209,31 @@ impl Playground {
             Input::Return(spot) => self.return_to(spot)?,
             Input::Next(landmark) => {
                 self.playing = false;
-                self.next_landmark(landmark)?;
+                self.seek_next_landmark(landmark)?;
             }
             Input::Previous(landmark) => {
-                self.previous_landmark(landmark)?;
+                self.seek_previous_landmark(landmark)?;
                 self.playing = false;
             }
             Input::Undo => self.undo()?,
             Input::Fork => self.fork()?,
             Input::Branch(number) => self.switch_branch(number)?,
-            Input::Rename(number, name) => self.rename(number, &name)?,
+            Input::Rename(number, name) => self.rename_branch(number, &name)?,
             Input::Delete(number) => self.delete_branch(number)?,
             Input::Introduce(introduction) => self.shown.run.introduction = introduction,
-            Input::Compare(with) => self.shown.compare(with)?,
-            Input::Why(question) => self.ask_why(question, false),
+            Input::Compare(branch) => self.shown.compare(branch)?,
+            Input::Why(question) => self.ask_why(question, AskedFrom::App),
             Input::Bisect(property) => self.bisect(property)?,
             Input::Pin(true) => self.set_pin(),
             Input::Pin(false) => self.shown.pin = None,
             Input::Open(archive) => self.begin_opening((*archive).into())?,
             Input::Program(program) => self.take_program(program)?,
-            Input::GiveUp => self.give_up(),
-            Input::Mirror(mirror) => self.mirror(mirror)?,
+            Input::GiveUp => self.cancel_pending_work(),
+            Input::Mirror(update) => self.mirror(update)?,
             Input::Speed(speed) => self.set_speed(speed),
             Input::Permit(permission) => self.shown.permission = permission,
             Input::Console(line) => {
+                // Even a line that fails changes the console.
                 self.revision += 1;
                 return self.type_text(&line);
             }
@@ -229,28 +241,29 @@ impl Playground {
                 self.start_new_cluster(ClusterConfig { nodes, seed }, None)
             }
         }
+
         self.revision += 1;
         Ok(())
     }
 
-    /// A refused line also gets its answer in the console.
-    fn admit_or_refuse(&mut self, input: &Input) -> Result<(), Problem> {
+    /// Checks that an input is allowed right now. If a console line isn't, prints the reason there.
+    fn admit_or_report(&mut self, input: &Input) -> Result<(), Problem> {
         if let Err(problem) = self.admit_input(input) {
             if let Input::Console(line) = input {
-                self.refuse_line(line, &problem);
+                self.print_rejected_line(line, &problem);
             }
             return Err(problem);
         }
         Ok(())
     }
 
-    fn give_up(&mut self) {
-        self.end_job();
-        self.shown.awaited = None;
+    fn cancel_pending_work(&mut self) {
+        self.cancel_job();
+        self.shown.lesson_wait = None;
         self.stop_script();
     }
 
-    /// The run at the instant that is shown.
+    /// The cluster and its checkers at the current instant.
     fn run(&self) -> &Run {
         &self.shown.run.playback.run
     }
@@ -259,27 +272,28 @@ impl Playground {
         self.shown.run.history()
     }
 
-    /// Whether time passes.
+    /// Whether playback is running, as opposed to paused.
     pub fn is_playing(&self) -> bool {
         self.playing
     }
 
-    /// The director, whose beat is the caption.
+    /// The director, which chooses the current caption.
     pub fn director(&self) -> &Director {
         &self.director
     }
 
-    /// The votes and copies that nodes are counting.
+    /// The vote counts and replication counts in progress.
     pub fn tallies(&self) -> Vec<Tally> {
         self.director.tallies(self.run().cluster())
     }
 
-    /// The playback speed, as it was chosen.
+    /// The speed setting that the user chose.
     pub fn speed(&self) -> Speed {
         self.speed
     }
 
-    /// The current ratio of cluster time to real time, while playing.
+    /// How fast simulated time currently passes relative to real time, assuming playback is
+    /// running.
     pub fn time_scale(&self) -> TimeScale {
         match self.speed {
             Speed::Automatic => self.director.time_scale(self.run().cluster()),
@@ -287,23 +301,24 @@ impl Playground {
         }
     }
 
-    /// Whether the next `Advance` can follow at once: a job is running, or the speed is unbounded.
+    /// Whether the caller should send the next `Advance` right away instead of waiting for a frame.
     pub fn is_busy(&self) -> bool {
-        let runs_free = self.playing && self.speed == Speed::UNBOUNDED;
-        self.progress().is_some() || runs_free
+        let is_at_full_speed = self.playing && self.speed == Speed::UNBOUNDED;
+        self.progress().is_some() || is_at_full_speed
     }
 
-    /// The instant that is shown.
+    /// The simulated time being shown.
     pub fn now(&self) -> Time {
         self.run().cluster().now()
     }
 
-    /// Increases whenever anything but the clock may have changed.
+    /// A counter that increases whenever anything other than the clock may have changed.
     pub fn revision(&self) -> u64 {
         self.revision
     }
 
-    /// How often the shown instant has jumped: by a seek, or to another branch or run.
+    /// The number of times playback has jumped, whether by seeking or by switching branches or
+    /// runs.
     pub fn jumps(&self) -> u64 {
         self.jumps
     }

@@ -1,43 +1,43 @@
-//! The actions that are allowed in a run: a challenge allows some actions, or forbids some.
+//! Restricts the actions that are allowed in a run, for example during a challenge.
 //!
-//! The playground itself refuses what a challenge forbids. On the page, each control for such an
-//! action is inside a `Permit` (`src/ui/widgets/permit.rs`), which disables it.
+//! The playground enforces the restriction. The app also wraps each affected control in a `Permit`
+//! (`src/ui/widgets/permit.rs`), which disables it.
 
 use std::fmt;
 use std::sync::LazyLock;
 
 use kvorum_sim::cluster::{Action, Cluster};
 
-/// The actions that are allowed in a run, each named by the first word of its command.
+/// The actions that are allowed in a run. Each is identified by the first word of its command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Permission {
-    /// These, and nothing else.
+    /// Only these actions are allowed.
     Only(Vec<String>),
-    /// Everything but these.
+    /// Every action is allowed except these.
     AllBut(Vec<String>),
-    /// Everything but these, which this kind of cluster does not support.
+    /// Every action is allowed except these, which this kind of cluster doesn't support.
     Impossible { words: Vec<String>, why: String },
 }
 
 impl Permission {
-    /// Whether an action may be done.
+    /// Whether an action is allowed.
     pub fn allows(&self, action: &Action) -> bool {
         self.allows_line(&action.to_string())
     }
 
-    /// Whether the action in a line of the script language may be done.
+    /// Whether the action on this script line is allowed.
     pub fn allows_line(&self, line: &str) -> bool {
-        let word = word(line);
+        let name = permission_name(line);
         match self {
-            Self::Only(words) => words.iter().any(|allowed| allowed == word),
+            Self::Only(words) => words.iter().any(|allowed| allowed == name),
             Self::AllBut(words) | Self::Impossible { words, .. } => {
-                !words.iter().any(|forbidden| forbidden == word)
+                !words.iter().any(|forbidden| forbidden == name)
             }
         }
     }
 }
 
-/// `only kill and restart can be done here`.
+/// Explains the restriction, as in `only these actions are allowed here: kill, restart`.
 impl fmt::Display for Permission {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -52,43 +52,47 @@ impl fmt::Display for Permission {
     }
 }
 
-/// The command word of an action's line, skipping a prefix such as `as c2`.
-fn word(line: &str) -> &str {
+/// The name by which permissions refer to the action on a script line. It's usually the first word.
+fn permission_name(line: &str) -> &str {
     let mut words = line.split(' ');
     let first = words.next().unwrap_or_default();
     match first {
+        // Skip the client in a line such as `as c2 get color`.
         "as" => words.nth(1).unwrap_or_default(),
-        // Challenges that were written before `hold` existed must not get easier.
+        // Older challenges forbid `timing` but predate `hold`, which would make them easier.
         "hold" => "timing",
         _ => first,
     }
 }
 
-/// Everything except the actions that only Kvorum's own Raft has. In a mixed cluster, rules and
-/// timing still apply to its nodes.
+/// The permission for a cluster with custom programs, which excludes the actions that only the
+/// built-in Raft supports. Rules and timing are still allowed if some nodes run the built-in Raft.
 #[inline(never)]
 pub(crate) fn for_programs(cluster: &Cluster) -> &'static Permission {
-    fn all_but(words: &str, why: &str) -> Permission {
+    fn all_but(commands: &str, reason: &str) -> Permission {
         Permission::Impossible {
-            words: words.split(' ').map(String::from).collect(),
-            why: why.to_string(),
+            words: commands.split(' ').map(String::from).collect(),
+            why: reason.to_string(),
         }
     }
-    static MIXED: LazyLock<Permission> = LazyLock::new(|| {
+
+    static MIXED_CLUSTER: LazyLock<Permission> = LazyLock::new(|| {
         all_but(
             "add remove demote members transfer snapshot",
             "this only works if every node runs Kvorum's built-in Raft, but some are running a \
              custom program",
         )
     });
-    static ALONE: LazyLock<Permission> = LazyLock::new(|| {
+    static ONLY_PROGRAMS: LazyLock<Permission> = LazyLock::new(|| {
         all_but(
             "add remove demote members transfer snapshot rule timing",
             "this only works with Kvorum's built-in Raft, but the nodes are running a custom \
              program",
         )
     });
-    if cluster.servers().all(|server| server.program().is_some()) { &ALONE } else { &MIXED }
+
+    let all_run_programs = cluster.servers().all(|server| server.program().is_some());
+    if all_run_programs { &ONLY_PROGRAMS } else { &MIXED_CLUSTER }
 }
 
 #[cfg(test)]

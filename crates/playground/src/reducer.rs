@@ -1,30 +1,31 @@
-//! The parts of a [`Playground`](super::Playground).
+//! The implementation of [`Playground`](super::Playground).
 //!
-//! These parts are types with their own state. They have no access to the playground:
+//! These modules each own a piece of its state, and can't access the rest:
 //!
-//! | part | its state |
+//! | Module | State |
 //! |---|---|
-//! | `context` | the run that is shown, with the results of jobs, a comparison and a permission |
-//! | `console` | printed lines, awaited answers, and the running script |
-//! | `mirror` | the position of the playground that is mirrored |
-//! | `outside` | requests from terminals and classes |
-//! | `remarks`, `programs` | the latest remark, the effect of a changed program |
+//! | `context` | The current run, with its job results, comparison, and permission |
+//! | `console` | Printed lines, pending requests, and the running script |
+//! | `mirror` | The position of the playground being mirrored |
+//! | `outside` | Requests from HTTP clients and classes |
+//! | `programs` | The effect of editing a program |
+//! | `remarks` | Feedback on the user's latest input |
 //!
-//! These parts implement the inputs that change several of the above:
+//! These modules handle the inputs, which usually affect several of those pieces:
 //!
-//! | part | its inputs |
+//! | Module | Handles |
 //! |---|---|
-//! | `actions` | actions on the cluster, now or in the past |
-//! | `by_hand` | actions while all timers and messages are held |
-//! | `chain` | runs with a base, and the dropping of history |
-//! | `commands` | typed lines, scripts and the commands of a lesson |
-//! | `following` | actions of a run that another playground plays too |
-//! | `navigation` | seeks and branches |
-//! | `playing` | the passing of real time |
-//! | `runs` | new, opened and mirrored runs |
-//! | `serving` | requests from outside |
-//! | `stepping` | single events |
-//! | `job_control` | explanations, bisections and reruns |
+//! | `actions` | Acting on the cluster, in the present or the past |
+//! | `by_hand` | Acting while all timers and messages are on hold |
+//! | `chain` | Discarding old history by starting a new run from a checkpoint |
+//! | `commands` | Console lines, scripts, and lesson commands |
+//! | `following` | Staying in sync with another playground that has the same run |
+//! | `job_control` | Explanations, bisections, and reruns |
+//! | `navigation` | Seeking and branching |
+//! | `playing` | Advancing as real time passes |
+//! | `runs` | Creating, opening, saving, and mirroring runs |
+//! | `serving` | Sending external requests |
+//! | `stepping` | Advancing by a single event |
 
 mod actions;
 pub(super) mod by_hand;
@@ -33,7 +34,7 @@ mod commands;
 pub(super) mod console;
 pub(super) mod context;
 pub(super) mod following;
-mod job_control;
+pub(super) mod job_control;
 pub(super) mod mirror;
 mod navigation;
 pub(super) mod outside;

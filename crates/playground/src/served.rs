@@ -1,5 +1,7 @@
-//! The playground as the store of terminals: its data, and the writes that an input would take
-//! back.
+//! The playground's role as a key-value store for HTTP clients.
+//!
+//! This covers listing the data, checking health, and counting the acknowledged writes that would
+//! be lost if the user undid an action or switched branches.
 
 use kvorum_raft::Index;
 use kvorum_script::recording::RunPosition;
@@ -11,22 +13,25 @@ use crate::director::no_majority;
 use crate::projection::program::{latest_store, store_of};
 use crate::{Chain, Input, Playground};
 
-/// The methods of a playground that serves terminals. They are in a trait, so that the library does
-/// not offer them.
+/// The methods needed to serve HTTP clients. They're in a trait to keep them out of the public
+/// library.
 pub trait ServedStore {
-    /// The cluster at the instant that is shown.
+    /// The cluster at the current instant.
     fn cluster(&self) -> &Cluster;
 
-    /// The last entry that the served store of the built-in Raft has applied.
+    /// The index of the last entry applied to the store being served, if it's the built-in Raft's.
     fn applied(&self) -> Option<Index> {
         served_store(self.cluster()).map(|(index, _)| index)
     }
 
+    /// Responds to a request to list the store's keys or dump its contents.
     fn list(&self, listing: &Listing) -> CurlAnswer {
         let cluster = self.cluster();
         if !cluster.has_programs() {
             return listing.of_cluster(cluster);
         }
+
+        // An empty dump would wrongly suggest that there's no data.
         let needs_all_data = match listing {
             Listing::Keys { .. } => false,
             Listing::Dump => true,
@@ -35,31 +40,38 @@ pub trait ServedStore {
             let body = "the program on these nodes doesn't expose its store".to_string();
             return CurlAnswer { status: 501, body };
         }
+
         listing.of(latest_store(cluster).into_iter())
     }
 
-    /// Fails if a request would not be served now. An election only delays one.
+    /// Returns an error response if the cluster can't serve requests right now. An election counts
+    /// as healthy because it only delays them.
     fn check_health(&self) -> Result<(), CurlAnswer>;
 
-    /// The properties that are broken, or were in an earlier run of the cluster.
+    /// The properties that have been violated in this run or in an earlier run of the same cluster.
     fn ever_broken(&self) -> Vec<Property>;
 
-    /// The writes that were acknowledged to named clients, such as terminals: in this branch, and
+    /// The number of writes acknowledged to named clients, such as HTTP clients, in this branch and
     /// in earlier runs.
     fn writes(&self) -> u64;
 
-    /// The number of those writes that are not in the branch to which this input leads.
+    /// How many of those writes would be rolled back by applying `input`.
     fn writes_taken_back(&self, input: &Input) -> u64;
 }
 
 impl ServedStore for Playground {
     fn check_health(&self) -> Result<(), CurlAnswer> {
         self.check_serving().map_err(|problem| CurlAnswer::unavailable(problem.to_string()))?;
-        // A program need not be a Raft.
+
+        // A custom program might not implement Raft, so it might not need a majority.
         if self.has_programs() {
             return Ok(());
         }
-        no_majority(self.cluster()).map_or(Ok(()), |why| Err(CurlAnswer::unavailable(why)))
+
+        match no_majority(self.cluster()) {
+            Some(reason) => Err(CurlAnswer::unavailable(reason)),
+            None => Ok(()),
+        }
     }
 
     fn cluster(&self) -> &Cluster {
@@ -67,47 +79,61 @@ impl ServedStore for Playground {
     }
 
     fn ever_broken(&self) -> Vec<Property> {
-        let is_broken = |property: &Property| {
+        let was_violated = |property: &Property| {
             self.run().violation_of(*property).is_some()
                 || self.base().is_some_and(|base| base.broken.contains(property))
         };
-        Property::ALL.into_iter().chain([Property::Program]).filter(is_broken).collect()
+
+        let properties = Property::ALL.into_iter().chain([Property::Program]);
+        properties.filter(was_violated).collect()
     }
 
     fn writes(&self) -> u64 {
-        let earlier = self.base().map_or(0, |base| base.writes);
-        earlier + self.history().event_index.writes_after(RunPosition::default())
+        let in_earlier_runs = self.base().map_or(0, |base| base.writes);
+        let in_this_branch = self.history().event_index.writes_after(RunPosition::default());
+        in_earlier_runs + in_this_branch
     }
 
     fn writes_taken_back(&self, input: &Input) -> u64 {
-        let here = self.spot().position;
-        let fork = match input {
-            Input::Act(_) | Input::Together(_) | Input::Fork => Some(here),
-            Input::Console(text) if self.is_past() && may_act(text) => Some(here),
+        // Find the point at which the input would leave this branch. Any later write is lost.
+        let current = self.spot().position;
+        let fork_point = match input {
+            Input::Act(_) | Input::Together(_) | Input::Fork => Some(current),
+            Input::Console(text) if self.is_past() && may_change_cluster(text) => Some(current),
             Input::Undo => self.before_last_action().map(|spot| spot.position),
-            Input::Branch(branch) => self.parting_from(*branch),
-            Input::Return(spot) => self.parting_from(spot.branch),
+            Input::Branch(branch) => self.last_position_shared_with(*branch),
+            Input::Return(spot) => self.last_position_shared_with(spot.branch),
             _ => None,
         };
-        fork.map_or(0, |fork| self.history().event_index.writes_after(fork))
+
+        fork_point.map_or(0, |position| self.history().event_index.writes_after(position))
     }
 }
 
 impl Playground {
-    /// The last position that the shown branch shares with another.
-    fn parting_from(&self, branch: usize) -> Option<RunPosition> {
+    /// The last position that the current branch has in common with another, if that one exists.
+    fn last_position_shared_with(&self, branch: usize) -> Option<RunPosition> {
         let other = &self.shown.run.branches.get(branch)?.history;
-        let (ours, theirs) = (&self.recording().actions, &other.recording.actions);
-        let done = ours.iter().zip(theirs).take_while(|(one, other)| one == other).count();
-        let next = ours.get(done).into_iter().chain(theirs.get(done)).map(|timed| timed.when);
-        Some(RunPosition { instant: next.chain([other.end()]).min()?, done })
+        let ours = &self.recording().actions;
+        let theirs = &other.recording.actions;
+        let shared_count = ours.iter().zip(theirs).take_while(|(a, b)| a == b).count();
+
+        // The branches agree until either has an action of its own, or the other branch ends.
+        let first_unshared = ours.get(shared_count).into_iter().chain(theirs.get(shared_count));
+        let instant = first_unshared.map(|timed| timed.when).fold(other.end(), Ord::min);
+        Some(RunPosition { instant, done: shared_count })
     }
 }
 
-/// Whether a console's text may do something to the shown cluster.
-fn may_act(text: &str) -> bool {
-    let commands = parse_script(text).unwrap_or_default().into_iter().map(|(_, command)| command);
-    commands.take_while(|command| !matches!(command, Command::Cluster(..))).any(|command| {
-        !matches!(command, Command::Wait(_) | Command::Expect(_) | Command::Why(_) | Command::Help)
-    })
+/// Whether running this console input might change the current cluster.
+fn may_change_cluster(text: &str) -> bool {
+    for (_, command) in parse_script(text).unwrap_or_default() {
+        match command {
+            // The remaining commands apply to a new cluster.
+            Command::Cluster(..) => return false,
+            Command::Wait(_) | Command::Expect(_) | Command::Why(_) | Command::Help => {}
+            _ => return true,
+        }
+    }
+    false
 }

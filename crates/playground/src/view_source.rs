@@ -21,25 +21,25 @@ use super::view::{
 };
 use super::{Permission, Playground};
 
-/// A source of everything that a page shows. The methods of [`Playground`] with the same names have
-/// more documentation.
+/// Provides everything that the app displays. For details, see the [`Playground`] methods with the
+/// same names.
 pub trait ViewSource {
     fn view(&self) -> View;
     fn motion(&self) -> Motion;
-    /// The instant that is shown.
+    /// The time being shown.
     fn now(&self) -> Time;
     /// The latest known time.
     fn end(&self) -> Time;
     fn is_playing(&self) -> bool;
     fn time_scale(&self) -> TimeScale;
-    /// Grows whenever anything but the clock may have changed.
+    /// A counter that increases whenever anything other than the clock may have changed.
     fn revision(&self) -> u64;
-    /// How often the shown instant has jumped, as by a seek.
+    /// The number of times playback has jumped, for example by seeking.
     fn jumps(&self) -> u64;
-    /// The actions that repair everything broken or slow in the environment.
+    /// The actions that would clear every fault and slowdown in the environment.
     fn repairs(&self) -> Vec<Action>;
     fn permission(&self) -> Option<&Permission>;
-    /// The name for the next new node.
+    /// The ID that the next node to be added will get.
     fn next_node(&self) -> NodeId;
     fn lines(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = LogLine<'_>> + '_>;
     fn console(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = &ConsoleLine> + '_>;
@@ -47,17 +47,17 @@ pub trait ViewSource {
     fn timeline(&self) -> &Timeline;
     fn charts(&self) -> Charts;
     fn verdicts(&self) -> Vec<Verdict>;
-    /// The facts that contradict each other where a property is broken, as far as they are known.
+    /// For each violation that has been explained, the facts that contradict each other.
     fn contradictions(&self) -> Vec<Contradiction>;
     fn spacetime(&self) -> Spacetime;
     fn operations(&self) -> Operations;
-    /// Changes whenever the operations do, apart from the time.
+    /// A cache key that changes whenever the operations do, ignoring the current time.
     fn operations_version(&self) -> Version;
     fn message(&self, id: u64) -> Option<MessageDetail>;
-    /// Up to `max` messages in flight, the oldest first, and the total number in flight.
+    /// Up to `max` messages in flight, oldest first, and the total number in flight.
     fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize);
 
-    /// The typed form of [`Self::motion`], for Kvorum's own renderers.
+    /// Like [`Self::motion`], but as structured data for Kvorum's own renderers.
     #[doc(hidden)]
     fn traffic(&self) -> Traffic {
         let Motion { messages, timers } = self.motion();
@@ -65,7 +65,7 @@ pub trait ViewSource {
         Traffic { messages, timers, first_timer: None }
     }
 
-    /// The typed form of [`View::request_traces`], for Kvorum's own renderers.
+    /// Like [`View::request_traces`], but as structured data for Kvorum's own renderers.
     #[doc(hidden)]
     fn request_facts(&self) -> Vec<RequestFacts> {
         Vec::new()
@@ -83,7 +83,7 @@ pub trait ViewSource {
         None
     }
 
-    /// The outcome for each property at the instant that is shown.
+    /// The current status of each property.
     fn judgments(&self) -> Judgments {
         Judgments::new()
     }
@@ -93,7 +93,7 @@ pub trait ViewSource {
         None
     }
 
-    /// The parts of Raft's state that any node has.
+    /// The parts of Raft's state that at least one node has.
     fn parts(&self) -> Parts {
         Parts::ALL
     }
@@ -102,27 +102,27 @@ pub trait ViewSource {
         None
     }
 
-    /// The director, whose beat is the caption.
+    /// The director, which chooses the current caption.
     fn director(&self) -> Option<&Director> {
         None
     }
 
-    /// The short answer to *Why?* about the caption, if there is one.
+    /// A short explanation of the current caption, shown when the user clicks *Why?*
     fn reason(&self) -> Option<String> {
         None
     }
 
-    /// One of the view's requests, with its hops and its answer as data.
+    /// Looks up one of the view's requests, including its hops and its response.
     fn request(&self, _id: u64) -> Option<&RequestTrace> {
         None
     }
 
-    /// The votes and copies that nodes are counting.
+    /// The vote counts and replication counts in progress.
     fn tallies(&self) -> Vec<Tally> {
         Vec::new()
     }
 
-    /// Whether anything in the environment is broken or slow.
+    /// Whether the environment has any faults or slowdowns.
     fn is_broken(&self) -> bool {
         !self.repairs().is_empty()
     }
@@ -130,8 +130,8 @@ pub trait ViewSource {
 
 /// Implements each method by delegating to the `Playground` method of the same name.
 macro_rules! delegate_to_playground {
-    ($($name:ident($($argument:ident: $of:ty),*) -> $answer:ty;)*) => {
-        $(fn $name(&self, $($argument: $of),*) -> $answer {
+    ($($name:ident($($argument:ident: $argument_type:ty),*) -> $return_type:ty;)*) => {
+        $(fn $name(&self, $($argument: $argument_type),*) -> $return_type {
             Playground::$name(self, $($argument),*)
         })*
     };
@@ -172,7 +172,7 @@ impl ViewSource for Playground {
     }
 
     fn traffic(&self) -> Traffic {
-        motion::traffic(&self.shown.run.playback, self.passing())
+        motion::traffic(&self.shown.run.playback, self.time_scale_if_playing())
     }
 
     fn request_facts(&self) -> Vec<RequestFacts> {
@@ -193,7 +193,8 @@ impl ViewSource for Playground {
 
     fn request(&self, id: u64) -> Option<&RequestTrace> {
         let pending = self.run().cluster().request_traces();
-        pending.chain(&self.shown.run.playback.ended).find(|request| request.id.0 == id)
+        let finished = &self.shown.run.playback.ended;
+        pending.chain(finished).find(|request| request.id.0 == id)
     }
 
     fn lines(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = LogLine<'_>> + '_> {

@@ -8,43 +8,87 @@ use kvorum_sim::cluster::{Action, RequestId};
 use crate::{Playground, Problem};
 
 impl Playground {
-    /// Performs an action now. In the past it starts a new branch, unless the recording has the
-    /// same action here. Fails if the cluster refuses it or a limit is reached.
+    /// Performs an action at the current instant, and pauses if it violates a property. If the
+    /// action sends a request, returns its ID.
+    ///
+    /// Fails if the action isn't permitted, the cluster rejects it, or the run has reached a limit.
     pub(crate) fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
-        let known = self.run().violations().len();
-        let request = self.perform_action(action)?;
-        self.console.did(action);
-        self.pause_on_new_violation(known);
-        Ok(request)
+        let violations_before = self.run().violations().len();
+        let request_id = self.perform_action(action)?;
+
+        self.console.on_action(action);
+        self.pause_on_new_violation(violations_before);
+        Ok(request_id)
     }
 
+    /// Applies an action to the cluster and records it, starting a new branch if necessary.
     pub(crate) fn perform_action(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
+        // If the same action is already recorded at this point, just replay it.
         let (history, playback) = self.shown.run.parts();
-        if let Some((request, finished)) = history.act_again(playback, action) {
-            self.deliver_answers(&finished);
-            return Ok(request);
+        if let Some((request_id, finished_requests)) = history.act_again(playback, action) {
+            self.deliver_answers(&finished_requests);
+            return Ok(request_id);
         }
+
         self.shown.check_permission(action)?;
         self.shown.run.check_room(std::slice::from_ref(action))?;
-        let (history, playback) = self.shown.run.parts();
-        if history.goes_on_after(playback) {
+
+        if self.is_past() {
             return self.act_in_past(action);
         }
-        let (request, finished) = history.act(playback, action).map_err(Problem::Refused)?;
-        self.deliver_answers(&finished);
-        Ok(request)
+
+        let (history, playback) = self.shown.run.parts();
+        let (request_id, finished_requests) =
+            history.act(playback, action).map_err(Problem::Refused)?;
+        self.deliver_answers(&finished_requests);
+        Ok(request_id)
     }
 
-    /// Forks a branch and performs the action on it. A refused action creates no branch.
+    /// Starts a new branch at the current instant and performs the action there.
     #[inline(never)]
     fn act_in_past(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
+        // Work on copies, so that a rejected action doesn't leave an empty branch behind.
         let (history, playback) = self.shown.run.parts();
         let mut playback = playback.clone();
         let mut fork = history.fork(&playback);
-        let (request, _) = fork.act(&mut playback, action).map_err(Problem::Refused)?;
+        let (request_id, _) = fork.act(&mut playback, action).map_err(Problem::Refused)?;
+
         self.remarks.on_fork(&self.shown.run);
         self.begin_branch(fork, &playback);
         self.shown.run.playback = playback;
-        Ok(request)
+        Ok(request_id)
+    }
+
+    /// Performs several actions atomically. If any would be rejected or exceed a limit, none is
+    /// performed.
+    pub(crate) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
+        self.run().cluster().check_all(actions).map_err(Problem::Refused)?;
+        self.shown.run.check_room(actions)?;
+        self.act_together(actions)
+    }
+
+    /// Performs several actions as a single undo step, skipping any that are rejected. If all of
+    /// them are rejected, returns the last error.
+    pub(crate) fn act_together(&mut self, actions: &[Action]) -> Result<(), Problem> {
+        let mut any_succeeded = false;
+        let mut last_error = None;
+        for action in actions {
+            match self.act(action) {
+                Ok(_) if any_succeeded => self.merge_into_previous_undo_step(),
+                Ok(_) => any_succeeded = true,
+                Err(problem) => last_error = Some(problem),
+            }
+        }
+
+        match last_error {
+            Some(problem) if !any_succeeded => Err(problem),
+            _ => Ok(()),
+        }
+    }
+
+    /// Makes *Undo* treat the latest action and the one before it as a single step.
+    pub(crate) fn merge_into_previous_undo_step(&mut self) {
+        let (history, playback) = self.shown.run.parts();
+        history.join_last(playback);
     }
 }

@@ -1,65 +1,81 @@
-//! A cluster whose timers and messages wait for the user: what can happen next, and its effect at
-//! once.
+//! Manual stepping, in which every timer and message is held until the user releases it.
+//!
+//! This module lists the events that the user can choose from, and plays out the consequences of
+//! each choice immediately.
 
 use kvorum_raft::{AppendResult, Message, NodeId};
 use kvorum_sim::cluster::{Body, Flight, Hold, MessageId, Server, Status};
 
 use crate::{Playground, Problem};
 
-/// The events that the user can choose from.
+/// The held events that the user can choose from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeldEvents {
-    /// The nodes that have a timer, and whether that is a leader's heartbeat.
+    /// Each node that has a timer, and whether it's a heartbeat timer instead of an election timer.
     pub timers: Vec<(NodeId, bool)>,
-    /// The oldest first, each in a few words.
+    /// Each held message with a short description, oldest first.
     pub messages: Vec<(MessageId, String)>,
 }
 
 impl Playground {
-    /// Whether all timers and messages wait for the user.
+    /// Whether every timer and message is held until the user releases it.
     pub fn is_by_hand(&self) -> bool {
         self.run().cluster().hold() == Hold::All
     }
 
-    /// `None` unless the cluster is run by hand.
+    /// The timers and messages that the user can release, or `None` unless all of them are held.
     #[inline(never)]
     pub fn held_events(&self) -> Option<HeldEvents> {
-        let cluster = Some(self.run().cluster()).filter(|_| self.is_by_hand())?;
-        let timer = |server: &Server| {
-            let node = server.node().filter(|_| server.status() == Status::Running)?;
-            node.deadline().map(|_| (node.id(), node.is_leader()))
-        };
-        let flights = cluster.network().flights().filter(|flight| flight.is_held());
-        let mut messages: Vec<_> = flights.map(|flight| (flight.id, describe(flight))).collect();
+        if !self.is_by_hand() {
+            return None;
+        }
+        let cluster = self.run().cluster();
+
+        let held = cluster.network().flights().filter(|flight| flight.is_held());
+        let mut messages: Vec<_> =
+            held.map(|flight| (flight.id, describe_flight(flight))).collect();
         tiny_sort::unstable::sort_by_key(&mut messages, |(id, _)| *id);
-        Some(HeldEvents { timers: cluster.servers().filter_map(timer).collect(), messages })
+
+        let timers = cluster
+            .servers()
+            .filter(|server| server.status() == Status::Running)
+            .filter_map(Server::node)
+            .filter(|node| node.deadline().is_some())
+            .map(|node| (node.id(), node.is_leader()))
+            .collect();
+
+        Some(HeldEvents { timers, messages })
     }
 
-    /// In a cluster that is run by hand, plays all that follows from the user's last action, and
-    /// pauses. A lesson or a script that waits keeps its own pace.
+    /// During manual stepping, plays out the consequences of the user's last action and pauses.
+    /// Does nothing while a lesson or script is in control, since it sets its own pace.
     pub(crate) fn settle_by_hand(&mut self) -> Result<(), Problem> {
         if !self.is_by_hand() || self.has_plans() {
             return Ok(());
         }
+
         self.playing = false;
         self.handle_events(self.run().cluster().events_until_settled())
     }
 
-    /// Whether something else than the user will act on the cluster.
+    /// Whether a lesson is waiting or a script is running, so that the user isn't the only one
+    /// acting on the cluster.
     pub fn has_plans(&self) -> bool {
-        self.shown.awaited.is_some() || self.script_progress().is_some()
+        self.shown.lesson_wait.is_some() || self.script_progress().is_some()
     }
 
+    /// Handles the next `count` events. Fails if a running script fails.
     pub(crate) fn handle_events(&mut self, count: u64) -> Result<(), Problem> {
         (0..count).try_for_each(|_| self.step())
     }
 }
 
-/// `n1 → n2 entry 3, term 2`.
-fn describe(flight: &Flight) -> String {
+/// Describes a message in a few words, such as `n1 → n2 entry 3, term 2`.
+fn describe_flight(flight: &Flight) -> String {
     let Flight { from, to, body, .. } = flight;
     let Body::Raft(envelope) = body else { return format!("{from} → {to}: {}", body.kind()) };
-    let what = match &envelope.message {
+
+    let summary = match &envelope.message {
         Message::PreVote { .. } => "requests a pre-vote".to_string(),
         Message::RequestVote { .. } => "requests a vote".to_string(),
         Message::PreVoteResponse { vote_granted }
@@ -67,11 +83,11 @@ fn describe(flight: &Flight) -> String {
             if *vote_granted { "votes yes" } else { "votes no" }.to_string()
         }
         Message::AppendEntries { prev, entries, .. } => {
-            let before = prev.map_or(0, |prev| prev.index.get());
+            let prev_index = prev.map_or(0, |prev| prev.index.get());
             match entries.len() as u64 {
                 0 => "heartbeat".to_string(),
-                1 => format!("entry {}", before + 1),
-                count => format!("entries {} to {}", before + 1, before + count),
+                1 => format!("entry {}", prev_index + 1),
+                count => format!("entries {} to {}", prev_index + 1, prev_index + count),
             }
         }
         Message::AppendEntriesResponse { result: AppendResult::Matched { .. }, .. } => {
@@ -80,5 +96,6 @@ fn describe(flight: &Flight) -> String {
         Message::AppendEntriesResponse { .. } => "rejects".to_string(),
         _ => body.kind().to_string(),
     };
-    format!("{from} → {to} {what}, term {}", envelope.term.0)
+
+    format!("{from} → {to} {summary}, term {}", envelope.term.0)
 }

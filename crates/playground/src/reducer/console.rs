@@ -1,4 +1,4 @@
-//! The console: its lines, the requests whose answers it will print, and the script that it runs.
+//! The console's state: its printed lines, its pending requests, and its running script.
 
 use std::collections::VecDeque;
 
@@ -14,32 +14,42 @@ use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace};
 use crate::Problem;
 use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, cut};
 
-/// The maximum number of lines that are kept.
+/// How many lines of scrollback the console keeps.
 const MAX_LINES: usize = 500;
 
-/// The format in which an answer is printed.
+const HTTP_OK: u16 = 200;
+
+/// The format in which a response is printed.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum AnswerStyle {
     Plain,
     Curl,
 }
 
-/// A running script.
+/// A request that was sent from the console and is waiting for its response.
+#[derive(Clone, Copy, Debug)]
+struct PendingRequest {
+    style: AnswerStyle,
+    /// The line ID that the response will get if nothing else is printed first.
+    next_line_id: u64,
+}
+
 #[derive(Debug)]
-pub(super) struct ScriptRun {
+pub(super) struct RunningScript {
     pub(super) interpreter: Interpreter,
-    pub(super) awaited: Option<PendingWait>,
+    /// What the script is waiting for before it runs its next line.
+    pub(super) wait: Option<PendingWait>,
     /// Whether the playground was playing before the script started.
     pub(super) was_playing: bool,
 }
 
-impl ScriptRun {
+impl RunningScript {
     pub(super) fn is_one_line(&self) -> bool {
         self.interpreter.line_count() == 1
     }
 
-    /// Adds the line number to a problem, if the script has several lines.
-    pub(super) fn locate(&self, problem: Problem) -> Problem {
+    /// Adds the current line number to a problem, unless the script has only one line.
+    pub(super) fn add_line_number(&self, problem: Problem) -> Problem {
         if self.is_one_line() {
             problem
         } else {
@@ -48,159 +58,176 @@ impl ScriptRun {
     }
 }
 
-/// The state of the console.
 #[derive(Debug, Default)]
 pub(crate) struct Console {
     lines: VecDeque<ConsoleLine>,
-    next_id: u64,
-    /// Pending requests, each with the id that its answer's line gets if nothing is printed in
-    /// between.
-    pending: SortedMap<RequestId, (AnswerStyle, u64)>,
+    next_line_id: u64,
+    pending_requests: SortedMap<RequestId, PendingRequest>,
+    /// The latest responses, which `expect` and `wait` commands can check.
     answers: Answers,
-    pub(super) script: Option<ScriptRun>,
-    /// Whether results are dropped, as those of the many commands behind one line `logs`.
+    pub(super) script: Option<RunningScript>,
+    /// Whether output is suppressed. A single `logs` line expands to many commands, whose output
+    /// would flood the console.
     pub(super) is_muted: bool,
 }
 
 impl Console {
+    /// The lines starting at ID `from`, or at the oldest one that's still kept.
     pub(crate) fn lines(&self, from: u64) -> impl DoubleEndedIterator<Item = &ConsoleLine> {
-        let first = self.next_id - self.lines.len() as u64;
-        let skip = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
-        self.lines.range(skip.min(self.lines.len())..)
+        let oldest_id = self.next_line_id - self.lines.len() as u64;
+        let start = usize::try_from(from.saturating_sub(oldest_id)).unwrap_or(usize::MAX);
+        self.lines.range(start.min(self.lines.len())..)
     }
 
-    /// Parses a script, and makes it the running one. Fails at a syntax error, or while another
-    /// script runs.
+    /// Parses a script and makes it the running script, without executing any of it yet.
     pub(super) fn start_script(&mut self, text: &str, was_playing: bool) -> Result<(), Problem> {
         if self.script.is_some() {
             return Err(Problem::ScriptRuns);
         }
         let interpreter = Interpreter::parse(text).map_err(Problem::Mistake)?;
-        // The page saves a run before an input replaces it. It would miss a replacement in the
-        // middle of a script.
-        let begins = |(_, command): &&(usize, Command)| matches!(command, Command::Cluster(..));
-        if let Some((line, _)) = interpreter.commands().iter().skip(1).find(begins) {
-            return Err(Problem::LateCluster(*line));
+
+        // The app saves the current run before an input replaces it. It wouldn't get that chance if
+        // the run were replaced in the middle of a script.
+        for (line_number, command) in interpreter.commands().iter().skip(1) {
+            if matches!(command, Command::Cluster(..)) {
+                return Err(Problem::LateCluster(*line_number));
+            }
         }
-        self.script = Some(ScriptRun { interpreter, awaited: None, was_playing });
+
+        self.script = Some(RunningScript { interpreter, wait: None, was_playing });
         Ok(())
     }
 
-    /// Stops the running script, prints that, and returns the script.
-    pub(super) fn stop_script(&mut self) -> Option<ScriptRun> {
+    /// Stops the running script, if there is one, and prints a notice. Returns the stopped script.
+    pub(super) fn stop_script(&mut self) -> Option<RunningScript> {
         let script = self.script.take()?;
-        self.print_output(if script.is_one_line() {
+        let notice = if script.is_one_line() {
             "stopped".to_string()
         } else {
             format!("the script was stopped at line {}", script.interpreter.line())
-        });
+        };
+        self.print_output(notice);
         Some(script)
     }
 
     pub(crate) fn script_progress(&self) -> Option<ScriptProgress> {
-        let script = &self.script.as_ref()?.interpreter;
-        Some(ScriptProgress { line: script.line(), lines: script.line_count() })
+        let interpreter = &self.script.as_ref()?.interpreter;
+        Some(ScriptProgress { line: interpreter.line(), lines: interpreter.line_count() })
     }
 
-    pub(super) fn sets_logs(&self) -> bool {
+    /// Whether the script is on a `logs` line, which sets up the nodes' logs.
+    pub(super) fn is_setting_logs(&self) -> bool {
         self.script.as_ref().is_some_and(|script| script.interpreter.sets_logs())
     }
 
-    /// The deadline of the script's current wait.
-    pub(crate) fn script_waits_until(&self) -> Option<Time> {
-        Some(self.script.as_ref()?.awaited.as_ref()?.ends())
+    /// When the script's current wait ends or times out, if it's waiting.
+    pub(crate) fn script_deadline(&self) -> Option<Time> {
+        let wait = self.script.as_ref()?.wait.as_ref()?;
+        Some(wait.ends())
     }
 
-    /// Ends the script's wait if it is satisfied, after an event that ended the requests
-    /// `finished`. Returns whether it has ended.
-    pub(super) fn poll_wait(&mut self, run: &mut Run, finished: &[RequestTrace]) -> bool {
+    /// Ends the script's wait if the latest event satisfied it, and returns whether it did.
+    /// `finished_requests` are the requests that the event completed.
+    pub(super) fn poll_wait(&mut self, run: &mut Run, finished_requests: &[RequestTrace]) -> bool {
         let Some(script) = &mut self.script else { return false };
-        let last = self.answers.of_last_asker();
-        let ended = script.awaited.take_if(|awaited| awaited.has_come(run, finished, last));
-        let Some(awaited) = ended else { return false };
-        self.print_wait(&awaited, run.cluster().now());
+
+        let last_answer = self.answers.of_last_asker();
+        let satisfied =
+            script.wait.take_if(|wait| wait.has_come(run, finished_requests, last_answer));
+        let Some(wait) = satisfied else { return false };
+
+        self.print_finished_wait(&wait, run.cluster().now());
         true
     }
 
-    /// Prints a wait that has ended at `now`.
-    pub(super) fn print_wait(&mut self, awaited: &PendingWait, now: Time) {
-        let span = now.since(awaited.since);
-        match &awaited.what {
-            // The answer itself is printed.
+    /// Prints how long a wait took, given that it ended at `now`.
+    pub(super) fn print_finished_wait(&mut self, wait: &PendingWait, now: Time) {
+        let elapsed = now.since(wait.since);
+        match &wait.what {
+            // The response is printed anyway, so there's nothing to add.
             WaitTarget::Answer(_) => {}
-            WaitTarget::End => self.print_output(format!("waited {span}")),
+            WaitTarget::End => self.print_output(format!("waited {elapsed}")),
             WaitTarget::Met(condition) => {
-                self.print_output(format!("waited {} for {condition}", Time::ZERO + span));
+                self.print_output(format!("waited {} for {condition}", Time::ZERO + elapsed));
             }
         }
     }
 
-    /// Registers a request whose answer is to be printed.
-    pub(super) fn awaits(&mut self, id: RequestId, style: AnswerStyle) {
+    /// Arranges for a request's response to be printed when it arrives.
+    pub(super) fn track_request(&mut self, id: RequestId, style: AnswerStyle) {
         if !self.is_muted {
-            self.pending.insert(id, (style, self.next_id));
+            let request = PendingRequest { style, next_line_id: self.next_line_id };
+            self.pending_requests.insert(id, request);
         }
     }
 
-    /// Prints the answer to a manual request, if the request was made here.
-    pub(crate) fn answered(&mut self, request_trace: &RequestTrace, answer: &Answer) {
-        let client = request_trace.client;
-        match self.pending.remove(&request_trace.id) {
-            Some((AnswerStyle::Plain, next)) => {
-                // If other lines were printed in between, repeat the request.
-                let request = (next != self.next_id).then(|| request_trace.operation.to_string());
-                let client = (!client.is_own()).then(|| client.to_string());
-                let words = [client, request, Some(answer.to_string())];
-                let words: Vec<String> = words.into_iter().flatten().collect();
-                self.print(ConsoleKind::Output, words.join(": "));
+    /// Records the response to a manually sent request, and prints it if the console sent it.
+    pub(crate) fn on_answer(&mut self, request: &RequestTrace, answer: &Answer) {
+        if let Some(pending) = self.pending_requests.remove(&request.id) {
+            match pending.style {
+                AnswerStyle::Plain => self.print_plain_answer(request, answer, pending),
+                AnswerStyle::Curl => self.print_curl(&http_answer(&request.operation, answer)),
             }
-            Some((AnswerStyle::Curl, _)) => {
-                self.print_curl(&http_answer(&request_trace.operation, answer))
-            }
-            None => {}
         }
-        self.answers.ended(client, answer);
+
+        self.answers.ended(request.client, answer);
     }
 
-    /// Records a performed action, so that `last_answer` knows which client asked last.
-    pub(crate) fn did(&mut self, action: &Action) {
+    /// Prints a response, with enough context for the user to tell which request it belongs to.
+    fn print_plain_answer(
+        &mut self,
+        request: &RequestTrace,
+        answer: &Answer,
+        pending: PendingRequest,
+    ) {
+        let mut parts = Vec::new();
+        if !request.client.is_own() {
+            parts.push(request.client.to_string());
+        }
+
+        let directly_follows_request = pending.next_line_id == self.next_line_id;
+        if !directly_follows_request {
+            parts.push(request.operation.to_string());
+        }
+
+        parts.push(answer.to_string());
+        self.print(ConsoleKind::Output, parts.join(": "));
+    }
+
+    /// Records an action so that `last_answer` knows which client sent the most recent request.
+    pub(crate) fn on_action(&mut self, action: &Action) {
         self.answers.did(action);
     }
 
-    /// The latest answer to the client that asked last.
+    /// The latest response to the client that sent the most recent request.
     pub(crate) fn last_answer(&self) -> Option<&Answer> {
         self.answers.of_last_asker()
     }
 
-    /// Forgets pending requests, whose answers will not arrive any more: the cluster was replaced.
+    /// Forgets all requests and responses. After a jump to another instant or run, the pending
+    /// responses would never arrive.
     pub(crate) fn forget_requests(&mut self) {
-        self.pending.clear();
+        self.pending_requests.clear();
         self.answers = Answers::default();
     }
 
     pub(super) fn print_curl(&mut self, answer: &CurlAnswer) {
-        let kind = if answer.status == 200 { ConsoleKind::Output } else { ConsoleKind::Error };
+        let kind = if answer.status == HTTP_OK { ConsoleKind::Output } else { ConsoleKind::Error };
         for line in answer.lines() {
             self.print(kind, line);
         }
     }
 
-    /// Prints an explanation: one line for each event.
-    pub(crate) fn explained(&mut self, explanation: &Explanation) {
+    /// Prints an explanation, with one line for each event.
+    pub(crate) fn print_explanation(&mut self, explanation: &Explanation) {
         for line in explanation.lines() {
             self.print(ConsoleKind::Output, line);
         }
     }
 
-    /// Prints what was typed.
-    pub(crate) fn print_input(&mut self, line: &str) {
-        // The command `program` contains the whole text of a program.
-        let shorten = |line: &str| {
-            let mut words = line.split('"').next().unwrap_or_default().split(' ');
-            let command = words.find(|word| *word != "at" && word.starts_with(char::is_alphabetic));
-            if command == Some("program") { cut(line.to_string()) } else { line.to_string() }
-        };
-        let lines: Vec<String> = line.split('\n').map(shorten).collect();
+    /// Echoes what the user typed.
+    pub(crate) fn print_input(&mut self, text: &str) {
+        let lines: Vec<String> = text.split('\n').map(shorten_if_program).collect();
         self.print(ConsoleKind::Input, lines.join("\n"));
     }
 
@@ -210,17 +237,31 @@ impl Console {
         }
     }
 
+    /// Prints an error, and unmutes the console in case the error interrupted a `logs` line.
     pub(crate) fn print_error(&mut self, problem: &Problem) {
         self.is_muted = false;
         self.print(ConsoleKind::Error, problem.to_string());
     }
 
+    /// Prints the error in `result`, if there is one, and returns `result` unchanged.
     pub(super) fn print_if_failed(&mut self, result: Result<(), Problem>) -> Result<(), Problem> {
         result.inspect_err(|problem| self.print_error(problem))
     }
 
     fn print(&mut self, kind: ConsoleKind, text: String) {
-        push_bounded(&mut self.lines, ConsoleLine { id: self.next_id, kind, text }, MAX_LINES);
-        self.next_id += 1;
+        let line = ConsoleLine { id: self.next_line_id, kind, text };
+        push_bounded(&mut self.lines, line, MAX_LINES);
+        self.next_line_id += 1;
     }
+}
+
+/// Truncates a `program` command, since it contains the program's entire source code. Other lines
+/// are returned unchanged.
+fn shorten_if_program(line: &str) -> String {
+    // The command name comes before any quoted text, but it may follow a prefix such as `at 5s`.
+    let before_quotes = line.split('"').next().unwrap_or_default();
+    let mut words = before_quotes.split(' ');
+    let command = words.find(|word| *word != "at" && word.starts_with(char::is_alphabetic));
+
+    if command == Some("program") { cut(line.to_string()) } else { line.to_string() }
 }

@@ -1,5 +1,4 @@
-//! The run that is shown, and everything that belongs to it: the results of jobs, a comparison, and
-//! its permission.
+//! The current run and the state that belongs to it, such as job results and its permission.
 
 use kvorum_script::PendingWait;
 use kvorum_sim::cluster::Action;
@@ -13,18 +12,18 @@ use crate::projection::difference::Pin;
 use crate::view::TurningPoint;
 use crate::{Permission, Problem, ProgramChange};
 
-/// The current run, with all state that is discarded when another run replaces it.
+/// The current run, along with everything that's discarded when another run replaces it.
 #[derive(Debug)]
 pub(crate) struct RunContext {
     pub(crate) run: ShownRun,
-    /// The wait at whose end playback pauses.
-    pub(crate) awaited: Option<PendingWait>,
+    /// What a lesson is waiting for. Playback pauses when the wait ends.
+    pub(crate) lesson_wait: Option<PendingWait>,
     pub(crate) comparison: Option<Comparison>,
     pub(crate) pin: Option<Box<Pin>>,
     pub(crate) cause_cache: CauseCache,
     pub(crate) turning_point: Option<TurningPoint>,
-    pub(crate) change: Option<ProgramChange>,
-    /// The restriction on actions; `None` if all are allowed.
+    pub(crate) program_change: Option<ProgramChange>,
+    /// The restriction on actions, or `None` if all actions are allowed.
     pub(crate) permission: Option<Permission>,
 }
 
@@ -32,66 +31,76 @@ impl RunContext {
     pub(crate) fn new(run: ShownRun) -> Self {
         Self {
             run,
-            awaited: None,
+            lesson_wait: None,
             comparison: None,
             pin: None,
             cause_cache: CauseCache::default(),
             turning_point: None,
-            change: None,
+            program_change: None,
             permission: None,
         }
     }
 
-    /// Folds the least recently shown branches: only their actions are kept.
+    /// Frees memory by reducing the least recently shown branches to just their actions. Branches
+    /// that are being compared are left alone.
     pub(crate) fn fold_branches(&mut self) {
-        let compared = self.comparison.as_ref();
-        self.run.fold_branches(|branch| compared.is_some_and(|compared| compared.is_of(branch)));
+        let comparison = self.comparison.as_ref();
+        let is_compared = |branch| comparison.is_some_and(|comparison| comparison.is_of(branch));
+        self.run.fold_branches(is_compared);
     }
 
-    /// Starts to compare another branch with the current one, or stops (`None`). Fails with
-    /// [`Problem::NoBranch`] if that branch does not exist or is the current one.
+    /// Starts comparing another branch with the current one, or stops if `branch` is `None`. Fails
+    /// if the branch doesn't exist, is the current one, or has a program that can't be run.
     #[inline(never)]
-    pub(crate) fn compare(&mut self, with: Option<usize>) -> Result<(), Problem> {
-        let Some(with) = with else {
+    pub(crate) fn compare(&mut self, branch: Option<usize>) -> Result<(), Problem> {
+        let Some(branch) = branch else {
             self.comparison = None;
             return Ok(());
         };
-        if with >= self.run.branches.len() || with == self.run.current {
+
+        if branch >= self.run.branches.len() || branch == self.run.current {
             return Err(Problem::NoBranch);
         }
-        check_module(&self.run.branches[with].history.recording).map_err(Problem::Program)?;
-        self.comparison = Some(Comparison::new(&self.run, with));
+        check_module(&self.run.branches[branch].history.recording).map_err(Problem::Program)?;
+
+        self.comparison = Some(Comparison::new(&self.run, branch));
         self.continue_comparison();
         Ok(())
     }
 
-    /// Continues the comparison, if there is one, and follows the instant that is shown. Returns
-    /// whether anything has changed.
+    /// Does the next slice of work to bring the comparison, if any, up to the current instant.
+    /// Returns whether it made visible progress.
     #[inline(never)]
     pub(crate) fn continue_comparison(&mut self) -> bool {
         let Some(mut comparison) = self.comparison.take() else { return false };
-        let Comparison { with, ours, .. } = comparison;
-        if ours != self.run.current {
-            // The user has switched branches: compare with the new one, unless it is the other
-            // branch.
-            if with == self.run.current {
+
+        let has_switched_branch = comparison.ours != self.run.current;
+        if has_switched_branch {
+            // A branch can't be compared with itself, so drop the comparison in that case.
+            let other_branch = comparison.with;
+            if other_branch == self.run.current {
                 return false;
             }
-            comparison = Comparison::new(&self.run, with);
+            comparison = Comparison::new(&self.run, other_branch);
         }
+
         let has_changed = comparison.go_on(&mut self.run);
         self.comparison = Some(comparison);
         has_changed
     }
 
-    /// The restriction on actions at the instant that is shown: the run's own, or else that of
-    /// programs.
+    /// The restriction on actions that currently applies. A run without its own restriction still
+    /// has one if it uses custom programs, because they don't support every action.
     pub(crate) fn effective_permission(&self) -> Option<&Permission> {
+        if let Some(permission) = &self.permission {
+            return Some(permission);
+        }
+
         let cluster = self.run.playback.run.cluster();
-        self.permission.as_ref().or_else(|| cluster.has_programs().then(|| for_programs(cluster)))
+        cluster.has_programs().then(|| for_programs(cluster))
     }
 
-    /// Fails with [`Problem::NotPermitted`] unless the action is allowed in this run.
+    /// Checks that the action is allowed in this run.
     pub(crate) fn check_permission(&self, action: &Action) -> Result<(), Problem> {
         match self.effective_permission() {
             Some(permission) if !permission.allows(action) => {

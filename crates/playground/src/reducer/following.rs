@@ -1,56 +1,59 @@
-//! Moves a playground along a run that another one plays too: a page along the server's, and the
-//! server to the instant that a page shows. Unlike a mirror, each keeps a clock of its own.
+//! Keeps a playground in sync with another one that has the same run.
+//!
+//! A browser tab uses this to follow the server, and the server uses it to catch up with a tab.
+//! Unlike a mirror, each side keeps its own clock.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_script::recording::{Instant, RunPosition, TimedAction};
 use kvorum_script::{Statement, Step, parse_statement};
-use kvorum_sim::cluster::Action;
+use kvorum_sim::cluster::{Action, Cluster};
 
 use crate::history::branch::Destination;
 use crate::jobs::causality::CauseCache;
 use crate::{Input, Playground};
 
-/// These methods are in a trait, so that the library does not offer them.
+/// The methods needed to follow another playground. They're in a trait to keep them out of the
+/// public library.
 pub trait Following {
-    /// The actions that an input performs at once; `None` for a script and any other input.
+    /// The actions that `input` would perform immediately. Returns `None` for scripts and for
+    /// inputs that aren't actions.
     fn actions_of(&self, input: &Input) -> Option<Vec<Action>>;
 
-    /// Adds actions after all recorded ones. Playback performs them when it reaches them.
+    /// Adds actions to the end of the recording. They're performed when playback reaches them.
     fn append(&mut self, actions: Vec<TimedAction>);
 
-    /// Forgets what was played after an instant that no recorded action follows.
+    /// Discards everything that was played after `end`. No recorded action may come after `end`.
     fn truncate(&mut self, end: Instant);
 
-    /// Plays at most `events` toward a position. Returns whether it is reached or passed.
-    fn skip_to(&mut self, position: RunPosition, events: u32) -> bool;
+    /// Plays toward `position`, handling at most `max_events`. Returns whether it has been reached
+    /// or passed.
+    fn skip_to(&mut self, position: RunPosition, max_events: u32) -> bool;
 
     /// The last instant that was played or recorded.
     fn last_instant(&self) -> Instant;
 
-    /// Whether no request is under way, and no story is being told.
+    /// Whether the captions have finished and no manually sent request is in progress.
     fn is_idle(&self) -> bool;
 }
 
 impl Following for Playground {
     fn actions_of(&self, input: &Input) -> Option<Vec<Action>> {
-        let line = match input {
-            Input::Act(action) => return Some(vec![action.clone()]),
-            Input::Together(actions) => return Some(actions.clone()),
-            Input::Console(text) if !text.trim().contains('\n') => text.trim(),
-            _ => return None,
-        };
-        let Ok(Some(Statement::Command(command))) = parse_statement(line) else { return None };
-        match Step::of(command, self.run().cluster()).ok()?? {
-            Step::Act { action, .. } | Step::Curl { action, .. } => Some(vec![action]),
-            Step::ActAll(actions) => Some(actions),
+        match input {
+            Input::Act(action) => Some(vec![action.clone()]),
+            Input::Together(actions) => Some(actions.clone()),
+            Input::Console(text) => actions_of_line(text.trim(), self.run().cluster()),
             _ => None,
         }
     }
 
     fn append(&mut self, actions: Vec<TimedAction>) {
         let Some(first) = actions.first() else { return };
+
+        // Anything we played beyond the first new action is missing that action's effects.
         self.truncate(first.when);
-        self.shown.run.parts().0.add(actions);
+
+        let (history, _) = self.shown.run.parts();
+        history.add(actions);
         self.revision += 1;
     }
 
@@ -58,35 +61,43 @@ impl Following for Playground {
         if self.history().end() <= end {
             return;
         }
-        self.end_job();
+
+        // The job and the cached explanations may refer to events that we're about to discard.
+        self.cancel_job();
         self.shown.cause_cache = CauseCache::default();
+
+        // Replay up to `end`, and replace the history with a fork that stops there.
         let recording = self.recording().clone();
         let position = RunPosition { instant: end, done: recording.actions.len() };
         let destination = Destination::Position(position);
-        let mut last = self.history().start_seek(destination, None);
-        let history = self.shown.run.parts().0;
-        history.approach(&mut last, destination, u32::MAX);
-        *history = history.fork_with(&last, recording);
+        let (history, _) = self.shown.run.parts();
+        let mut playback_at_end = history.start_seek(destination, None);
+        history.approach(&mut playback_at_end, destination, u32::MAX);
+        *history = history.fork_with(&playback_at_end, recording);
+
+        // Rewind if we were showing an instant that no longer exists.
         if self.instant() > end {
-            self.show(last);
+            self.show(playback_at_end);
             self.follow_run(RealTime::ZERO);
         }
         self.revision += 1;
     }
 
-    fn skip_to(&mut self, position: RunPosition, events: u32) -> bool {
+    fn skip_to(&mut self, position: RunPosition, max_events: u32) -> bool {
         let destination = Destination::Position(position);
         let mut has_arrived = false;
-        for _ in 0..events {
+        for _ in 0..max_events {
             let (history, playback) = self.shown.run.parts();
-            let Some(finished) = history.go_on_to(playback, destination) else {
+            let Some(finished_requests) = history.go_on_to(playback, destination) else {
                 history.arrive(playback, destination);
                 has_arrived = true;
                 break;
             };
+
             self.revision += 1;
-            self.deliver_answers(&finished);
+            self.deliver_answers(&finished_requests);
         }
+
         self.follow_run(RealTime::ZERO);
         has_arrived
     }
@@ -96,7 +107,24 @@ impl Following for Playground {
     }
 
     fn is_idle(&self) -> bool {
-        let mut requests = self.run().cluster().request_traces();
-        !self.director.is_telling() && requests.all(|request| !request.client.is_by_hand())
+        let is_narrating = self.director.is_telling();
+        let mut pending_requests = self.run().cluster().request_traces();
+        !is_narrating && pending_requests.all(|request| !request.client.is_by_hand())
+    }
+}
+
+/// The actions that a single console line would perform immediately, if it's that kind of line.
+fn actions_of_line(line: &str, cluster: &Cluster) -> Option<Vec<Action>> {
+    let is_script = line.contains('\n');
+    if is_script {
+        return None;
+    }
+
+    let Ok(Some(Statement::Command(command))) = parse_statement(line) else { return None };
+    let Ok(Some(step)) = Step::of(command, cluster) else { return None };
+    match step {
+        Step::Act { action, .. } | Step::Curl { action, .. } => Some(vec![action]),
+        Step::ActAll(actions) => Some(actions),
+        _ => None,
     }
 }

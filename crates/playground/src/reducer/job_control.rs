@@ -1,7 +1,7 @@
-//! Starts, continues and cancels the long-running job.
+//! Starts, continues, and cancels the long-running job.
 //!
-//! A new job or a new run cancels the running job. While a run is being opened, changes to the
-//! current run are refused, since they would be lost as soon as the other run is open.
+//! Only one job runs at a time, so starting another job or run cancels it. While a run is being
+//! opened, changes to the current run are rejected because they'd be lost as soon as it's replaced.
 
 use kvorum_script::Question;
 
@@ -16,14 +16,22 @@ use crate::jobs::seek::Arrival;
 use crate::view::JobProgress;
 use crate::{Input, Playground, Problem, ProgramChange};
 
+/// Where a *Why?* question came from, which determines whether its answer is also printed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AskedFrom {
+    App,
+    Console,
+}
+
 impl Playground {
-    /// Applies an input, and finishes the job that it begins. A page does a piece of the job in
-    /// each frame instead.
+    /// Applies an input and, if it starts a job, blocks until that job is finished. The app doesn't
+    /// use this, because it has to spread the work over several frames.
     pub fn apply_and_finish(&mut self, input: Input) -> Result<(), Problem> {
         self.apply(input)?;
         self.finish_job()
     }
 
+    /// Runs the current job to completion, along with any job that it starts.
     pub(super) fn finish_job(&mut self) -> Result<(), Problem> {
         while let Some(job) = self.job.take() {
             self.continue_job(job)?;
@@ -31,14 +39,14 @@ impl Playground {
         Ok(())
     }
 
-    /// Starts a job, and ends the running one.
-    pub(crate) fn begin_job(&mut self, job: Job) {
-        self.end_job();
+    /// Starts a job, canceling the running one.
+    pub(crate) fn start_job(&mut self, job: Job) {
+        self.cancel_job();
         self.job = Some(job);
     }
 
-    /// Cancels the running job.
-    pub(crate) fn end_job(&mut self) {
+    /// Cancels the running job. If the console is waiting for its result, prints a notice.
+    pub(crate) fn cancel_job(&mut self) {
         if let Some(Job::Asking(inquiry)) = self.job.take()
             && inquiry.for_console
         {
@@ -46,7 +54,7 @@ impl Playground {
         }
     }
 
-    /// Does the next piece of a job.
+    /// Runs the next slice of a job. If there's more to do, the job is put back in `self.job`.
     pub(crate) fn continue_job(&mut self, job: Job) -> Result<(), Problem> {
         self.revision += 1;
         match job {
@@ -59,33 +67,31 @@ impl Playground {
         Ok(())
     }
 
-    /// Checks that an input is allowed during the running job or on a mirror. First finishes a
-    /// short seek if the input needs its destination.
+    /// Checks that an input is allowed right now, which it may not be on a mirror or during a job.
+    /// If the input depends on where a seek ends up, tries to finish that seek first.
     pub(crate) fn admit_input(&mut self, input: &Input) -> Result<(), Problem> {
+        use InputClass::{AtInstant, EditRun, Mirror, NewRun, Playback, Seek, Time};
+
         let class = input.class();
-        if self.is_mirror() && !matches!(class, InputClass::Time | InputClass::Mirrors) {
+        if self.is_mirror() && !matches!(class, Time | Mirror) {
             return Err(Problem::IsMirror);
         }
-        match (&self.job, class) {
-            (
-                Some(Job::Opening(_)),
-                InputClass::Seeks | InputClass::AtInstant | InputClass::OfRun,
-            ) => Err(Problem::Opening),
-            (Some(Job::Seeking(_)), InputClass::AtInstant) => self.finish_seeking(),
-            (Some(Job::Rerunning(_)), InputClass::Seeks | InputClass::AtInstant) => {
-                Err(Problem::Seeking)
-            }
-            // A new job replaces the running one once it has begun.
-            (None | Some(Job::Asking(_) | Job::Bisecting(_)), _)
-            | (Some(Job::Seeking(_)), InputClass::Seeks | InputClass::OfRun)
-            | (Some(Job::Rerunning(_)), InputClass::OfRun)
-            | (
-                _,
-                InputClass::Time
-                | InputClass::Playback
-                | InputClass::BeginsRun
-                | InputClass::Mirrors,
-            ) => Ok(()),
+
+        let Some(job) = &self.job else { return Ok(()) };
+        match (job, class) {
+            (_, Time | Playback | NewRun | Mirror) => Ok(()),
+
+            // The current run is about to be replaced, so any change to it would be lost.
+            (Job::Opening(_), Seek | AtInstant | EditRun) => Err(Problem::Opening),
+
+            (Job::Seeking(_), AtInstant) => self.finish_seeking(),
+            (Job::Seeking(_), Seek | EditRun) => Ok(()),
+
+            (Job::Rerunning(_), Seek | AtInstant) => Err(Problem::Seeking),
+            (Job::Rerunning(_), EditRun) => Ok(()),
+
+            // These jobs are simply canceled if the input starts another one.
+            (Job::Asking(_) | Job::Bisecting(_), _) => Ok(()),
         }
     }
 
@@ -102,94 +108,119 @@ impl Playground {
         })
     }
 
-    /// Starts to find the causes of something at the instant that is shown.
-    pub(crate) fn ask_why(&mut self, question: Question, for_console: bool) {
+    /// Pauses and starts looking for the causes of a fact at the current instant.
+    pub(crate) fn ask_why(&mut self, question: Question, asked_from: AskedFrom) {
         self.playing = false;
+
+        let for_console = asked_from == AskedFrom::Console;
         let inquiry = self.shown.cause_cache.ask(&self.shown.run, question, for_console);
-        self.end_job();
+        self.cancel_job();
         self.continue_inquiry(inquiry);
     }
 
-    /// Plays the next piece of the replay for an explanation.
+    /// Runs the next slice of a search for causes. When it finishes, prints the explanation if the
+    /// question came from the console.
     fn continue_inquiry(&mut self, inquiry: Inquiry) {
         self.revision += 1;
-        if !inquiry.go_on(&mut self.shown.cause_cache, &self.shown.run) {
+
+        let is_finished = inquiry.go_on(&mut self.shown.cause_cache, &self.shown.run);
+        if !is_finished {
             self.job = Some(Job::Asking(inquiry));
-        } else if let Some(explanation) = &self.shown.cause_cache.explanation
-            && inquiry.for_console
+            return;
+        }
+
+        if inquiry.for_console
+            && let Some(explanation) = &self.shown.cause_cache.explanation
         {
-            self.console.explained(explanation);
+            self.console.print_explanation(explanation);
         }
     }
 
-    /// Starts to find the last instant from which a broken property could still be avoided.
+    /// Pauses and starts searching for the last instant at which a violation of the named property
+    /// could still have been avoided.
     #[inline(never)]
-    pub(crate) fn bisect(&mut self, name: &'static str) -> Result<(), Problem> {
+    pub(crate) fn bisect(&mut self, property: &'static str) -> Result<(), Problem> {
         self.playing = false;
         self.shown.turning_point = None;
-        match Bisection::new(&self.shown.run, &self.shown.cause_cache, name) {
-            Err(instead) => {
-                self.shown.turning_point = Some(instead);
-                Ok(())
-            }
+
+        match Bisection::new(&self.shown.run, &self.shown.cause_cache, property) {
             Ok(bisection) => {
-                self.end_job();
+                self.cancel_job();
                 self.continue_bisection(Box::new(bisection))
+            }
+            // There's nothing to search for. The error is a result that tells the user why.
+            Err(empty_result) => {
+                self.shown.turning_point = Some(empty_result);
+                Ok(())
             }
         }
     }
 
-    /// Plays the next piece of a trial; once the turning point is found, seeks to it.
+    /// Runs the next slice of a bisection. Once it finds the turning point, seeks there.
     fn continue_bisection(&mut self, mut bisection: Box<Bisection>) -> Result<(), Problem> {
         self.revision += 1;
+
         let Some(turning_point) = bisection.go_on(&mut self.shown.run) else {
             self.job = Some(Job::Bisecting(bisection));
             return Ok(());
         };
-        let Some(spot) = self.shown.turning_point.insert(turning_point).spot else { return Ok(()) };
+
+        let spot = turning_point.spot;
+        self.shown.turning_point = Some(turning_point);
+
+        let Some(spot) = spot else { return Ok(()) };
         self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
     }
 
-    /// Replays the branch with this program. If the branch has no program yet, starts a new cluster
-    /// of the same size and seed. Fails if the program is invalid or not permitted, or if no engine
-    /// is installed.
+    /// Switches the nodes to the given program. Fails if the program is invalid or not permitted,
+    /// or if no engine is installed for it.
     #[inline(never)]
     pub(crate) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
-        let action = program.clone().into_action();
-        self.shown.check_permission(&action)?;
+        let install_action = program.clone().into_action();
+        self.shown.check_permission(&install_action)?;
         let engine = program.source.engine().ok_or(Problem::NeedsEngine)?;
         engine.check(&program.source).map_err(Problem::Program)?;
+
         match self.program() {
+            // This is the first program, so start over with the same cluster size and seed.
             None => {
                 self.start_new_cluster(self.recording().cluster_config, None);
-                self.act(&action)?;
+                self.act(&install_action)?;
             }
-            Some(own) if own == program => self.end_job(),
+            // The program hasn't changed, but a rerun of another version may be in progress.
+            Some(current) if current == program => self.cancel_job(),
+            // Replay the same actions with the edited program, in a new branch.
             Some(_) => {
                 self.shown.run.check_room_for_branch(self.recording().actions.len())?;
                 let rerun = Rerun::new(self.history(), self.now(), program);
-                self.begin_job(Job::Rerunning(Box::new(rerun)));
+                self.start_job(Job::Rerunning(Box::new(rerun)));
             }
         }
         Ok(())
     }
 
-    /// Plays the next piece of a rerun, and shows it once it has arrived.
+    /// Runs the next slice of a replay with an edited program. When it finishes, shows the result
+    /// as a new branch.
     #[inline(never)]
     fn continue_rerun(&mut self, mut rerun: Box<Rerun>) {
-        if !rerun.go_on() {
+        let is_finished = rerun.go_on();
+        if !is_finished {
             self.job = Some(Job::Rerunning(rerun));
             return;
         }
+
         let Rerun { history, playback, .. } = *rerun;
         let change = ProgramChange::new(&self.shown.run, &playback.run);
-        let broken = self.run().violations().len() - change.restored.len();
+        let unfixed_violations = self.run().violations().len() - change.restored.len();
+
+        // End any comparison, since it may be using a branch that's about to be deleted.
         self.shown.comparison = None;
-        change.delete_outdated(&mut self.shown.run.branches, &history.recording.actions);
+        change.delete_outdated_branches(&mut self.shown.run.branches, &history.recording.actions);
         self.begin_branch(history, &playback);
-        change.pass_name_on(&mut self.shown.run.branches);
-        self.shown.change = Some(change);
+        change.rename_branches(&mut self.shown.run.branches);
+        self.shown.program_change = Some(change);
+
         self.show(playback);
-        self.pause_on_new_violation(broken);
+        self.pause_on_new_violation(unfixed_violations);
     }
 }

@@ -1,7 +1,7 @@
-//! Mirroring: shows the same run at the same instant as another playground, the source.
+//! Lets a playground show the same run at the same instant as another one, called the source.
 //!
-//! The source sends only its recording and its position, since they determine the state. The mirror
-//! reaches the source's digest even when the source seeks back or forks branches.
+//! The source sends only its recording and its position, because together they determine the state.
+//! The mirror ends up with the same digest even if the source rewinds or starts new branches.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime};
@@ -11,99 +11,123 @@ use crate::history::branch::Destination;
 use crate::history::run::ShownRun;
 use crate::{EVENTS_PER_ADVANCE, Permission};
 
-/// The position to be shown, and the cluster's digest there.
+/// The commands that are allowed on a mirror. The source is the one that responds to them.
+const ALLOWED_COMMANDS: [&str; 2] = ["set", "get"];
+
+/// How long a mirror takes to reach a new position. This is slightly longer than the interval
+/// between updates, so that playback doesn't stall between them.
+const CATCH_UP_TIME: RealTime = RealTime::from_millis(110);
+
+/// The position that a mirror is moving toward.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MirrorTarget {
     pub(crate) position: RunPosition,
-    digest: Option<Digest>,
-    /// Whether the mirror's digest there differed from the source's.
+    /// The source's digest at that position. It's cleared once it has been checked.
+    expected_digest: Option<Digest>,
+    /// Whether the mirror's state differed from the source's when it was last checked.
     pub(crate) has_diverged: bool,
-    /// The real time left to reach the position.
-    left: RealTime,
+    /// The real time remaining in which to reach the position.
+    time_left: RealTime,
 }
 
-/// The commands that are allowed on a mirror. The source answers them.
-const ALLOWED_COMMANDS: [&str; 2] = ["set", "get"];
-
-/// The real time that a mirror takes to reach a new position. It is slightly longer than the
-/// interval between updates, so that playback is smooth.
-const CATCH_UP_TIME: RealTime = RealTime::from_millis(110);
-
 impl MirrorTarget {
-    /// The target of a mirror that has a run, but no position from the source yet.
-    pub(super) fn at_rest(run: &ShownRun) -> Self {
+    /// A target that keeps the mirror where it is until the source sends a position.
+    pub(super) fn at_current_position(run: &ShownRun) -> Self {
         let position = run.playback.position();
-        Self { position, digest: None, has_diverged: false, left: RealTime::ZERO }
+        Self { position, expected_digest: None, has_diverged: false, time_left: RealTime::ZERO }
     }
 
-    /// Takes the source's position and digest. Without `done`, all actions up to the instant are
-    /// done.
-    pub(super) fn aim(
+    /// Sets the target to the source's latest position. If `actions_done` is `None`, the source has
+    /// performed every action up to and including `instant`.
+    pub(super) fn update(
         &mut self,
         run: &ShownRun,
         instant: Instant,
-        done: Option<usize>,
+        actions_done: Option<usize>,
         digest: Digest,
     ) {
         let actions = &run.history().recording.actions;
-        let done = done.unwrap_or_else(|| actions.partition_point(|timed| timed.when <= instant));
+        let done =
+            actions_done.unwrap_or_else(|| actions.partition_point(|timed| timed.when <= instant));
+
         self.position = RunPosition { instant, done };
-        (self.digest, self.left) = (Some(digest), CATCH_UP_TIME);
+        self.expected_digest = Some(digest);
+        self.time_left = CATCH_UP_TIME;
     }
 
-    /// Whether the position is shown, and its digest was checked.
+    /// Whether the mirror has reached the target and checked its digest.
     pub(super) fn is_settled(&self, run: &ShownRun) -> bool {
-        run.playback.position() == self.position && self.digest.is_none()
+        run.playback.position() == self.position && self.expected_digest.is_none()
     }
 
-    /// The destination to seek, unless the position is ahead and within reach of one `Advance`.
+    /// Where to seek to, or `None` if one `Advance` could reach the target by playing forward.
     pub(super) fn needed_seek(&self, run: &ShownRun) -> Option<Destination> {
-        let (here, to) = (run.playback.position(), self.position);
-        let max = here.instant.events + u64::from(EVENTS_PER_ADVANCE);
+        let current = run.playback.position();
+        let target = self.position;
+
+        let is_ahead = current.instant <= target.instant && current.done <= target.done;
         let is_near =
-            here.instant <= to.instant && here.done <= to.done && to.instant.events <= max;
-        (!is_near).then_some(Destination::Position(to))
+            target.instant.events <= current.instant.events + u64::from(EVENTS_PER_ADVANCE);
+        if is_ahead && is_near { None } else { Some(Destination::Position(target)) }
     }
 
-    /// Moves the run toward a near position, in proportion to the real time that has passed.
-    pub(super) fn approach(&mut self, run: &mut ShownRun, real: RealTime) {
-        let (history, playback) = run.parts();
-        let (here, to) = (playback.instant(), self.position);
-        let way = u128::from(to.instant.at.since(here.at).as_micros());
-        let part = way * real.as_micros() / self.left.as_micros().max(1);
-        let left = self.left.saturating_sub(real);
-        let until = here.at + Duration::from_micros(u64::try_from(part).unwrap_or(u64::MAX));
-        if !left.is_zero() && until < to.instant.at {
-            self.left = left;
-            while history.go_on(playback, until).is_some() {}
-            history.rest(playback, until);
+    /// Plays toward a nearby target at a steady pace, so as to arrive just as the time runs out.
+    pub(super) fn approach(&mut self, run: &mut ShownRun, elapsed: RealTime) {
+        let now = run.playback.instant().at;
+        let target_time = self.position.instant.at;
+
+        // Cover the same fraction of the remaining distance as `elapsed` is of the remaining time.
+        let distance_micros = u128::from(target_time.since(now).as_micros());
+        let step_micros = distance_micros * elapsed.as_micros() / self.time_left.as_micros().max(1);
+        let until = now + Duration::from_micros(u64::try_from(step_micros).unwrap_or(u64::MAX));
+
+        let time_left = self.time_left.saturating_sub(elapsed);
+        if time_left.is_zero() || until >= target_time {
+            self.arrive(run);
             return;
         }
-        let destination = Destination::Position(to);
+
+        self.time_left = time_left;
+        let (history, playback) = run.parts();
+        while history.go_on(playback, until).is_some() {}
+        history.rest(playback, until);
+    }
+
+    /// Plays the rest of the way to the target, and checks that the state matches the source's.
+    fn arrive(&mut self, run: &mut ShownRun) {
+        let (history, playback) = run.parts();
+        let destination = Destination::Position(self.position);
         while history.go_on_to(playback, destination).is_some() {}
         history.arrive(playback, destination);
+
+        // Take the expected digest so that it's checked only once for each position.
         let digest = playback.run.cluster().digest();
-        // Check the digest only once for each position.
-        let differs = self.digest.take().is_some_and(|expected| expected != digest);
-        self.has_diverged = playback.position() != to || differs;
+        let digest_differs = self.expected_digest.take().is_some_and(|expected| expected != digest);
+        self.has_diverged = playback.position() != self.position || digest_differs;
     }
 }
 
-/// The permission of a mirror.
+/// The restriction on actions that applies to every mirror.
 pub(super) fn permission() -> Permission {
     Permission::Only(ALLOWED_COMMANDS.map(ToString::to_string).to_vec())
 }
 
-/// The last position that the shown branch shares with `recording`; `None` if they agree up to the
-/// instant that is shown.
+/// The last position that the current branch has in common with `recording`. Returns `None` if they
+/// agree up to the current position, in which case the mirror doesn't need to rewind.
 pub(super) fn last_shared_position(run: &ShownRun, recording: &Recording) -> Option<RunPosition> {
-    let (known, here) = (&run.history().recording, run.playback.position());
-    let both = known.actions.iter().zip(&recording.actions);
-    let shared = both.take_while(|(one, other)| one == other).count();
-    let next = [known, recording].map(|of| of.actions.get(shared).map(|next| next.when));
-    let parting = next.into_iter().flatten().min().unwrap_or(here.instant);
-    (here.done > shared || here.instant > parting)
-        .then(|| RunPosition { instant: parting.min(here.instant), done: shared })
+    let current = run.playback.position();
+    let ours = &run.history().recording.actions;
+    let theirs = &recording.actions;
+    let shared_count = ours.iter().zip(theirs).take_while(|(a, b)| a == b).count();
+
+    // They agree until either one has an action of its own. Only the past matters here.
+    let first_unshared = ours.get(shared_count).into_iter().chain(theirs.get(shared_count));
+    let shared_until = first_unshared.map(|timed| timed.when).fold(current.instant, Ord::min);
+
+    if current.done <= shared_count && current.instant == shared_until {
+        return None;
+    }
+    Some(RunPosition { instant: shared_until, done: shared_count })
 }
 
 #[cfg(test)]

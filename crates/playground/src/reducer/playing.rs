@@ -1,4 +1,5 @@
-//! Lets real time pass: at a fixed speed, or at the one that the director chooses.
+//! Advances the simulation as real time passes, either at a fixed speed or at the speed that the
+//! director chooses.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 
@@ -6,137 +7,198 @@ use crate::director::{Director, Scene, TICK};
 use crate::reducer::context::RunContext;
 use crate::{Playground, Problem, Speed, TimeScale, jobs};
 
-/// The most real time that one `Advance` counts, so that a suspended page resumes where it was.
+/// The most real time that one `Advance` accounts for, so that a suspended browser tab resumes
+/// where it left off.
 const MAX_ADVANCE: RealTime = RealTime::from_millis(100);
 
-/// The limits of one `Advance`.
+/// The most work that one `Advance` may do. Only custom programs are expensive enough to reach this
+/// before the limit on events.
+const MAX_WORK_PER_ADVANCE: u64 = 2 * jobs::WORK_PER_PIECE as u64;
+
+const NANOS_PER_MICRO: u64 = 1_000;
+
+/// How much more the current `Advance` may do.
 struct Budget {
-    /// The number of events that it may still handle.
-    events: u32,
-    /// The run's amount of work at which it stops.
-    work: u64,
+    events_left: u32,
+    /// The `Advance` stops once the playback's work counter exceeds this.
+    max_work: u64,
+}
+
+impl Budget {
+    /// Accounts for one event, after which the playback's work counter is at `total_work`.
+    fn spend_event(&mut self, total_work: u64) {
+        if total_work > self.max_work {
+            self.events_left = 0;
+        } else {
+            self.events_left -= 1;
+        }
+    }
 }
 
 impl Playground {
-    /// Does the next piece of the running job or, without one, plays and continues the comparison.
-    pub(crate) fn advance(&mut self, real: RealTime) -> Result<(), Problem> {
+    /// Handles `Input::Advance`. A running job takes priority over playback.
+    pub(crate) fn advance(&mut self, elapsed: RealTime) -> Result<(), Problem> {
         if let Some(job) = self.job.take() {
             let result = self.continue_job(job);
             self.follow_run(RealTime::ZERO);
             return result;
         }
+
         if self.is_mirror() {
-            let result = self.approach_mirrored(real);
-            self.follow_run(real);
+            let result = self.approach_mirror_target(elapsed);
+            self.follow_run(elapsed);
             return result;
         }
-        let played = self.play(real);
+
+        let result = self.play(elapsed);
+
+        // The comparison code is downloaded after startup, so don't call it unless it's needed.
         if self.shown.comparison.is_some() && self.shown.continue_comparison() {
             self.revision += 1;
         }
-        played
+        result
     }
 
-    /// Unless paused, plays the cluster time that corresponds to `real`. Fails if a running script
-    /// fails or a limit is reached.
-    fn play(&mut self, real: RealTime) -> Result<(), Problem> {
+    /// Simulates the time that corresponds to `elapsed`, unless playback is paused. Fails if a
+    /// running script fails or the run has reached its length limit.
+    fn play(&mut self, elapsed: RealTime) -> Result<(), Problem> {
         if !self.playing {
             return Ok(());
         }
+
         if let Err(limit) = self.shown.run.check_time() {
             self.playing = false;
             self.revision += 1;
             return Err(limit.into());
         }
+
+        // With everything on hold and no recording or script to follow, nothing more can happen
+        // until the user acts. Finish the pending events and pause.
         if self.is_by_hand() && !self.is_past() && !self.has_plans() {
-            // Nothing would happen any more.
             self.revision += 1;
             return self.settle_by_hand();
         }
-        let real = real.min(MAX_ADVANCE);
-        // Only program steps can reach this much work within one `Advance`.
-        let work = self.shown.run.playback.work + 2 * u64::from(jobs::WORK_PER_PIECE);
-        let mut budget = Budget { events: self.events_per_advance, work };
-        let Speed::Fixed(scale) = self.speed else { return self.play_directed(real, &mut budget) };
-        let result = self.play_at(scale, real, &mut budget);
-        self.follow_run(real);
-        result
+
+        let elapsed = elapsed.min(MAX_ADVANCE);
+        let mut budget = Budget {
+            events_left: self.events_per_advance,
+            max_work: self.shown.run.playback.work + MAX_WORK_PER_ADVANCE,
+        };
+        match self.speed {
+            Speed::Automatic => self.play_at_auto_speed(elapsed, &mut budget),
+            Speed::Fixed(scale) => {
+                let result = self.play_at_scale(scale, elapsed, &mut budget);
+                self.follow_run(elapsed);
+                result
+            }
+        }
     }
 
-    /// Plays `real` time tick by tick, each at the speed that the director chooses.
-    fn play_directed(&mut self, real: RealTime, budget: &mut Budget) -> Result<(), Problem> {
-        self.unplayed += real;
-        while let Some(rest) = self.unplayed.checked_sub(TICK) {
-            self.unplayed = rest;
+    /// Splits `elapsed` into ticks, and plays each one at the speed that the director chooses.
+    fn play_at_auto_speed(
+        &mut self,
+        elapsed: RealTime,
+        budget: &mut Budget,
+    ) -> Result<(), Problem> {
+        self.unplayed_real_time += elapsed;
+        while let Some(remaining) = self.unplayed_real_time.checked_sub(TICK) {
+            self.unplayed_real_time = remaining;
+
             let cluster = self.shown.run.playback.run.cluster();
-            let scale = self.director.tick(cluster, self.shown.awaited.is_some());
-            let result = scale.map_or(Ok(()), |scale| self.play_at(scale, TICK, budget));
+            let is_lesson_waiting = self.shown.lesson_wait.is_some();
+            let result = match self.director.tick(cluster, is_lesson_waiting) {
+                Some(scale) => self.play_at_scale(scale, TICK, budget),
+                // The cluster stands still while the user reads the caption.
+                None => Ok(()),
+            };
             self.follow_run(TICK);
-            if result.is_err() || !self.playing || budget.events == 0 {
-                self.unplayed = RealTime::ZERO;
+
+            // If we stop early, drop the remaining time so that it doesn't cause a burst later.
+            if result.is_err() || !self.playing || budget.events_left == 0 {
+                self.unplayed_real_time = RealTime::ZERO;
                 return result;
             }
         }
         Ok(())
     }
 
-    /// Plays `real` time, which is less than a second, as far as the budget goes.
-    fn play_at(
+    /// Plays `elapsed` real time at the given scale, stopping early if the budget runs out.
+    fn play_at_scale(
         &mut self,
         scale: TimeScale,
-        real: RealTime,
+        elapsed: RealTime,
         budget: &mut Budget,
     ) -> Result<(), Problem> {
-        let micros = u64::from(real.subsec_micros());
-        let scaled = micros * u64::from(scale.min(TimeScale::FASTEST).get()) + self.leftover;
-        let target = self.run().cluster().now() + Duration::from_micros(scaled / 1_000);
-        self.leftover = scaled % 1_000;
+        let target = self.now() + self.convert_to_simulated_time(scale, elapsed);
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
-        while budget.events > 0 && self.playing {
-            if !self.go_on(until)? {
-                // At unbounded speed this means that no event is left; time still passes.
-                let target = target.max(self.run().cluster().now());
+
+        while budget.events_left > 0 && self.playing {
+            if !self.handle_next_event(until)? {
+                // No more events are due, but the clock still has to move. At unbounded speed, it
+                // may already be past the target.
+                let target = target.max(self.now());
                 let (history, playback) = self.shown.run.parts();
                 history.rest(playback, target);
                 return Ok(());
             }
-            let has_work_left = self.shown.run.playback.work <= budget.work;
-            budget.events = if has_work_left { budget.events - 1 } else { 0 };
+
+            budget.spend_event(self.shown.run.playback.work);
         }
         Ok(())
     }
 
-    /// Shows the director the run, after `real` time was played.
-    pub(crate) fn follow_run(&mut self, real: RealTime) {
-        let has_changed = self.direct(|director, scene| director.follow(scene, real));
-        self.revision += u64::from(has_changed);
+    /// Converts `elapsed`, which must be less than a second, to simulated time. Any fraction of a
+    /// microsecond carries over to the next call, so that slow speeds stay accurate.
+    fn convert_to_simulated_time(&mut self, scale: TimeScale, elapsed: RealTime) -> Duration {
+        let nanos_per_real_micro = u64::from(scale.min(TimeScale::FASTEST).get());
+        let nanos = u64::from(elapsed.subsec_micros()) * nanos_per_real_micro + self.leftover_nanos;
+
+        self.leftover_nanos = nanos % NANOS_PER_MICRO;
+        Duration::from_micros(nanos / NANOS_PER_MICRO)
     }
 
-    pub(crate) fn direct<T>(&mut self, call: impl FnOnce(&mut Director, Scene<'_>) -> T) -> T {
-        call(&mut self.director, scene(&self.shown, self.jumps, self.playing))
+    /// Lets the director update the caption after `elapsed` real time has been played.
+    pub(crate) fn follow_run(&mut self, elapsed: RealTime) {
+        let needs_redraw = self.with_director(|director, scene| director.follow(scene, elapsed));
+        if needs_redraw {
+            self.revision += 1;
+        }
+    }
+
+    /// Calls `update` with the director and the current scene. Using [`Self::scene`] instead would
+    /// borrow the whole playground, including the director.
+    pub(crate) fn with_director<T>(
+        &mut self,
+        update: impl FnOnce(&mut Director, Scene<'_>) -> T,
+    ) -> T {
+        update(&mut self.director, build_scene(&self.shown, self.jumps, self.playing))
     }
 
     /// Shows feedback on the user's last input in the caption.
     pub fn say(&mut self, text: String) {
-        self.direct(|director, scene| director.say(scene, text));
+        self.with_director(|director, scene| director.say(scene, text));
     }
 
-    /// The short answer to *Why?* about the caption, if there is one.
+    /// A short explanation of the current caption, shown when the user clicks *Why?*
     pub fn reason(&self) -> Option<String> {
         self.director.reason(self.scene())
     }
 
+    /// The parts of the current state that the director looks at.
     pub(crate) fn scene(&self) -> Scene<'_> {
-        scene(&self.shown, self.jumps, self.playing)
+        build_scene(&self.shown, self.jumps, self.playing)
     }
 }
 
-fn scene(shown: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> {
-    let playback = &shown.run.playback;
-    let compared = shown.comparison.as_ref();
-    let compared = compared.and_then(|compared| {
-        Some((compared.parting()?, compared.playback.run.cluster().settings().rules))
+/// Gathers the state that the director needs in order to choose a caption.
+fn build_scene(context: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> {
+    let compared = context.comparison.as_ref().and_then(|comparison| {
+        let divergence = comparison.parting()?;
+        let other_rules = comparison.playback.run.cluster().settings().rules;
+        Some((divergence, other_rules))
     });
+
+    let playback = &context.run.playback;
     Scene {
         log: &playback.event_log,
         stale_reads: &playback.operation_history.stale_reads,

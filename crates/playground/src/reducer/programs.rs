@@ -1,7 +1,7 @@
-//! The effect of a changed program on a run's nodes and branches.
+//! Works out how editing a program affects a run's nodes and branches.
 //!
-//! A changed program plays the shown branch again (`jobs::rerun`). The result takes the name of
-//! that branch, and the version before the last change is kept for comparison.
+//! When the program changes, `jobs::rerun` replays the current branch with the new code. The
+//! resulting branch takes over the original's name, and the original is kept for comparison.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
@@ -12,57 +12,64 @@ use kvorum_sim::program::ProgramValue;
 
 use crate::history::run::{Branch, ShownRun};
 
-/// The name of the branch with the previous program.
+/// The name given to the branch that still has the previous program.
 const PREVIOUS_BRANCH_NAME: &str = "Before the change";
 
-/// Longer values are not quoted in a [`ProgramChange`].
+/// A [`ProgramChange`] doesn't quote values that are longer than this.
 const MAX_QUOTED_VALUE_BYTES: usize = 16;
 
-/// The effect of a program change on the cluster, at the instant that was shown.
+/// How editing the program changed the cluster, as of the instant that the user was viewing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProgramChange {
     pub at: Time,
-    /// The branch with the previous program, and the one with the new program.
+    /// The index of the branch with the previous program.
     pub before: usize,
+    /// The index of the branch with the new program.
     after: usize,
-    /// The nodes that differ, each with its differences: `state "leader" → "follower"`.
+    /// The nodes that changed, each with descriptions such as `state "leader" → "follower"`.
     pub nodes: Vec<(NodeId, Vec<String>)>,
-    /// The properties that were broken and hold now.
+    /// The properties that the previous program violated and the new one doesn't.
     pub restored: Vec<Property>,
 }
 
 impl ProgramChange {
-    /// Compares the instant that is shown with the same instant of a rerun, which becomes the run's
-    /// next branch.
-    pub(super) fn new(run: &ShownRun, new: &Run) -> Self {
-        let old = &run.playback.run;
+    /// Compares the current instant with the same instant in `rerun`, which is about to be added as
+    /// the run's next branch.
+    pub(super) fn new(run: &ShownRun, rerun: &Run) -> Self {
+        let original = &run.playback.run;
         Self {
-            at: old.cluster().now(),
+            at: original.cluster().now(),
             before: run.current,
             after: run.branches.len(),
-            nodes: differing_nodes(old, new),
-            restored: restored(old, new),
+            nodes: differing_nodes(original, rerun),
+            restored: restored_properties(original, rerun),
         }
     }
 
-    /// Whether this branch has the new program.
-    pub(crate) fn is_of(&self, branch: usize) -> bool {
+    /// Whether `branch` is the one that this change created.
+    pub(crate) fn created_branch(&self, branch: usize) -> bool {
         self.after == branch
     }
 
-    /// Deletes the branches that only preserve earlier programs. `actions` are those of the rerun.
-    pub(super) fn delete_outdated(&self, branches: &mut [Branch], actions: &[TimedAction]) {
-        for (place, branch) in branches.iter_mut().enumerate() {
-            if place != self.before && is_outdated(branch, actions) {
+    /// Deletes the branches left over from earlier edits, so that they don't pile up.
+    pub(super) fn delete_outdated_branches(
+        &self,
+        branches: &mut [Branch],
+        rerun_actions: &[TimedAction],
+    ) {
+        for (index, branch) in branches.iter_mut().enumerate() {
+            if index != self.before && is_outdated(branch, rerun_actions) {
                 branch.is_gone = true;
                 branch.history.fold();
             }
         }
     }
 
-    /// Gives the rerun's branch the name of the branch that it has replayed.
-    pub(super) fn pass_name_on(&self, branches: &mut [Branch]) {
+    /// Gives the new branch the original's name, and labels the original as the previous version.
+    pub(super) fn rename_branches(&self, branches: &mut [Branch]) {
+        // The program runs from the very start, so that's where the branches fork.
         branches[self.after].left = Some((self.before, Time::ZERO));
+
         if branches[self.before].name != PREVIOUS_BRANCH_NAME {
             branches[self.after].name =
                 std::mem::replace(&mut branches[self.before].name, PREVIOUS_BRANCH_NAME.into());
@@ -70,56 +77,82 @@ impl ProgramChange {
     }
 }
 
-/// Whether a branch only preserves an earlier program: the user has neither renamed it nor added
-/// actions to it.
-fn is_outdated(branch: &Branch, actions: &[TimedAction]) -> bool {
-    let own = &branch.history.recording.actions;
-    let is_same = |(one, other): (&TimedAction, &TimedAction)| {
-        one.when.at == other.when.at && one.action == other.action
+/// Whether a branch is only a leftover from an earlier edit, meaning that the user has neither
+/// renamed it nor added actions to it.
+fn is_outdated(branch: &Branch, rerun_actions: &[TimedAction]) -> bool {
+    if branch.is_gone || branch.name != PREVIOUS_BRANCH_NAME {
+        return false;
+    }
+
+    let branch_actions = &branch.history.recording.actions;
+    if branch_actions.len() > rerun_actions.len() {
+        return false;
+    }
+
+    // Skip the first action, which installs the program. Event counts vary between programs, so
+    // compare only the times.
+    let mut pairs = branch_actions.iter().zip(rerun_actions).skip(1);
+    pairs.all(|(old, new)| old.when.at == new.when.at && old.action == new.action)
+}
+
+/// The properties that are violated in `old` but not in `new`.
+fn restored_properties(old: &Run, new: &Run) -> Vec<Property> {
+    let is_still_violated = |property: Property| {
+        new.violations().iter().any(|(_, violation)| violation.property == property)
     };
-    !branch.is_gone
-        && branch.name == PREVIOUS_BRANCH_NAME
-        && own.len() <= actions.len()
-        && own.iter().zip(actions).skip(1).all(is_same)
+
+    let violated_before = old.violations().iter().map(|(_, violation)| violation.property);
+    violated_before.filter(|property| !is_still_violated(*property)).collect()
 }
 
-fn restored(old: &Run, new: &Run) -> Vec<Property> {
-    let broken = old.violations().iter().map(|(_, violation)| violation.property);
-    broken
-        .filter(|property| new.violations().iter().all(|(_, still)| still.property != *property))
-        .collect()
-}
-
+/// The nodes whose program state differs between two runs, each with a list of its differences.
 fn differing_nodes(old: &Run, new: &Run) -> Vec<(NodeId, Vec<String>)> {
-    let differences = |server: &Server| {
-        let before = old.cluster().server(server.id()).and_then(Server::memory);
-        let how = match (before, server.memory()) {
-            (Some(before), Some(now)) => differing_fields(before, now),
+    let mut nodes = Vec::new();
+    for server in new.cluster().servers() {
+        let old_memory = old.cluster().server(server.id()).and_then(Server::memory);
+        let differences = match (old_memory, server.memory()) {
+            (Some(old_memory), Some(new_memory)) => differing_fields(old_memory, new_memory),
             (Some(_), None) => vec!["no longer runs the program".to_string()],
             (None, Some(_)) => vec!["now runs the program".to_string()],
             (None, None) => Vec::new(),
         };
-        (!how.is_empty()).then(|| (server.id(), how))
-    };
-    new.cluster().servers().filter_map(differences).collect()
+
+        if !differences.is_empty() {
+            nodes.push((server.id(), differences));
+        }
+    }
+    nodes
 }
 
-fn differing_fields(before: &ProgramValue, now: &ProgramValue) -> Vec<String> {
-    let (ProgramValue::Record(_), ProgramValue::Record(_)) = (before, now) else {
+/// Describes each field that was added, changed, or removed between two versions of a record.
+fn differing_fields(old: &ProgramValue, new: &ProgramValue) -> Vec<String> {
+    let (ProgramValue::Record(_), ProgramValue::Record(_)) = (old, new) else {
         return Vec::new();
     };
-    let (old, new) = (before.visible_fields(), now.visible_fields());
-    let short = |value: &ProgramValue| {
-        Some(value.to_string()).filter(|text| text.len() <= MAX_QUOTED_VALUE_BYTES)
-    };
-    let changed = new.iter().filter_map(|(name, value)| match before.get(name) {
-        None => Some(format!("{name} is new")),
-        Some(old) if old == value => None,
-        Some(old) => Some(match short(old).zip(short(value)) {
-            Some((old, new)) => format!("{name} {old} → {new}"),
-            None => format!("{name} changed"),
-        }),
-    });
-    let gone = old.iter().filter(|(name, _)| now.get(name).is_none());
-    changed.chain(gone.map(|(name, _)| format!("{name} was removed"))).collect()
+
+    let mut differences = Vec::new();
+    for (name, new_value) in new.visible_fields() {
+        match old.get(name) {
+            None => differences.push(format!("{name} is new")),
+            Some(old_value) if old_value == new_value => {}
+            Some(old_value) => differences.push(describe_change(name, old_value, new_value)),
+        }
+    }
+
+    for (name, _) in old.visible_fields() {
+        if new.get(name).is_none() {
+            differences.push(format!("{name} was removed"));
+        }
+    }
+    differences
+}
+
+/// Describes a changed field, quoting its old and new values if both are short enough.
+fn describe_change(field_name: &str, old: &ProgramValue, new: &ProgramValue) -> String {
+    let old_text = old.to_string();
+    let new_text = new.to_string();
+    if old_text.len() > MAX_QUOTED_VALUE_BYTES || new_text.len() > MAX_QUOTED_VALUE_BYTES {
+        return format!("{field_name} changed");
+    }
+    format!("{field_name} {old_text} → {new_text}")
 }

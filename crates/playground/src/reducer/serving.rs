@@ -1,4 +1,4 @@
-//! Takes requests from outside, such as those of terminals, and hands out their answers.
+//! Sends external requests, such as those from HTTP clients, and collects their responses.
 
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
@@ -8,10 +8,9 @@ use kvorum_sim::cluster::{CLIENT_TIMEOUT, Operation};
 use crate::{OutsideAnswer, Playground, Problem, Ticket};
 
 impl Playground {
-    /// Sends a request from outside, as `client` or as a free client. Fails with
-    /// [`Problem::ShowsPast`] if it would start a branch, and with [`Problem::StandsStill`] while
-    /// paused, since no answer could come.
-    pub(crate) fn ask_from_outside(
+    /// Sends an external request from `client`, or from the least busy client if that's `None`. The
+    /// response is later returned with `ticket`.
+    pub(crate) fn send_outside_request(
         &mut self,
         ticket: Ticket,
         operation: Operation,
@@ -19,36 +18,41 @@ impl Playground {
         client: Option<ClientId>,
     ) -> Result<(), Problem> {
         self.check_serving()?;
-        let client = self.outside.choose_client(client);
-        if let Some(id) = self.act(&action_of(client, operation, via))? {
-            self.outside.awaits(id, ticket, client);
+
+        let client = self.outside_requests.choose_client(client);
+        let action = action_of(client, operation, via);
+        if let Some(id) = self.act(&action)? {
+            self.outside_requests.track_request(id, ticket, client);
         }
         Ok(())
     }
 
-    /// Fails if requests from outside are refused now.
+    /// Checks that external requests can be served right now.
     pub(crate) fn check_serving(&self) -> Result<(), Problem> {
+        // Acting in the past would start a new branch behind the user's back.
         if self.is_past() {
             return Err(Problem::ShowsPast);
         }
+
         self.shown.run.check_time()?;
+
+        // A paused cluster would never respond.
         if !self.playing {
             return Err(Problem::StandsStill);
         }
         Ok(())
     }
 
-    /// Plays until no request from outside is pending, so that the run can be handed over without
-    /// losing one. The clients' timeout bounds how long this takes. Fails if a running script
-    /// fails.
+    /// Plays until no external request is pending, so that the run can be handed over without
+    /// losing one. The client timeout bounds how long this takes. Fails if a running script fails.
     pub fn finish_outside_requests(&mut self) -> Result<(), Problem> {
-        let end = self.now() + CLIENT_TIMEOUT + CLIENT_TIMEOUT;
-        while self.outside.is_waiting() && self.go_on(end)? {}
+        let deadline = self.now() + CLIENT_TIMEOUT + CLIENT_TIMEOUT;
+        while self.outside_requests.has_pending() && self.handle_next_event(deadline)? {}
         Ok(())
     }
 
-    /// Takes the answers to requests from outside that have come since the last call.
+    /// Takes the responses to external requests that have arrived since the last call.
     pub fn take_outside_answers(&mut self) -> Vec<OutsideAnswer> {
-        self.outside.take_answers()
+        self.outside_requests.take_answers()
     }
 }

@@ -1,72 +1,101 @@
-//! Moves the run on, one event at a time.
+//! Advances the run one event at a time.
 
 use kvorum_determinism::time::Time;
 use kvorum_sim::cluster::RequestTrace;
 
-use super::remarks::describe_upcoming;
+use super::remarks::describe_trigger;
 use crate::{Playground, Problem};
 
 impl Playground {
-    /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns
-    /// whether there was one. Fails if a running script fails.
-    pub(crate) fn go_on(&mut self, until: Time) -> Result<bool, Problem> {
-        if self.shown.awaited.is_some() && self.end_timed_wait(until) {
+    /// Handles whatever is due next, which may be an event, a recorded action, or the end of a
+    /// wait. Returns `false` if nothing is due by `until`. Fails if a running script fails.
+    pub(crate) fn handle_next_event(&mut self, until: Time) -> Result<bool, Problem> {
+        // `end_timed_wait` is downloaded after startup, so don't call it unless it's needed.
+        if self.shown.lesson_wait.is_some() && self.end_timed_wait(until) {
             return Ok(true);
         }
-        let end = self.console.script_waits_until().filter(|end| *end <= until);
-        let known = self.run().violations().len();
+
+        // Stop at the script's deadline, so that its next line runs at exactly the right time.
+        let script_deadline = self.console.script_deadline().filter(|deadline| *deadline <= until);
+        let violations_before = self.run().violations().len();
         let (history, playback) = self.shown.run.parts();
-        let Some(finished) = history.go_on(playback, end.unwrap_or(until)) else {
-            let Some(end) = end else { return Ok(false) };
-            history.rest(playback, end);
-            return if self.run().cluster().now() < end { Ok(false) } else { self.end_wait() };
+        let Some(finished_requests) = history.go_on(playback, script_deadline.unwrap_or(until))
+        else {
+            return match script_deadline {
+                Some(deadline) => self.skip_to_script_deadline(deadline),
+                None => Ok(false),
+            };
         };
+
         self.revision += 1;
-        self.deliver_answers(&finished);
-        self.pause_on_new_violation(known);
-        self.poll_wait(&finished);
-        self.poll_script_wait(&finished)?;
+        self.deliver_answers(&finished_requests);
+        self.pause_on_new_violation(violations_before);
+        self.poll_lesson_wait(&finished_requests);
+        self.poll_script_wait(&finished_requests)?;
         Ok(true)
     }
 
-    /// Pauses if more than `known` properties are broken.
-    pub(crate) fn pause_on_new_violation(&mut self, known: usize) {
-        if self.run().violations().len() > known {
+    /// Moves the clock to the script's deadline, when no event is due before it, and ends the wait.
+    /// Returns whether the wait ended.
+    fn skip_to_script_deadline(&mut self, deadline: Time) -> Result<bool, Problem> {
+        let (history, playback) = self.shown.run.parts();
+        history.rest(playback, deadline);
+
+        // The clock stops short if the run reaches its length limit.
+        if self.now() < deadline {
+            return Ok(false);
+        }
+        self.on_script_deadline()
+    }
+
+    /// Pauses if the number of violations has grown beyond `violations_before`.
+    pub(crate) fn pause_on_new_violation(&mut self, violations_before: usize) {
+        if self.run().violations().len() > violations_before {
             self.playing = false;
         }
     }
 
-    /// Pauses, handles exactly one event, and describes it in a remark. Fails at the limit of the
-    /// run's length, or if a running script fails.
+    /// Pauses, handles exactly one event, and describes it to the user in a remark. Fails if the
+    /// run has reached its length limit or a running script fails.
     pub(crate) fn step_with_remark(&mut self) -> Result<(), Problem> {
         self.shown.run.check_time()?;
         self.playing = false;
-        let upcoming = self.shown.run.playback.run.cluster_mut().upcoming();
-        let trigger = upcoming.map(|(_, upcoming)| describe_upcoming(&upcoming));
-        let known = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
-        let events = self.run().cluster().events();
+
+        // Describe the event's trigger now, because handling it removes it from the queue.
+        let next_event = self.shown.run.playback.run.cluster_mut().upcoming();
+        let trigger = next_event.map(|(_, event)| describe_trigger(&event));
+        let first_new_sentence = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
+
+        let events_before = self.run().cluster().events();
         self.step()?;
-        if self.run().cluster().events() == events {
+        if self.run().cluster().events() == events_before {
             return Ok(());
         }
-        let sentences = self.sentences(known).map(|sentence| sentence.text).collect();
+
+        let sentences = self.sentences(first_new_sentence).map(|sentence| sentence.text).collect();
         self.remarks.on_step(sentences, trigger);
         Ok(())
     }
 
-    /// Handles exactly one event, after the recorded actions before it. Fails if a running script
-    /// fails.
+    /// Handles exactly one event, if there is one, along with any recorded actions that come before
+    /// it. Fails if a running script fails.
     pub(crate) fn step(&mut self) -> Result<(), Problem> {
-        let events = self.run().cluster().events();
-        while self.run().cluster().events() == events && self.go_on(Time::END)? {}
+        let events_before = self.run().cluster().events();
+        while self.run().cluster().events() == events_before {
+            let made_progress = self.handle_next_event(Time::END)?;
+            if !made_progress {
+                break;
+            }
+        }
         Ok(())
     }
 
-    pub(crate) fn deliver_answers(&mut self, finished: &[RequestTrace]) {
-        for request_trace in finished {
-            if let Some((_, answer)) = &request_trace.answer {
-                self.console.answered(request_trace, answer);
-                self.outside.answered(request_trace, answer);
+    /// Passes each response to the console and the external clients, which pick out their own.
+    pub(crate) fn deliver_answers(&mut self, finished_requests: &[RequestTrace]) {
+        for request in finished_requests {
+            if let Some((_, answer)) = &request.answer {
+                self.console.on_answer(request, answer);
+                self.outside_requests.on_answer(request, answer);
             }
         }
     }

@@ -15,46 +15,52 @@ use crate::history::run::ShownRun;
 use crate::history::{Base, Beginning};
 use crate::{Input, MirrorUpdate, Playground, Problem, ServedStore};
 
-/// A run is kept until its actions outweigh its base, within these bounds. The upper one leaves
-/// room for the longest request below the limit of a branch.
+/// A run is kept until its actions take more space than its base, but at least this much.
 const MIN_ACTION_BYTES: usize = 256_000;
+/// The most space that a run's actions may take. This leaves room for the largest possible request
+/// below a branch's size limit.
 const MAX_ACTION_BYTES: usize = LIMITS.branch_bytes * 3 / 4;
 
-/// A start, and a page that opens, replay at most this much.
+/// This and [`MAX_EVENTS`] bound how much is replayed when the server starts or a tab opens.
 const MAX_ACTIONS: usize = 4_000;
 const MAX_EVENTS: u64 = 300_000;
 
-/// A snapshot with more chunks takes too long to reach a new node. The next run has larger chunks.
+/// A snapshot with more chunks than this takes too long to reach a new node. Starting the next run
+/// fixes that, because it uses larger chunks.
 const MAX_SNAPSHOT_CHUNKS: usize = 48;
 
-/// The methods of a playground for runs with a base. They are in a trait, so that the library does
-/// not offer them.
+/// The methods for working with chains of runs. They're in a trait to keep them out of the public
+/// library.
 pub trait Chain {
+    /// The checkpoint that the current run started from, unless it's the first run in its chain.
     fn base(&self) -> Option<&Arc<Base>>;
 
-    /// The archive with its base.
+    /// The run's archive together with its base.
     fn saved_run(&self) -> SavedRun;
 
-    /// Begins to open a run, as [`Input::Open`] does.
+    /// Starts opening a run. This is like [`Input::Open`], but the run may have a base.
     fn open(&mut self, run: SavedRun) -> Result<(), Problem>;
 
-    /// Opens a run in one piece.
+    /// Opens a run and blocks until it has been replayed.
     fn open_at_once(&mut self, run: SavedRun) -> Result<(), Problem>;
 
-    /// Begins to mirror the shown branch of a run. Returns the update that adds its actions.
+    /// Starts mirroring a saved run's current branch from its beginning. Returns the update that
+    /// adds the branch's actions, which the caller should apply next.
     fn mirror_from_base(&mut self, run: SavedRun) -> Option<MirrorUpdate>;
 
-    /// Whether the run has grown enough to be dropped, and plays at its end.
+    /// Whether it's time to start the next run, because this one is too long and the user isn't
+    /// inspecting it.
     fn is_outgrown(&self) -> bool;
 
-    /// Plays to an instant at which the run can end without losing a request.
+    /// Plays until the run can end without losing a request.
     fn finish_run(&mut self);
 
-    /// Continues the cluster in a new run. The result depends only on the shown instant, so a page
-    /// that follows can do the same. Returns `false` if the nodes run a program.
+    /// Continues the cluster in a new run. The result depends only on the current state, so a tab
+    /// that's following the server can do the same. Returns `false` if the nodes run a custom
+    /// program.
     fn begin_next_run(&mut self) -> bool;
 
-    /// Finishes the run, and begins the next.
+    /// Finishes the current run and begins the next one. Returns whether that succeeded.
     fn drop_history(&mut self) -> bool {
         self.finish_run();
         self.begin_next_run()
@@ -74,6 +80,8 @@ impl Chain for Playground {
         if run.base.is_none() {
             return self.apply(Input::Open(Box::new(run.archive)));
         }
+
+        // `Input::Open` can't carry a base, so we have to repeat the check that `apply` would do.
         if self.is_mirror() {
             return Err(Problem::IsMirror);
         }
@@ -87,54 +95,64 @@ impl Chain for Playground {
     }
 
     fn mirror_from_base(&mut self, SavedRun { base, archive }: SavedRun) -> Option<MirrorUpdate> {
-        let Recording { cluster_config, actions } =
-            archive.branches.into_iter().nth(archive.current)?.recording;
+        let current_branch = archive.branches.into_iter().nth(archive.current)?;
+        let Recording { cluster_config, actions } = current_branch.recording;
+
         let beginning = Beginning { behavior: archive.behavior.unwrap_or(Behavior::FIRST), base };
         self.mirror_run(Recording { cluster_config, actions: Vec::new() }, beginning);
-        // The new actions may begin before the instant that is shown.
-        let first = self.history().keyframes_until(RunPosition::default()).next()?.clone();
-        self.show(first);
-        let (history, playback) = self.shown.run.parts();
-        *history = history.fork(playback);
+
+        // If we were already mirroring this run, the new actions may come before the current
+        // instant. Rewind to the start and discard whatever was played.
+        let start = self.history().keyframes_until(RunPosition::default()).next()?.clone();
+        self.show(start);
+        self.discard_future();
+
         Some(MirrorUpdate::Actions(actions))
     }
 
     fn is_outgrown(&self) -> bool {
-        let cluster = self.run().cluster();
-        let is_paused_by_user = !self.playing && self.shown.run.check_time().is_ok();
-        if cluster.has_programs() || is_paused_by_user || self.is_past() || self.job.is_some() {
+        // Custom programs can't be checkpointed.
+        if self.has_programs() {
             return false;
         }
-        let base_bytes = self.base().map_or(0, |base| base.bytes());
-        let bytes_of_branches: usize =
-            self.shown.run.branches.iter().map(|branch| branch.history.bytes).sum();
-        self.history().bytes >= base_bytes.clamp(MIN_ACTION_BYTES, MAX_ACTION_BYTES)
-            || bytes_of_branches >= LIMITS.bytes / 2
-            || self.recording().actions.len() >= MAX_ACTIONS
-            || cluster.events() >= MAX_EVENTS
-            || cluster.now() >= Time::from_micros(LIMITS.time.as_micros() / 2)
-            || has_slow_snapshots(cluster)
+
+        // Don't discard history that the user may be looking at. A run also pauses by itself when
+        // it reaches its length limit, but that doesn't count.
+        let is_paused_by_user = !self.playing && self.shown.run.check_time().is_ok();
+        if is_paused_by_user || self.is_past() || self.job.is_some() {
+            return false;
+        }
+
+        self.is_history_too_long() || has_slow_snapshots(self.run().cluster())
     }
 
     #[inline(never)]
     fn finish_run(&mut self) {
-        // A run pauses at its limits.
-        self.playing |= self.shown.run.check_time().is_err();
+        // A run pauses when it reaches its length limit, but the next run should keep playing.
+        if self.shown.run.check_time().is_err() {
+            self.playing = true;
+        }
+
+        // Let the manually sent requests finish.
         self.play_until(|cluster| {
             cluster.request_traces().all(|request| !request.client.is_by_hand())
         });
-        // A snapshot on its way would begin again, and under load never arrive.
-        let applied = self.applied();
-        self.play_until(|cluster| have_followers_reached(cluster, applied));
+
+        // Let the followers catch up. A snapshot transfer would start over in the next run, so
+        // under heavy load it might never complete.
+        let last_applied = self.applied();
+        self.play_until(|cluster| have_followers_applied(cluster, last_applied));
     }
 
     #[inline(never)]
     fn begin_next_run(&mut self) -> bool {
         let Some(base) = self.next_base() else { return false };
+
         let beginning = Beginning { behavior: self.behavior(), base: Some(Arc::new(base)) };
         let mut run =
             ShownRun::new(self.allocate_run_id(), self.recording().cluster_config, beginning);
         run.introduction = self.introduction().clone();
+
         self.replace_run(run);
         self.revision += 1;
         true
@@ -142,13 +160,35 @@ impl Chain for Playground {
 }
 
 impl Playground {
-    /// Plays for at most as long as a client waits.
-    fn play_until(&mut self, is_reached: impl Fn(&Cluster) -> bool) {
-        let end = self.now() + CLIENT_TIMEOUT;
-        // A script that fails meanwhile says so in the console.
-        while !is_reached(self.run().cluster()) && self.go_on(end).unwrap_or(true) {}
+    /// Whether the history is slow to replay, or is getting close to one of a run's hard limits.
+    fn is_history_too_long(&self) -> bool {
+        let cluster = self.run().cluster();
+        let base_bytes = self.base().map_or(0, |base| base.bytes());
+        let max_branch_bytes = base_bytes.clamp(MIN_ACTION_BYTES, MAX_ACTION_BYTES);
+        let total_bytes: usize =
+            self.shown.run.branches.iter().map(|branch| branch.history.bytes).sum();
+
+        self.history().bytes >= max_branch_bytes
+            || total_bytes >= LIMITS.bytes / 2
+            || self.recording().actions.len() >= MAX_ACTIONS
+            || cluster.events() >= MAX_EVENTS
+            || cluster.now() >= Time::from_micros(LIMITS.time.as_micros() / 2)
     }
 
+    /// Plays until `is_done` returns true, giving up after the client timeout.
+    fn play_until(&mut self, is_done: impl Fn(&Cluster) -> bool) {
+        let deadline = self.now() + CLIENT_TIMEOUT;
+        while !is_done(self.run().cluster()) {
+            // Keep going if a script fails. Its error has already been printed in the console.
+            let made_progress = self.handle_next_event(deadline).unwrap_or(true);
+            if !made_progress {
+                break;
+            }
+        }
+    }
+
+    /// Captures the cluster as the base for the next run, or returns `None` if it can't be
+    /// checkpointed.
     fn next_base(&self) -> Option<Base> {
         let checkpoint = Checkpoint::of(self.run().cluster())?;
         Some(Base {
@@ -161,20 +201,23 @@ impl Playground {
     }
 }
 
-/// Chunks below the usual size are the user's experiment, and no reason to drop its history.
+/// Whether any node's snapshot would take too many chunks to transfer.
 fn has_slow_snapshots(cluster: &Cluster) -> bool {
-    let chunk =
-        cluster.settings().snapshot_chunk.max(kvorum_raft::Settings::default().snapshot_chunk);
+    // A chunk size below the default means that the user is experimenting, which is no reason to
+    // discard their history.
+    let default_chunk_size = kvorum_raft::Settings::default().snapshot_chunk;
+    let chunk_size = cluster.settings().snapshot_chunk.max(default_chunk_size);
+
     let mut snapshots = cluster.running_nodes().filter_map(Node::snapshot);
-    snapshots.any(|snapshot| snapshot.data.size() / chunk > MAX_SNAPSHOT_CHUNKS)
+    snapshots.any(|snapshot| snapshot.data.size() / chunk_size > MAX_SNAPSHOT_CHUNKS)
 }
 
-/// Whether all running nodes that the leader can reach have applied this index.
-fn have_followers_reached(cluster: &Cluster, index: Option<Index>) -> bool {
+/// Whether every running node that the leader can reach has applied the entry at `index`.
+fn have_followers_applied(cluster: &Cluster, index: Option<Index>) -> bool {
     let Some(leader) = cluster.leader() else { return true };
-    let mut followers =
+    let mut reachable_nodes =
         cluster.running_nodes().filter(|node| !cluster.network().is_cut(leader, node.id()));
-    followers.all(|node| node.last_applied() >= index)
+    reachable_nodes.all(|node| node.last_applied() >= index)
 }
 
 #[cfg(test)]

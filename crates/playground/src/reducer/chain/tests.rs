@@ -13,14 +13,14 @@ use crate::{Archive, Format};
 
 fn pass(playground: &mut Playground, millis: u64) {
     let end = playground.now() + Duration::from_millis(millis);
-    while playground.go_on(end).unwrap() {}
+    while playground.handle_next_event(end).unwrap() {}
 }
 
 /// Runs a script to its end. A failed expectation panics.
 fn run(playground: &mut Playground, script: &str) {
     playground.apply(Input::Console(format!("{script}\nwait 1ms"))).unwrap();
     while playground.script_progress().is_some() {
-        assert!(playground.go_on(Time::END).unwrap());
+        assert!(playground.handle_next_event(Time::END).unwrap());
     }
 }
 

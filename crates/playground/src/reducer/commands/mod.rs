@@ -1,9 +1,9 @@
-//! The playground as the host of typed lines, scripts and the commands of lessons.
+//! Executes console lines, scripts, and lesson commands.
 //!
-//! A typed request does not block; its answer is printed when it arrives. Waits and input of
-//! several lines run as a script, whose next line runs at exactly the event that ends a wait. A
-//! lesson pauses at that event instead. So both give the same run at every speed, and without a
-//! page.
+//! A request typed into the console doesn't block, and its response is printed when it arrives.
+//! Waits and multi-line input run as a script, which resumes at exactly the event that ends each
+//! wait. A lesson pauses at that event instead. Either way, the run is the same at every playback
+//! speed, with or without the app.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::recording::replay::has_event_by;
@@ -11,57 +11,69 @@ use kvorum_script::{
     Claim, Command, Condition, PendingWait, Statement, Step, UnmetExpectation, Wait, WaitTarget,
     help_lines, parse_statement,
 };
-use kvorum_sim::cluster::{RequestId, RequestTrace};
+use kvorum_sim::cluster::{Action, RequestId, RequestTrace};
 use kvorum_sim::counts::counted;
 
-use super::console::{AnswerStyle, ScriptRun};
+use super::console::{AnswerStyle, RunningScript};
+use super::job_control::AskedFrom;
 use crate::{Playground, Problem};
 
-/// The cluster time after which a lesson's wait without its own limit counts as overdue.
+/// How much simulated time a lesson's wait may take before it's overdue, unless it sets a limit.
 const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Console lines.
 impl Playground {
-    /// Executes a line, or a script of several lines, and prints the result. A problem is both
-    /// printed and returned.
+    /// Executes console input, which may be a single line or a script, and prints the result. Any
+    /// error is both printed and returned.
     #[inline(never)]
     pub(crate) fn type_text(&mut self, text: &str) -> Result<(), Problem> {
         let text = text.trim();
         if text.is_empty() {
             return Ok(());
         }
+
         let result = if text.contains('\n') {
             self.run_script(text)
         } else {
             self.console.print_input(text);
-            self.type_line(text)
+            self.run_line(text)
         };
         self.console.print_if_failed(result)
     }
 
-    fn type_line(&mut self, line: &str) -> Result<(), Problem> {
+    /// Executes a single console line. If it takes time or has several steps, it runs as a script.
+    fn run_line(&mut self, line: &str) -> Result<(), Problem> {
         let command = match parse_statement(line).map_err(Problem::Mistake)? {
             None => return Ok(()),
             Some(Statement::Logs(_)) => return self.run_script(line),
             Some(Statement::Command(command)) => command,
         };
-        match Step::of(command, self.run().cluster()).map_err(Problem::Nobody)? {
+
+        let single_step = Step::of(command, self.run().cluster()).map_err(Problem::Nobody)?;
+        match single_step {
             None | Some(Step::Wait(_)) => self.run_script(line),
-            Some(step) => self.execute(step).and_then(|_| self.settle_by_hand()),
+            Some(step) => {
+                self.execute(step)?;
+                self.settle_by_hand()
+            }
         }
     }
 
-    /// Prints a line that can't be executed at the moment, and why.
-    pub(crate) fn refuse_line(&mut self, line: &str, problem: &Problem) {
+    /// Echoes a console line that can't be executed right now, followed by the reason.
+    pub(crate) fn print_rejected_line(&mut self, line: &str, problem: &Problem) {
         self.revision += 1;
         self.console.print_input(line.trim());
         self.console.print_error(problem);
     }
 
-    /// Executes a step that takes no time, and prints its result; the answer to a request is
-    /// printed when it arrives. Returns the request that a script has to wait for.
+    /// Executes a step that doesn't involve waiting, and prints its result. If the step sends a
+    /// request that a script should wait for, returns the request's ID.
     #[inline(never)]
     fn execute(&mut self, step: Step) -> Result<Option<RequestId>, Problem> {
+        // Some steps have to let a few events happen first. For example, a message can't be dropped
+        // before it has been sent.
         self.handle_events(step.awaited_events(self.run().cluster()))?;
+
         match step {
             Step::Line(text) => self.console.print_input(&text),
             Step::NewCluster(cluster_config, behavior) => {
@@ -70,245 +82,326 @@ impl Playground {
                 self.console.print_output(format!("started a new cluster with {nodes}"));
             }
             Step::Act { action, background } => {
-                let request = self.act(&action)?;
-                match request {
-                    Some(id) => self.console.awaits(id, AnswerStyle::Plain),
-                    None => self.console.print_output(format!("done: {}", action.label())),
+                let request_id = self.execute_action(&action)?;
+                if !background {
+                    return Ok(request_id);
                 }
-                return Ok(request.filter(|_| !background));
             }
             Step::ActAll(actions) => {
                 self.act_all(&actions)?;
-                let done: Vec<String> = actions.iter().map(ToString::to_string).collect();
-                self.console.print_output(format!("done: {}", done.join(", ")));
+                let commands: Vec<String> = actions.iter().map(ToString::to_string).collect();
+                self.console.print_output(format!("done: {}", commands.join(", ")));
             }
             Step::Curl { action, .. } => {
-                let request = self.act(&action)?;
-                if let Some(id) = request {
-                    self.console.awaits(id, AnswerStyle::Curl);
+                let request_id = self.act(&action)?;
+                if let Some(id) = request_id {
+                    self.console.track_request(id, AnswerStyle::Curl);
                 }
-                return Ok(request);
+                return Ok(request_id);
             }
             Step::Listed(answer) | Step::BadCurl(answer) => self.console.print_curl(&answer),
             Step::Check(expect) => {
-                let answer = self.console.last_answer();
-                let met = expect.check(&mut self.shown.run.playback.run, answer);
-                met.map_err(|unmet| Problem::Unmet(unmet.to_string()))?;
+                let last_answer = self.console.last_answer();
+                let outcome = expect.check(&mut self.shown.run.playback.run, last_answer);
+                outcome.map_err(|unmet| Problem::Unmet(unmet.to_string()))?;
                 self.console.print_output("as expected".to_string());
             }
-            Step::Why(question) => self.ask_why(question, true),
+            Step::Why(question) => self.ask_why(question, AskedFrom::Console),
             Step::Help => {
                 for line in help_lines() {
                     self.console.print_output(line);
                 }
             }
-            // These take time, so they only occur in a script.
+            // These involve waiting, so `execute_in_script` handles them.
             Step::Wait(_) | Step::PassTo { .. } => {}
         }
         Ok(None)
     }
 
-    /// Runs a script up to its first wait; the rest follows as time passes. Syntax errors are
-    /// reported before any line runs.
+    /// Performs an action and confirms it in the console. If the action sends a request, returns
+    /// its ID and prints the response later instead.
+    fn execute_action(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
+        let request_id = self.act(action)?;
+        match request_id {
+            Some(id) => self.console.track_request(id, AnswerStyle::Plain),
+            None => self.console.print_output(format!("done: {}", action.label())),
+        }
+        Ok(request_id)
+    }
+}
+
+/// Scripts.
+impl Playground {
+    /// Runs a script up to its first wait. The rest runs as time passes. Syntax errors are reported
+    /// before any line runs.
     fn run_script(&mut self, text: &str) -> Result<(), Problem> {
         self.console.start_script(text, self.playing)?;
         self.continue_script()?;
-        // Nobody wants to wait for the history of typed logs: rewinding shows it.
-        while self.console.sets_logs() && self.go_on(Time::END)? {}
-        self.playing |= self.console.script.is_some();
+
+        // Fast-forward through the setup that a `logs` line needs. The user can rewind to watch it.
+        while self.console.is_setting_logs() && self.handle_next_event(Time::END)? {}
+
+        // An unfinished script can only continue if time passes.
+        if self.console.script.is_some() {
+            self.playing = true;
+        }
         Ok(())
     }
 
-    /// Runs the script's next lines, up to a wait. A failing line ends the script.
+    /// Runs the script until it has to wait, finishes, or fails. A failure ends the script.
     fn continue_script(&mut self) -> Result<(), Problem> {
         self.revision += 1;
-        while let Some(mut script) = self.console.script.take_if(|script| script.awaited.is_none())
-        {
-            let done = match script.interpreter.next_step_in(self.run().cluster()) {
-                Ok(Some(step)) => {
-                    let is_heading = matches!(step, Step::Line(_) | Step::NewCluster(..));
-                    self.console.is_muted = script.interpreter.sets_logs() && !is_heading;
-                    let done = self.execute_in_script(&mut script, step);
-                    self.console.is_muted &= done.is_ok() && script.awaited.is_some();
-                    done
-                }
-                Err(nobody) => Err(Problem::Nobody(nobody)),
+
+        // The script is taken out of the console for each step, and put back only if it continues.
+        while let Some(mut script) = self.console.script.take_if(|script| script.wait.is_none()) {
+            let result = match script.interpreter.next_step_in(self.run().cluster()) {
+                Ok(Some(step)) => self.run_script_step(&mut script, step),
                 Ok(None) => {
-                    // Pause after a script of several lines, so that the user can inspect its
-                    // result.
-                    self.playing &= script.was_playing
-                        && script.is_one_line()
-                        && !script.interpreter.sets_logs();
-                    if !script.is_one_line() {
-                        self.console.print_output("the script has finished".to_string());
-                    }
+                    self.on_script_finished(&script);
                     break;
                 }
+                Err(alias_error) => Err(Problem::Nobody(alias_error)),
             };
-            if let Err(problem) = done {
-                self.playing &= script.was_playing;
-                return Err(script.locate(problem));
+
+            if let Err(problem) = result {
+                self.pause_if_paused_before(&script);
+                return Err(script.add_line_number(problem));
             }
             self.console.script = Some(script);
         }
         Ok(())
     }
 
-    /// Executes a step of a script. Unlike a typed line, a script waits for answers, stops at a
-    /// malformed request, and keeps playing after `why`.
-    fn execute_in_script(&mut self, script: &mut ScriptRun, step: Step) -> Result<(), Problem> {
+    /// Executes a script's step, muting the console if it's one of the many that a `logs` line
+    /// expands to.
+    fn run_script_step(&mut self, script: &mut RunningScript, step: Step) -> Result<(), Problem> {
+        let is_always_printed = matches!(step, Step::Line(_) | Step::NewCluster(..));
+        self.console.is_muted = script.interpreter.sets_logs() && !is_always_printed;
+
+        let result = self.execute_in_script(script, step);
+
+        // A step that's waiting stays muted, because it prints its result when the wait ends.
+        let is_waiting = result.is_ok() && script.wait.is_some();
+        if !is_waiting {
+            self.console.is_muted = false;
+        }
+        result
+    }
+
+    /// Executes a script's step. Unlike a single console line, a script waits for responses, stops
+    /// at a malformed request, and keeps playing after `why`.
+    fn execute_in_script(&mut self, script: &mut RunningScript, step: Step) -> Result<(), Problem> {
         let now = self.now();
         match step {
+            // A single line was already echoed when it was typed.
             Step::Line(_) if script.is_one_line() => {}
             Step::BadCurl(answer) => return Err(Problem::BadRequest(answer.body)),
             Step::Wait(wait) => {
-                let awaited = PendingWait::new(wait, now);
-                let last = self.console.last_answer();
-                if awaited.has_come(&mut self.shown.run.playback.run, &[], last) {
-                    self.console.print_wait(&awaited, self.now());
+                let wait = PendingWait::new(wait, now);
+                let last_answer = self.console.last_answer();
+                if wait.has_come(&mut self.shown.run.playback.run, &[], last_answer) {
+                    self.console.print_finished_wait(&wait, self.now());
                 } else {
-                    script.awaited = Some(awaited);
+                    script.wait = Some(wait);
                 }
             }
             Step::PassTo { events: Some(_), .. } => return Err(Problem::Recorded),
             Step::PassTo { at, .. } if at < now => return Err(Problem::IsOver),
             Step::PassTo { at, .. } => {
-                script.awaited = Some(PendingWait::new(Wait::For(at.since(now)), now));
+                script.wait = Some(PendingWait::new(Wait::For(at.since(now)), now));
             }
             Step::Why(question) => {
-                let playing = self.playing;
-                self.ask_why(question, true);
-                self.playing = playing;
+                let was_playing = self.playing;
+                self.ask_why(question, AskedFrom::Console);
+                self.playing = was_playing;
             }
-            step => script.awaited = self.execute(step)?.map(|id| PendingWait::for_answer(id, now)),
+            step => {
+                let request_id = self.execute(step)?;
+                script.wait = request_id.map(|id| PendingWait::for_answer(id, now));
+            }
         }
         Ok(())
     }
 
-    /// Resumes the script if its wait is satisfied. Called after every event, with the requests
-    /// that the event ended.
-    pub(crate) fn poll_script_wait(&mut self, finished: &[RequestTrace]) -> Result<(), Problem> {
-        if !self.console.poll_wait(&mut self.shown.run.playback.run, finished) {
+    /// Decides whether to keep playing after a script's last line, and reports that it's done.
+    fn on_script_finished(&mut self, script: &RunningScript) {
+        self.pause_if_paused_before(script);
+
+        // After a longer script or a `logs` line, the user will want to inspect the result.
+        if !script.is_one_line() || script.interpreter.sets_logs() {
+            self.playing = false;
+        }
+
+        if !script.is_one_line() {
+            self.console.print_output("the script has finished".to_string());
+        }
+    }
+
+    /// Pauses again if playback was only resumed in order to run `script`.
+    fn pause_if_paused_before(&mut self, script: &RunningScript) {
+        if !script.was_playing {
+            self.playing = false;
+        }
+    }
+
+    /// Resumes the script if its wait is over. This is called after every event, with the requests
+    /// that the event completed.
+    pub(crate) fn poll_script_wait(
+        &mut self,
+        finished_requests: &[RequestTrace],
+    ) -> Result<(), Problem> {
+        let is_wait_over =
+            self.console.poll_wait(&mut self.shown.run.playback.run, finished_requests);
+        if !is_wait_over {
             return Ok(());
         }
+
         let result = self.continue_script();
         self.console.print_if_failed(result)
     }
 
-    /// Handles the deadline of the script's wait: resumes the script after a plain delay, and fails
-    /// if a condition or an answer has timed out. Returns whether there was a wait.
-    pub(crate) fn end_wait(&mut self) -> Result<bool, Problem> {
+    /// Ends the script's wait at its deadline, and returns whether there was a wait. The script
+    /// resumes if it was waiting for time to pass. If it was waiting for a condition or a response,
+    /// it fails with a timeout.
+    pub(crate) fn on_script_deadline(&mut self) -> Result<bool, Problem> {
         let Some(mut script) = self.console.script.take() else { return Ok(false) };
-        let Some(awaited) = script.awaited.take() else { return Ok(false) };
-        let last = self.console.last_answer();
-        let result = match awaited.timeout_error(&mut self.shown.run.playback.run, last) {
-            Some(in_vain) => {
+        let Some(wait) = script.wait.take() else { return Ok(false) };
+
+        let last_answer = self.console.last_answer();
+        let result = match wait.timeout_error(&mut self.shown.run.playback.run, last_answer) {
+            Some(timeout) => {
                 self.revision += 1;
-                self.playing &= script.was_playing;
-                Err(script.locate(Problem::Waited(in_vain)))
+                self.pause_if_paused_before(&script);
+                Err(script.add_line_number(Problem::Waited(timeout)))
             }
             None => {
-                self.console.print_wait(&awaited, self.now());
+                self.console.print_finished_wait(&wait, self.now());
                 self.console.script = Some(script);
                 self.continue_script()
             }
         };
-        self.console.print_if_failed(result).map(|()| true)
+
+        self.console.print_if_failed(result)?;
+        Ok(true)
     }
 
+    /// Stops the running script, if there is one.
     pub(crate) fn stop_script(&mut self) {
         if let Some(script) = self.console.stop_script() {
-            self.playing &= script.was_playing;
+            self.pause_if_paused_before(&script);
         }
     }
+}
 
-    /// Executes a command of a lesson. For a request or a wait, plays until it ends. An `expect`
-    /// waits instead of failing, since the user may have changed the cluster and can still make it
-    /// true.
+/// Lessons.
+impl Playground {
+    /// Executes a lesson's command. If it's a request or a wait, plays until it completes.
     #[inline(never)]
     pub(crate) fn follow(&mut self, command: Command) -> Result<(), Problem> {
         let step = Step::of(command, self.run().cluster()).map_err(Problem::Nobody)?;
-        if let Some(step @ Step::Act { .. }) = &step {
+        let Some(step) = step else { return Ok(()) };
+
+        // An action on a message has to wait until that message has been sent.
+        if matches!(step, Step::Act { .. }) {
             self.handle_events(step.awaited_events(self.run().cluster()))?;
         }
+
         match step {
-            Some(Step::Act { action, background: true }) => {
+            Step::Act { action, background: true } => {
                 self.act(&action)?;
             }
-            Some(Step::Act { action, background: false }) => {
-                let request = self.act(&action)?;
-                self.shown.awaited = request.map(|id| PendingWait::for_answer(id, self.now()));
-                self.playing |= request.is_some();
+            Step::Act { action, background: false } => {
+                let request_id = self.act(&action)?;
+                self.shown.lesson_wait =
+                    request_id.map(|id| PendingWait::for_answer(id, self.now()));
+                if request_id.is_some() {
+                    self.playing = true;
+                }
             }
-            Some(Step::ActAll(actions)) => self.act_all(&actions)?,
-            Some(Step::Wait(Wait::For(Duration::ZERO))) => {}
-            Some(Step::Wait(wait)) => self.wait_for(wait),
-            Some(Step::Check(expect)) => self.wait_for(Wait::until(Condition::Met(expect))),
-            Some(Step::Why(question)) => self.ask_why(question, false),
-            // Lesson steps never contain other commands.
+            Step::ActAll(actions) => self.act_all(&actions)?,
+            Step::Wait(Wait::For(Duration::ZERO)) => {}
+            Step::Wait(wait) => self.start_lesson_wait(wait),
+            // An `expect` waits instead of failing, because the user may have changed the cluster
+            // and can still make it true.
+            Step::Check(expect) => self.start_lesson_wait(Wait::until(Condition::Met(expect))),
+            Step::Why(question) => self.ask_why(question, AskedFrom::App),
+            // Lessons never contain other commands.
             _ => {}
         }
         Ok(())
     }
 
-    fn wait_for(&mut self, wait: Wait) {
-        (self.shown.awaited, self.playing) = (Some(PendingWait::new(wait, self.now())), true);
-        self.poll_wait(&[]);
+    /// Starts playing until `wait` is over. If it's already satisfied, pauses right away.
+    fn start_lesson_wait(&mut self, wait: Wait) {
+        self.shown.lesson_wait = Some(PendingWait::new(wait, self.now()));
+        self.playing = true;
+        self.poll_lesson_wait(&[]);
     }
 
-    /// Pauses if the awaited condition is met; called after every event, with the requests that it
-    /// ended.
-    pub(crate) fn poll_wait(&mut self, finished: &[RequestTrace]) {
-        let Some(awaited) = &self.shown.awaited else { return };
-        let last = self.console.last_answer();
-        if awaited.has_come(&mut self.shown.run.playback.run, finished, last) {
-            (self.shown.awaited, self.playing) = (None, false);
+    pub(super) fn end_lesson_wait_and_pause(&mut self) {
+        self.shown.lesson_wait = None;
+        self.playing = false;
+    }
+
+    /// Pauses if the lesson's wait is over. This is called after every event, with the requests
+    /// that the event completed.
+    pub(crate) fn poll_lesson_wait(&mut self, finished_requests: &[RequestTrace]) {
+        let Some(wait) = &self.shown.lesson_wait else { return };
+
+        let last_answer = self.console.last_answer();
+        if wait.has_come(&mut self.shown.run.playback.run, finished_requests, last_answer) {
+            self.end_lesson_wait_and_pause();
         }
     }
 
-    /// Ends a lesson's wait for a span of time, if no event is left before its end and that is not
-    /// after `until`. An action that is recorded for the same time belongs to the next step.
-    /// Returns whether the wait has ended.
+    /// If a lesson is waiting for a fixed duration that ends by `until`, and no events remain
+    /// before then, skips to the end of the wait and pauses. Returns whether the wait ended.
     #[inline(never)]
     pub(crate) fn end_timed_wait(&mut self, until: Time) -> bool {
-        let timed =
-            self.shown.awaited.as_ref().filter(|awaited| matches!(awaited.what, WaitTarget::End));
-        let Some(end) = timed.map(PendingWait::ends).filter(|end| *end <= until) else {
+        let Some(wait) = &self.shown.lesson_wait else { return false };
+        let is_fixed_duration = matches!(wait.what, WaitTarget::End);
+        if !is_fixed_duration || wait.ends() > until {
             return false;
-        };
+        }
+
+        // Only events count here. An action that's recorded at the deadline belongs to the lesson's
+        // next step.
+        let deadline = wait.ends();
         let (history, playback) = self.shown.run.parts();
-        if has_event_by(&mut playback.run, end) {
+        if has_event_by(&mut playback.run, deadline) {
             return false;
         }
-        history.rest(playback, end);
-        if self.run().cluster().now() < end {
+
+        // The clock stops short at an earlier recorded action or at the run's length limit.
+        history.rest(playback, deadline);
+        if self.now() < deadline {
             return false;
         }
-        (self.shown.awaited, self.playing) = (None, false);
+
+        self.end_lesson_wait_and_pause();
         self.revision += 1;
         true
     }
 
-    /// When the current wait began.
+    /// When the lesson's current wait began.
     pub fn waits_since(&self) -> Option<Time> {
-        self.shown.awaited.as_ref().map(|awaited| awaited.since)
+        self.shown.lesson_wait.as_ref().map(|wait| wait.since)
     }
 
-    /// Whether the current wait is overdue, so that its condition may never be met.
+    /// Whether the lesson's current wait is overdue, which suggests that it may never end.
     pub fn waits_too_long(&self) -> bool {
-        let is_late = |awaited: &PendingWait| {
-            self.now() > awaited.since + awaited.at_most.unwrap_or(DEFAULT_WAIT_TIMEOUT)
-        };
-        self.shown.awaited.as_ref().is_some_and(is_late)
+        let Some(wait) = &self.shown.lesson_wait else { return false };
+        let timeout = wait.at_most.unwrap_or(DEFAULT_WAIT_TIMEOUT);
+        self.now() > wait.since + timeout
     }
 
-    /// Describes the unmet condition of the current wait.
+    /// Describes the unmet condition that the lesson is waiting for.
     pub fn what_is_missing(&mut self) -> Option<String> {
-        let last = self.console.last_answer();
-        self.shown.awaited.as_ref()?.what_is_missing(&mut self.shown.run.playback.run, last)
+        let wait = self.shown.lesson_wait.as_ref()?;
+        wait.what_is_missing(&mut self.shown.run.playback.run, self.console.last_answer())
     }
 
-    /// Checks a claim at the current instant. The error describes the actual state.
+    /// Checks a claim at the current instant. If it's false, the error describes the actual state.
     pub fn check(&mut self, claim: &Claim) -> Result<(), UnmetExpectation> {
         claim.check(&mut self.shown.run.playback.run, self.console.last_answer())
     }

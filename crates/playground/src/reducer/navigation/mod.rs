@@ -1,13 +1,12 @@
-//! Navigation: to any instant that was played, to the next or previous landmark, to another branch.
+//! Moves around in a run's history by seeking, undoing, and switching branches.
 //!
-//! The first piece of a seek runs at once, which is enough for most seeks. Each `Advance` runs one
-//! more ([`Seek`]).
+//! A [`Seek`] replays events in slices. The first slice runs immediately, which is enough for most
+//! seeks, and each `Advance` runs one more.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, Recording, RunPosition};
-use kvorum_sim::cluster::Action;
 
 use crate::formats::Bookmark;
 use crate::history::branch::{BranchHistory, Destination};
@@ -20,34 +19,39 @@ use crate::jobs::seek::{Arrival, Seek, SeekResult};
 use crate::view::{BranchView, Landmark, Spot};
 use crate::{Playground, Problem};
 
-/// The maximum number of pieces of a seek that run at once when an action is waiting for it. This
-/// is roughly the initial distance between keyframes.
-const MAX_BLOCKING_SEEK_PIECES: u32 = 4;
+/// How many slices of a seek may run at once when an input is waiting for it. This covers roughly
+/// the initial distance between keyframes.
+const MAX_BLOCKING_SEEK_SLICES: u32 = 4;
 
-/// How far beyond the end of what was played a landmark is searched for.
+/// How far past the end of a branch to play when searching for a landmark.
 const LOOK_AHEAD: Duration = Duration::from_secs(60);
 
 impl Playground {
-    /// Shows another instant, or another branch, of the run.
+    /// Jumps to `playback`, which may be at another instant or in another branch.
     pub(crate) fn show(&mut self, playback: Playback) {
         self.prepare_jump(&playback);
         self.shown.run.playback = playback;
     }
 
-    /// Prepares a jump to `playback`: renumbers its sentences, forgets pending requests and stops
-    /// the script.
+    /// Resets the state that would be invalid after jumping to `playback`.
     pub(crate) fn prepare_jump(&mut self, playback: &Playback) {
-        let next = self.numbers + self.shown.run.playback.event_log.numbers().end;
-        self.numbers = next - playback.event_log.numbers().start.min(next);
+        // Renumber the destination's event log so that line numbers never go backward.
+        let old_lines = self.shown.run.playback.event_log.numbers();
+        let new_lines = playback.event_log.numbers();
+        let next_line_number = self.line_number_offset + old_lines.end;
+        self.line_number_offset = next_line_number.saturating_sub(new_lines.start);
+
         self.jumps += 1;
-        self.leftover = 0;
-        self.unplayed = RealTime::ZERO;
+        self.leftover_nanos = 0;
+        self.unplayed_real_time = RealTime::ZERO;
+
+        // Whatever these were waiting for may never happen at the destination.
         self.console.forget_requests();
-        self.outside.forget_requests();
+        self.outside_requests.forget_requests();
         self.stop_script();
     }
 
-    /// Seeks within the branch that is shown.
+    /// Starts seeking within the current branch.
     pub(crate) fn seek(&mut self, to: Destination) -> Result<(), Problem> {
         self.start_seek(self.shown.run.current, to, Arrival::Show)
     }
@@ -58,77 +62,55 @@ impl Playground {
         self.seek(Destination::Events(events))
     }
 
-    /// Goes to the first such landmark after this instant. If none was played yet, plays until one
-    /// occurs. Fails with [`Problem::NotKept`] if marks after this instant were dropped.
-    pub(crate) fn next_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
-        let (here, event_index) = (self.shown.run.playback.instant(), &self.history().event_index);
-        if event_index.has_forgotten(here) {
+    /// Seeks to the next landmark of this kind. If there isn't one yet, plays ahead to find one.
+    pub(crate) fn seek_next_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
+        let current = self.instant();
+        let event_index = &self.history().event_index;
+
+        // If later markers were discarded, the next one in the index may not be the nearest.
+        if event_index.has_forgotten(current) {
             return Err(Problem::NotKept(landmark));
         }
-        let to = match event_index.next(|kind| landmark.includes(kind), here) {
+
+        let destination = match event_index.next(|kind| landmark.includes(kind), current) {
             Some(instant) => Destination::Instant(instant),
             None => {
-                let after = here.max(event_index.last().unwrap_or_default());
-                let until = self.history().end().at.max(here.at) + LOOK_AHEAD;
+                let after = current.max(event_index.last().unwrap_or_default());
+                let until = self.end().max(current.at) + LOOK_AHEAD;
                 Destination::Landmark { landmark, after, until }
             }
         };
-        self.seek(to)
+        self.seek(destination)
     }
 
-    /// Goes to the last such landmark before this instant. If none is known, fails with
-    /// [`Problem::NotKept`] or [`Problem::NoneBefore`].
-    pub(crate) fn previous_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
+    /// Seeks to the previous landmark of this kind. Fails if there wasn't one, or if its timeline
+    /// marker has been discarded.
+    pub(crate) fn seek_previous_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
         let event_index = &self.history().event_index;
-        let to =
-            event_index.previous(|kind| landmark.includes(kind), self.shown.run.playback.instant());
-        let none = || {
-            if event_index.has_forgotten_any() {
-                Problem::NotKept(landmark)
-            } else {
-                Problem::NoneBefore(landmark)
-            }
-        };
-        self.seek(Destination::Instant(to.ok_or_else(none)?))
-    }
-
-    /// Performs several actions atomically: all of them or, if one is refused or exceeds a limit,
-    /// none.
-    pub(crate) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
-        self.run().cluster().check_all(actions).map_err(Problem::Refused)?;
-        self.shown.run.check_room(actions)?;
-        self.act_together(actions)
-    }
-
-    /// Performs several actions as one step for undo, skipping those that are refused. If all are
-    /// refused, fails with the last problem.
-    pub(crate) fn act_together(&mut self, actions: &[Action]) -> Result<(), Problem> {
-        let (mut refused, mut is_begun) = (Ok(()), false);
-        for action in actions {
-            match self.act(action) {
-                Ok(_) if is_begun => {
-                    let (history, playback) = self.shown.run.parts();
-                    history.join_last(playback)
-                }
-                Ok(_) => is_begun = true,
-                Err(problem) => refused = Err(problem),
-            }
+        match event_index.previous(|kind| landmark.includes(kind), self.instant()) {
+            Some(instant) => self.seek(Destination::Instant(instant)),
+            None if event_index.has_forgotten_any() => Err(Problem::NotKept(landmark)),
+            None => Err(Problem::NoneBefore(landmark)),
         }
-        if is_begun { Ok(()) } else { refused }
     }
 
-    /// Starts a new branch just before the last action.
+    /// Undoes the last action by starting a new branch just before it.
     #[inline(never)]
     pub(crate) fn undo(&mut self) -> Result<(), Problem> {
-        // A branch's initial program is part of its cluster, and can't be undone.
-        let last = self.history().last_act(&self.shown.run.playback);
-        let last = last.filter(|act| *act > 0 || self.program().is_none());
-        let act = last.ok_or(Problem::NothingToUndo)?;
-        self.shown.run.check_room_for_branch(act)?;
-        self.start_seek(self.shown.run.current, Destination::Act(act), Arrival::Fork)
+        let last_action = self.history().last_act(&self.shown.run.playback);
+        let action_index = last_action.ok_or(Problem::NothingToUndo)?;
+
+        // The action that installs the initial program is part of creating the cluster.
+        if action_index == 0 && self.program().is_some() {
+            return Err(Problem::NothingToUndo);
+        }
+
+        self.shown.run.check_room_for_branch(action_index)?;
+        self.start_seek(self.shown.run.current, Destination::Act(action_index), Arrival::Fork)
     }
 
-    /// Starts a branch at this instant. Fails with [`Problem::Full`] if the run has no room for it.
+    /// Starts a new branch at the current instant, unless it's already the end of the branch. Fails
+    /// with [`Problem::Full`] if the run has no room for another branch.
     #[inline(never)]
     pub(crate) fn fork(&mut self) -> Result<(), Problem> {
         if self.is_past() {
@@ -147,77 +129,110 @@ impl Playground {
         self.start_seek(number, branch.left_at.destination(), Arrival::Show)
     }
 
+    /// Cancels the running job and starts seeking to `destination` in the given branch. `arrival`
+    /// says what to do on getting there.
     pub(crate) fn start_seek(
         &mut self,
         branch: usize,
-        to: Destination,
-        then: Arrival,
+        destination: Destination,
+        arrival: Arrival,
     ) -> Result<(), Problem> {
-        let seek = Box::new(Seek::new(&self.shown.run, branch, to, then));
-        self.end_job();
+        let seek = Box::new(Seek::new(&self.shown.run, branch, destination, arrival));
+        self.cancel_job();
         self.continue_seek(seek)
     }
 
-    /// Plays the next piece of a seek.
+    /// Runs the next slice of a seek. If there's more to do, keeps it as the running job.
     pub(crate) fn continue_seek(&mut self, mut seek: Box<Seek>) -> Result<(), Problem> {
         self.revision += 1;
-        if seek.go_on(&mut self.shown.run) {
-            return self.arrive(seek.into_arrived(&self.shown.run));
+
+        let has_arrived = seek.go_on(&mut self.shown.run);
+        if has_arrived {
+            return self.on_seek_finished(seek.into_arrived(&self.shown.run));
         }
+
         self.job = Some(Job::Seeking(seek));
         Ok(())
     }
 
-    /// Shows the destination of a seek, or starts a branch there. If the seek found no landmark,
-    /// fails with [`Problem::NoneAfter`] or with the limit that stopped it.
-    fn arrive(&mut self, arrived: SeekResult) -> Result<(), Problem> {
-        let SeekResult { playback, branch, then, missing, missed } = arrived;
-        if let Some(recorded) = missed.filter(|_| !self.is_mirror()) {
-            // The branch diverges from its recording, so the event count is meaningless: seek by
-            // time alone.
+    /// Shows the destination of a finished seek. Fails if the seek was looking for a landmark and
+    /// didn't find one.
+    fn on_seek_finished(&mut self, result: SeekResult) -> Result<(), Problem> {
+        let SeekResult {
+            playback,
+            branch,
+            then: arrival,
+            missing: missing_landmark,
+            missed: missed_instant,
+        } = result;
+
+        // If the recorded instant never occurred, the branch has diverged from its recording. Its
+        // event counts are then meaningless, so try again using only the time.
+        if let Some(recorded) = missed_instant
+            && !self.is_mirror()
+        {
             self.shown.run.branches[branch].history.compare(playback.instant(), recorded);
-            return self.start_seek(branch, Destination::Time(recorded.at), then);
+            return self.start_seek(branch, Destination::Time(recorded.at), arrival);
         }
-        match then {
+
+        match arrival {
             Arrival::Show if branch == self.shown.run.current => {}
-            Arrival::Show => {
-                self.shown.run.leave_branch(self.jumps);
-                self.shown.run.branches[branch].check(&playback);
-                self.shown.run.current = branch;
-                self.shown.run.branches[branch].is_gone = false;
-                self.shown.fold_branches();
-            }
-            Arrival::Fork => {
-                let fork = self.shown.run.branches[branch].history.fork(&playback);
-                self.remarks.on_undo(&self.shown.run, fork.recording.actions.len(), branch);
-                self.begin_branch(fork, &playback);
-                // Repeated undos keep only one branch of undone actions.
-                let is_repeated = self.shown.run.is_repeated(branch);
-                self.shown.run.branches[branch].is_gone |= is_repeated;
-            }
+            Arrival::Show => self.enter_branch(branch, &playback),
+            Arrival::Fork => self.begin_undo_branch(branch, &playback),
         }
         self.show(playback);
         self.remarks.on_divergence(&mut self.shown.run);
-        let Some(landmark) = missing else { return Ok(()) };
-        self.shown.run.check_time()?;
-        Err(Problem::NoneAfter(landmark))
+
+        if let Some(landmark) = missing_landmark {
+            // If the run's length limit cut the search short, report that instead.
+            self.shown.run.check_time()?;
+            return Err(Problem::NoneAfter(landmark));
+        }
+        Ok(())
     }
 
-    /// Finishes a short seek at once. A long one fails with [`Problem::Seeking`], since the page
-    /// must stay responsive.
+    /// Makes an existing branch the current one, restoring it if it was deleted. `playback` is the
+    /// state in that branch that's about to be shown.
+    fn enter_branch(&mut self, branch: usize, playback: &Playback) {
+        let run = &mut self.shown.run;
+        run.leave_branch(self.jumps);
+        run.branches[branch].check(playback);
+        run.current = branch;
+        run.branches[branch].is_gone = false;
+
+        self.shown.fold_branches();
+    }
+
+    /// Completes an undo by forking `parent` at `playback`, which is just before the undone action.
+    fn begin_undo_branch(&mut self, parent: usize, playback: &Playback) {
+        let fork = self.shown.run.branches[parent].history.fork(playback);
+        let undone_action_index = fork.recording.actions.len();
+        self.remarks.on_undo(&self.shown.run, undone_action_index, parent);
+        self.begin_branch(fork, playback);
+
+        // Undoing several times in a row would leave a trail of branches with no actions of their
+        // own, so delete those as we go.
+        if self.shown.run.is_repeated(parent) {
+            self.shown.run.branches[parent].is_gone = true;
+        }
+    }
+
+    /// Finishes the running seek if that's quick. Otherwise fails with [`Problem::Seeking`],
+    /// because the app has to stay responsive.
     pub(crate) fn finish_seeking(&mut self) -> Result<(), Problem> {
-        for _ in 0..MAX_BLOCKING_SEEK_PIECES {
+        for _ in 0..MAX_BLOCKING_SEEK_SLICES {
             match self.job.take() {
-                // A missing landmark does not matter to the action that follows.
                 Some(Job::Seeking(seek)) => {
+                    // A missing landmark doesn't matter to the input that's waiting.
                     let _ = self.continue_seek(seek);
                 }
-                other => {
-                    self.job = other;
+                other_job => {
+                    self.job = other_job;
                     return Ok(());
                 }
             }
         }
+
         if self.job.is_some() { Err(Problem::Seeking) } else { Ok(()) }
     }
 
@@ -232,12 +247,12 @@ impl Playground {
         self.shown.run.current
     }
 
-    /// Whether the branch goes on after the instant that is shown.
+    /// Whether the user has rewound, so that the branch continues after the current instant.
     pub fn is_past(&self) -> bool {
         self.history().goes_on_after(&self.shown.run.playback)
     }
 
-    /// All actions of this branch, before and after this instant.
+    /// All of the current branch's actions, including any after the current instant.
     pub fn recording(&self) -> &Recording {
         &self.history().recording
     }
@@ -249,22 +264,23 @@ impl Playground {
         Some(Spot { position: RunPosition { instant, done }, ..self.spot() })
     }
 
-    /// How far this branch was played.
+    /// The furthest time that the current branch has reached.
     pub fn end(&self) -> Time {
         self.history().end().at
     }
 
-    /// The instant that is shown.
+    /// The instant being shown.
     pub fn instant(&self) -> Instant {
         self.shown.run.playback.instant()
     }
 
-    /// The number of actions performed so far, if more are recorded at this same instant.
+    /// The number of actions performed so far, or `None` if the instant alone implies it. It's only
+    /// needed when more actions are recorded at the same instant.
     pub fn done_of_the_instant(&self) -> Option<usize> {
         self.history().done_of_the_instant(&self.shown.run.playback)
     }
 
-    /// The behavior that the run was made with.
+    /// The simulation version that the run was created with.
     pub fn behavior(&self) -> Behavior {
         self.run().cluster().behavior()
     }
@@ -274,32 +290,35 @@ impl Playground {
         self.history().differs_from
     }
 
-    /// The digest of the cluster that is shown.
+    /// The digest of the cluster's current state.
     pub fn digest(&self) -> Digest {
         self.run().cluster().digest()
     }
 
-    /// Fails if the name is empty or the branch does not exist.
-    pub(crate) fn rename(&mut self, number: usize, name: &str) -> Result<(), Problem> {
+    /// Renames a branch. Fails if the name is empty or the branch doesn't exist.
+    pub(crate) fn rename_branch(&mut self, number: usize, name: &str) -> Result<(), Problem> {
         let name = tidy_name(name).ok_or(Problem::NoName)?;
-        self.shown.run.branches.get_mut(number).ok_or(Problem::NoBranch)?.name = name;
+        let branch = self.shown.run.branches.get_mut(number).ok_or(Problem::NoBranch)?;
+        branch.name = name;
         Ok(())
     }
 
-    /// Marks a branch as deleted. Fails with [`Problem::NoBranch`] if it is the current one or does
-    /// not exist.
+    /// Marks a branch as deleted. Fails if it's the current branch or doesn't exist.
     pub(crate) fn delete_branch(&mut self, number: usize) -> Result<(), Problem> {
         if number == self.shown.run.current {
             return Err(Problem::NoBranch);
         }
-        self.shown.run.branches.get_mut(number).ok_or(Problem::NoBranch)?.is_gone = true;
+
+        let branch = self.shown.run.branches.get_mut(number).ok_or(Problem::NoBranch)?;
+        branch.is_gone = true;
+
         if self.shown.comparison.as_ref().is_some_and(|comparison| comparison.is_of(number)) {
             self.shown.comparison = None;
         }
         Ok(())
     }
 
-    /// The content of a link to this instant of this branch.
+    /// The contents of a link to the current instant in the current branch.
     pub fn bookmark(&self) -> Bookmark {
         Bookmark {
             done: self.done_of_the_instant(),
@@ -312,34 +331,34 @@ impl Playground {
     }
 
     pub(crate) fn branch_views(&self) -> Vec<BranchView> {
-        let view = |(place, branch): (usize, &Branch)| BranchView {
+        let to_view = |(index, branch): (usize, &Branch)| BranchView {
             name: branch.name.clone(),
-            left: self.shown.run.left(place),
+            left: self.shown.run.left(index),
             is_gone: branch.is_gone,
-            current: place == self.shown.run.current,
+            current: index == self.shown.run.current,
             actions: branch.history.recording.actions.len(),
             differs_from: branch.history.differs_from,
         };
-        self.shown.run.branches.iter().enumerate().map(view).collect()
+        self.shown.run.branches.iter().enumerate().map(to_view).collect()
     }
 
-    /// How far each branch was played.
+    /// The furthest time that each branch has reached.
     pub fn ends(&self) -> Vec<Time> {
         self.shown.run.branches.iter().map(|branch| branch.history.end().at).collect()
     }
 
-    /// The position that is shown, to return to.
+    /// The current position, which you can return to with [`Input::Return`](crate::Input::Return).
     pub fn spot(&self) -> Spot {
         self.shown.run.spot()
     }
 
-    /// Returns to a position, and pauses there. Fails with [`Problem::NoBranch`] if the position
-    /// belongs to another run.
+    /// Returns to a saved position and pauses. Fails if the position belongs to another run.
     pub(crate) fn return_to(&mut self, spot: Spot) -> Result<(), Problem> {
         if spot.run != self.shown.run.id || spot.branch >= self.shown.run.branches.len() {
             return Err(Problem::NoBranch);
         }
-        (self.shown.awaited, self.playing) = (None, false);
+
+        self.end_lesson_wait_and_pause();
         self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
     }
 }

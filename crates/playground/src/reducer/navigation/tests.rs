@@ -4,6 +4,7 @@ mod opened;
 
 use kvorum_raft::NodeId;
 use kvorum_script::Runner;
+use kvorum_sim::cluster::Action;
 use proptest::prelude::{Strategy, prop, prop_assert_eq, proptest};
 
 use super::*;

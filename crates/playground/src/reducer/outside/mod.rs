@@ -1,5 +1,7 @@
-//! Requests from outside the page: from a terminal, or from a participant of a class. A named
-//! client sends each one, so it is drawn and judged like any other request.
+//! Tracks requests from outside the app, such as those from HTTP clients or students in a class.
+//!
+//! Each one is sent by a named client in the simulation, so it's drawn and checked like any other
+//! request.
 
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_raft::store::ClientId;
@@ -7,62 +9,86 @@ use kvorum_sim::cluster::{Answer, RequestId, RequestTrace};
 
 use crate::input::Ticket;
 
-/// The result of a request from outside: the cluster's answer, or `None` if the page jumped to
-/// another instant or run first.
+/// The result of an external request. The response is `None` if the playground jumped to another
+/// instant or run before it arrived.
 pub type OutsideAnswer = (Ticket, Option<Answer>);
 
-/// The requests from outside that wait for an answer, and the answers that nobody has taken yet.
+/// The extra load attributed to a reserved client. It's so high that one is chosen only if every
+/// client is reserved.
+const RESERVED_CLIENT_LOAD: u32 = u32::MAX / 2;
+
+#[derive(Debug)]
+struct PendingRequest {
+    ticket: Ticket,
+    client: ClientId,
+}
+
+/// The external requests that are in progress, and the responses that haven't been collected yet.
 #[derive(Debug, Default)]
 pub(crate) struct OutsideRequests {
-    waiting: SortedMap<RequestId, (Ticket, ClientId)>,
+    pending: SortedMap<RequestId, PendingRequest>,
     answers: Vec<OutsideAnswer>,
     /// The clients that callers have asked for by name.
-    taken: SortedSet<ClientId>,
+    reserved_clients: SortedSet<ClientId>,
 }
 
 impl OutsideRequests {
-    /// The wanted client, or else the first named one that is not taken and has the fewest open
-    /// requests.
-    pub(crate) fn choose_client(&mut self, wanted: Option<ClientId>) -> ClientId {
-        if let Some(client) = wanted {
-            self.taken.insert(client);
+    /// Chooses the client that will send a request. If the caller asked for a specific one, it's
+    /// reserved so that other callers' requests go elsewhere.
+    pub(crate) fn choose_client(&mut self, requested: Option<ClientId>) -> ClientId {
+        if let Some(client) = requested {
+            self.reserved_clients.insert(client);
             return client;
         }
+        self.least_busy_client()
+    }
+
+    /// The named client with the fewest pending requests, preferring one that isn't reserved.
+    fn least_busy_client(&self) -> ClientId {
+        // Named clients are numbered from 1, so the first slot is unused.
         let mut loads = [0_u32; ClientId::MOST_NAMED as usize + 1];
-        let busy = self.waiting.values().map(|(_, client)| (client, 1));
-        for (client, weight) in busy.chain(self.taken.iter().map(|client| (client, u32::MAX / 2))) {
-            if let Some(load) = client.name().and_then(|name| loads.get_mut(name as usize)) {
-                *load += weight;
+        let mut add_load = |client: ClientId, amount: u32| {
+            if let Some(load) = client.name().and_then(|number| loads.get_mut(number as usize)) {
+                *load += amount;
             }
+        };
+
+        for request in self.pending.values() {
+            add_load(request.client, 1);
         }
-        let name = (1..=ClientId::MOST_NAMED).min_by_key(|name| loads[*name as usize]);
-        name.and_then(ClientId::named).unwrap_or(ClientId::YOU)
+        for client in self.reserved_clients.iter() {
+            add_load(*client, RESERVED_CLIENT_LOAD);
+        }
+
+        let least_busy = (1..=ClientId::MOST_NAMED).min_by_key(|number| loads[*number as usize]);
+        least_busy.and_then(ClientId::named).unwrap_or(ClientId::YOU)
     }
 
-    /// Registers a request whose answer is to be queued.
-    pub(crate) fn awaits(&mut self, id: RequestId, ticket: Ticket, client: ClientId) {
-        self.waiting.insert(id, (ticket, client));
+    /// Arranges for a request's response to be queued under `ticket` when it arrives.
+    pub(crate) fn track_request(&mut self, id: RequestId, ticket: Ticket, client: ClientId) {
+        self.pending.insert(id, PendingRequest { ticket, client });
     }
 
-    pub(crate) fn is_waiting(&self) -> bool {
-        !self.waiting.is_empty()
+    pub(crate) fn has_pending(&self) -> bool {
+        !self.pending.is_empty()
     }
 
     pub(crate) fn take_answers(&mut self) -> Vec<OutsideAnswer> {
         std::mem::take(&mut self.answers)
     }
 
-    /// Queues the answer, if the request came from outside.
-    pub(crate) fn answered(&mut self, request_trace: &RequestTrace, answer: &Answer) {
-        if let Some((ticket, _)) = self.waiting.remove(&request_trace.id) {
-            self.answers.push((ticket, Some(answer.clone())));
+    /// Queues a response if it belongs to an external request.
+    pub(crate) fn on_answer(&mut self, request: &RequestTrace, answer: &Answer) {
+        if let Some(pending) = self.pending.remove(&request.id) {
+            self.answers.push((pending.ticket, Some(answer.clone())));
         }
     }
 
-    /// Ends all pending requests without an answer, after a jump to another instant or run.
+    /// Completes every pending request without a response. After a jump to another instant or run,
+    /// the callers would otherwise wait forever.
     pub(crate) fn forget_requests(&mut self) {
-        let waiting = std::mem::take(&mut self.waiting);
-        self.answers.extend(waiting.into_values().map(|(ticket, _)| (ticket, None)));
+        let abandoned = std::mem::take(&mut self.pending);
+        self.answers.extend(abandoned.into_values().map(|request| (request.ticket, None)));
     }
 }
 

@@ -1,5 +1,7 @@
-//! Remarks about the user's latest input: the event that a step handled, the action that an undo
-//! removed, or the branch that keeps the future after an action in the past.
+//! Short feedback on the user's latest input.
+//!
+//! A remark says which event a step handled, which action an undo removed, or which branch still
+//! has the original events after the user acted in the past.
 
 use kvorum_raft::Message;
 use kvorum_sim::cluster::{Body, Flight, NextEvent};
@@ -11,7 +13,7 @@ use crate::view::{Remark, type_of};
 /// The maximum number of sentences in the remark about a step.
 const MAX_SENTENCES: usize = 3;
 
-/// The latest remark, and the means to make the next one.
+/// Creates remarks and holds the latest one.
 #[derive(Debug, Default)]
 pub(crate) struct Remarks {
     pub(crate) latest: Option<Remark>,
@@ -22,50 +24,54 @@ pub(crate) struct Remarks {
 }
 
 impl Remarks {
-    fn say(&mut self, text: String, kept_in: Option<usize>) {
+    /// Replaces the latest remark. If the input started a new branch, `kept_in` is the branch that
+    /// still has the original events.
+    fn set_latest(&mut self, text: String, kept_in: Option<usize>) {
         self.count += 1;
         self.is_undo = false;
         self.latest = Some(Remark { number: self.count, text, kept_in, is_latest: true });
     }
 
-    /// Describes a step with its first sentences from the event log or, if it has none, with its
-    /// trigger.
+    /// Describes a step using the first few sentences that it added to the event log. If it added
+    /// none, falls back to describing what triggered the event.
     pub(crate) fn on_step(&mut self, mut sentences: Vec<String>, trigger: Option<String>) {
         sentences.truncate(MAX_SENTENCES);
         let text = if sentences.is_empty() { trigger } else { Some(sentences.join(" ")) };
         if let Some(text) = text {
-            self.say(text, None);
+            self.set_latest(text, None);
         }
     }
 
-    /// Remarks that the step that begins with this action in branch `from` was undone.
-    pub(crate) fn on_undo(&mut self, run: &ShownRun, action: usize, from: usize) {
-        let history = &run.branches[from].history;
-        let text = match (history.recording.actions.get(action), history.undo_step_len(action)) {
-            (Some(timed), 1) => format!("`{}` was undone.", timed.action.label()),
+    /// Tells the user what was undone. The undone step starts at `action_index` in `branch`.
+    pub(crate) fn on_undo(&mut self, run: &ShownRun, action_index: usize, branch: usize) {
+        let history = &run.branches[branch].history;
+        let is_single_action = history.undo_step_len(action_index) == 1;
+        let text = match history.recording.actions.get(action_index) {
+            Some(timed) if is_single_action => format!("`{}` was undone.", timed.action.label()),
             // The first of several actions may be a preparation that the user never saw.
             _ => "Your last step was undone.".to_string(),
         };
 
-        self.say(text, Some(from));
+        self.set_latest(text, Some(branch));
         self.is_undo = true;
     }
 
-    /// Remarks that an action in the past of the current branch starts another branch.
+    /// Tells the user that acting in the past has started a new branch. Call this before switching
+    /// to that branch.
     pub(crate) fn on_fork(&mut self, run: &ShownRun) {
-        let from = run.current;
-        let name = &run.branches[from].name;
+        let name = &run.branches[run.current].name;
         let text =
             format!("You've started a new branch. The original events are still in branch {name}.");
-        self.say(text, Some(from));
+        self.set_latest(text, Some(run.current));
     }
 
-    /// If the current branch diverges from its recording, remarks on that once.
+    /// Warns the user if the current branch diverges from its recording, but only once per branch.
     pub(crate) fn on_divergence(&mut self, run: &mut ShownRun) {
         let branch = &mut run.branches[run.current];
         if let Some(event) = branch.history.differs_from
-            && !std::mem::replace(&mut branch.is_divergence_reported, true)
+            && !branch.is_divergence_reported
         {
+            branch.is_divergence_reported = true;
             self.on_divergence_at(event);
         }
     }
@@ -77,23 +83,27 @@ impl Remarks {
             "This version of Kvorum replays the branch differently, starting at event {event}. \
              Each action still runs at its recorded time."
         );
-        self.say(text, None);
+        self.set_latest(text, None);
     }
 }
 
-/// The trigger of the next event, as a sentence.
-pub(crate) fn describe_upcoming(upcoming: &NextEvent<'_>) -> String {
-    match upcoming {
+/// Describes what triggers an upcoming event, as a complete sentence.
+pub(crate) fn describe_trigger(event: &NextEvent<'_>) -> String {
+    match event {
         NextEvent::Timer(node) => format!("{node}'s timer runs out."),
         NextEvent::Mail(flight) => match flight.lost {
-            None => format!("{} from {} arrives at {}.", mail(flight), flight.from, flight.to),
-            Some(_) => format!("{} from {} to {} is lost.", mail(flight), flight.from, flight.to),
+            None => {
+                format!("{} from {} arrives at {}.", message_name(flight), flight.from, flight.to)
+            }
+            Some(_) => {
+                format!("{} from {} to {} is lost.", message_name(flight), flight.from, flight.to)
+            }
         },
         NextEvent::Fsync(node) => format!("{node} finishes writing to disk."),
         NextEvent::Inbox { node, mail: Some(flight) } => {
             format!(
                 "{} from {} is taken off {node}'s queue and processed.",
-                mail(flight),
+                message_name(flight),
                 flight.from
             )
         }
@@ -104,8 +114,9 @@ pub(crate) fn describe_upcoming(upcoming: &NextEvent<'_>) -> String {
     }
 }
 
-fn mail(flight: &Flight) -> String {
-    let words = match &flight.body {
+/// Names a message in a form that can start a sentence, such as "A heartbeat".
+fn message_name(flight: &Flight) -> String {
+    let name = match &flight.body {
         Body::Raft(envelope) => match &envelope.message {
             Message::AppendEntries { entries, .. } if entries.is_empty() => "A heartbeat",
             Message::AppendEntries { .. } => "An AppendEntries request",
@@ -119,13 +130,13 @@ fn mail(flight: &Flight) -> String {
             Message::TimeoutNow => "A TimeoutNow message",
         },
         Body::Program(message) => match type_of(message) {
-            Some(name) => return format!("The message `{name}`"),
+            Some(message_type) => return format!("The message `{message_type}`"),
             None => "A message",
         },
         Body::Request(_) => "A request",
         Body::Answer(_) => "A response",
     };
-    words.to_string()
+    name.to_string()
 }
 
 #[cfg(test)]

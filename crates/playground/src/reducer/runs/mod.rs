@@ -1,7 +1,7 @@
-//! Creates, opens, mirrors, exports and stores runs.
+//! Creates, opens, mirrors, exports, and saves runs.
 //!
-//! A run is replaced as a whole ([`Playground::replace_run`]), so that nothing of the previous one
-//! can remain. Each run gets a [`RunId`] when it is created or starts to open.
+//! [`Playground::replace_run`] swaps out a run and its related state all at once, so nothing from
+//! the previous run can linger. A run gets its [`RunId`] when it's created or starts opening.
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Behavior;
@@ -11,7 +11,7 @@ use kvorum_sim::cluster::ClusterConfig;
 use crate::formats::{Archive, ArchivedBranch, Format, LinkStart, SavedRun};
 use crate::history::Beginning;
 use crate::history::branch::{BranchHistory, Destination};
-use crate::history::run::{Branch, ResumePoint, ShownRun};
+use crate::history::run::{ResumePoint, ShownRun};
 use crate::input::MirrorUpdate;
 use crate::jobs::Job;
 use crate::jobs::export::{BranchReplay, Export};
@@ -24,46 +24,48 @@ use crate::view::{RunId, Speed};
 use crate::{Playground, Problem};
 
 impl Playground {
-    /// Allocates the id for a run that is created or starts to open.
+    /// Allocates an ID for a run that's being created or opened.
     pub(crate) fn allocate_run_id(&mut self) -> RunId {
-        self.last_id = self.last_id.next();
-        self.last_id
+        self.last_run_id = self.last_run_id.next();
+        self.last_run_id
     }
 
-    /// Replaces the run by a new cluster, with the newest behavior if none is named; speed,
-    /// playback and console stay.
+    /// Replaces the run with a new cluster, using the newest simulation version unless `behavior`
+    /// says otherwise. The speed, the pause state, and the console are kept.
     #[doc(hidden)]
     pub fn start_new_cluster(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
-        let (id, behavior) = (self.allocate_run_id(), behavior.unwrap_or_default());
+        let id = self.allocate_run_id();
+        let behavior = behavior.unwrap_or_default();
         self.replace_run(ShownRun::new(id, cluster_config, behavior.into()));
     }
 
-    /// Takes the run and the permission of another playground, and pauses. The speed stays.
+    /// Adopts another playground's run and permission, and pauses. The speed is kept.
     pub fn take_over(&mut self, other: Self) {
         let RunContext { mut run, permission, .. } = other.shown;
         run.id = self.allocate_run_id();
         self.replace_run(run);
+
         self.shown.permission = permission;
         self.playing = false;
         self.revision += 1;
     }
 
-    /// Replaces the run that is shown, and ends its jobs.
+    /// Replaces the current run, canceling its job and discarding everything that belongs to it.
     pub(crate) fn replace_run(&mut self, run: ShownRun) {
-        self.end_job();
+        self.cancel_job();
         self.remarks.latest = None;
         self.prepare_jump(&run.playback);
         self.shown = RunContext::new(run);
     }
 
-    /// The id of the run that is shown.
+    /// The ID of the current run.
     pub fn run_id(&self) -> RunId {
         self.shown.run.id
     }
 
-    /// The id of the run that is being opened: [`Playground::run_id`] returns it once the run is
-    /// open. Each [`Input::Open`](super::Input::Open) gets a new id; the id of a canceled opening
-    /// is not reused.
+    /// The ID of the run that's being opened, which [`Playground::run_id`] will return once it's
+    /// open. Every [`Input::Open`](crate::Input::Open) gets a new ID, even if the previous one was
+    /// canceled.
     pub fn opening_id(&self) -> Option<RunId> {
         match &self.job {
             Some(Job::Opening(opening)) => Some(opening.id),
@@ -71,110 +73,105 @@ impl Playground {
         }
     }
 
-    /// Starts to open a run, in place of the running job. Fails if the archive has no branch, or
-    /// has a program while no engine is installed.
+    /// Cancels the running job and starts opening a run. Fails if the run has no branches, or uses
+    /// a program for which no engine is installed.
     #[inline(never)]
     pub(crate) fn begin_opening(&mut self, run: SavedRun) -> Result<(), Problem> {
         if run.archive.programs().iter().any(|source| source.engine().is_none()) {
             return Err(Problem::NeedsEngine);
         }
+
         let id = self.allocate_run_id();
         let opening = Opening::new(id, run).ok_or(Problem::NothingToOpen)?;
-        self.begin_job(Job::Opening(Box::new(opening)));
+        self.start_job(Job::Opening(Box::new(opening)));
         Ok(())
     }
 
-    /// Always `false`: `Input::Open` also opens a run that diverges from its recording.
+    /// Always returns `false`, because `Input::Open` now accepts runs that diverge from their
+    /// recordings.
     #[deprecated(since = "0.3.0", note = "`Input::Open` opens every run")]
     pub fn can_open_by_time(&self) -> bool {
         false
     }
 
-    /// Plays the next piece of a run that is being opened.
+    /// Replays the next slice of the run that's being opened, and switches to it once it's ready.
     pub(crate) fn continue_opening(&mut self, mut opening: Box<Opening>) -> Result<(), Problem> {
-        if !opening.go_on() {
+        let is_ready = opening.go_on();
+        if !is_ready {
             self.job = Some(Job::Opening(opening));
             return Ok(());
         }
-        let start = opening.archive.start;
-        (self.speed, self.playing) = (opening.archive.speed, opening.archive.playing);
+
+        let link_start = opening.archive.start;
+        self.speed = opening.archive.speed;
+        self.playing = opening.archive.playing;
         self.replace_run(opening.into_run());
         self.remarks.on_divergence(&mut self.shown.run);
-        match (start, self.before_last_action()) {
+
+        // A link can ask to start earlier than the instant at which it was created.
+        match (link_start, self.before_last_action()) {
             (LinkStart::Beginning, _) => self.seek(Destination::Time(Time::ZERO)),
             (LinkStart::LastAction, Some(spot)) => self.return_to(spot),
             _ => Ok(()),
         }
     }
 
-    /// Plays or pauses; also the run that is being opened, once it is open.
+    /// Resumes or pauses playback.
     pub(crate) fn set_playing(&mut self, playing: bool) {
         self.playing = playing;
         if !playing {
             self.director.reset_pace();
         }
+
+        // A run that's being opened would otherwise overwrite this with its saved setting.
         if let Some(Job::Opening(opening)) = &mut self.job {
             opening.archive.playing = playing;
         }
     }
 
-    /// Sets the playback speed; also of the run that is being opened.
+    /// Sets the playback speed.
     pub(crate) fn set_speed(&mut self, speed: Speed) {
         self.speed = speed;
         self.director.reset_pace();
+
+        // A run that's being opened would otherwise overwrite this with its saved setting.
         if let Some(Job::Opening(opening)) = &mut self.job {
             opening.archive.speed = speed;
         }
     }
 
-    /// Starts to export the current branch, from its beginning up to this instant.
+    /// Starts exporting the current branch, from its beginning up to the current instant.
     pub fn export(&self, format: Format) -> Export {
-        Export::new(self.replay(), format)
+        Export::new(self.branch_replay(), format)
     }
 
-    /// Begins to choose the key instants of the branch that is shown, up to this instant.
+    /// Starts choosing the key moments in the current branch, up to the current instant.
     pub fn storyboard(&self) -> StoryboardJob {
-        StoryboardJob::new(self.replay())
+        StoryboardJob::new(self.branch_replay())
     }
 
-    fn replay(&self) -> Box<BranchReplay> {
+    /// Prepares to replay the current branch from its beginning up to the current instant.
+    fn branch_replay(&self) -> Box<BranchReplay> {
         Box::new(BranchReplay::new(self.history(), self.shown.run.playback.position()))
     }
 
-    /// Starts to sample a time range of the current branch at `frames` evenly spaced instants,
+    /// Starts sampling the current branch at `frames` evenly spaced instants in `time_range`,
     /// including both ends.
-    pub fn film(&self, stretch: (Time, Time), frames: u32) -> Film {
-        Film::new(Box::new(BranchFrames::new(self.history().clone(), stretch.0)), stretch, frames)
+    pub fn film(&self, time_range: (Time, Time), frames: u32) -> Film {
+        let (start, _) = time_range;
+        let frame_source = BranchFrames::new(self.history().clone(), start);
+        Film::new(Box::new(frame_source), time_range, frames)
     }
 
-    /// The whole run, to be stored.
+    /// Captures the whole run, except for its deleted branches, in a form that can be saved.
     pub fn archive(&self) -> Archive {
         let run = &self.shown.run;
-        // Deleted branches are left out, so the others get new indexes.
-        let place_of =
-            |place: usize| run.branches[..place].iter().filter(|branch| !branch.is_gone).count();
-        let branch = |(place, branch): (usize, &Branch)| {
-            let ResumePoint { instant: shown, done, digest } = if place == run.current {
-                ResumePoint::of(&branch.history, &run.playback)
-            } else {
-                branch.left_at
-            };
-            ArchivedBranch {
-                name: branch.name.clone(),
-                left: run.left(place).map(|(from, at)| (place_of(from), at)),
-                recording: branch.history.recording.clone(),
-                played: branch.history.end(),
-                shown,
-                done,
-                digest,
-                differs_from: branch.history.differs_from,
-            }
-        };
-        let branches = run.branches.iter().enumerate().filter(|(_, branch)| !branch.is_gone);
+        let kept_branches = (0..run.branches.len()).filter(|index| !run.branches[*index].is_gone);
+
         Archive {
             behavior: self.behavior().named(),
-            branches: branches.map(branch).collect(),
-            current: place_of(run.current),
+            branches: kept_branches.map(|index| archive_branch(run, index)).collect(),
+            current: index_in_archive(run, run.current),
             speed: self.speed,
             playing: self.playing,
             introduction: self.introduction().clone(),
@@ -182,78 +179,133 @@ impl Playground {
         }
     }
 
-    /// Applies an update from a mirror's source. A nearby position is approached smoothly; any
-    /// other is reached by a seek.
+    /// Applies an update from the playground that's being mirrored.
     #[inline(never)]
     pub(crate) fn mirror(&mut self, update: MirrorUpdate) -> Result<(), Problem> {
-        match (update, &mut self.mirrored) {
+        match (update, &mut self.mirror_target) {
             (MirrorUpdate::Run(recording, behavior), _) => {
                 self.mirror_run(recording, behavior.into())
             }
-            (MirrorUpdate::Actions(actions), Some(_)) => self.shown.run.parts().0.add(actions),
+            (MirrorUpdate::Actions(actions), Some(_)) => {
+                let (history, _) = self.shown.run.parts();
+                history.add(actions);
+            }
             (MirrorUpdate::Position { instant, done, digest, playing, speed }, Some(target)) => {
-                (self.playing, self.speed) = (playing, speed);
-                target.aim(&self.shown.run, instant, done, digest);
-                if let Some(to) = target.needed_seek(&self.shown.run).filter(|_| self.job.is_none())
+                self.playing = playing;
+                self.speed = speed;
+                target.update(&self.shown.run, instant, done, digest);
+
+                // A nearby position needs no seek, because `Advance` approaches it smoothly.
+                if self.job.is_none()
+                    && let Some(destination) = target.needed_seek(&self.shown.run)
                 {
-                    self.seek(to)?;
+                    self.seek(destination)?;
                 }
             }
-            // Ignore updates until a run has arrived.
+            // These are meaningless until the source has sent its run.
             (MirrorUpdate::Actions(_) | MirrorUpdate::Position { .. }, None) => {}
-            (MirrorUpdate::End, _) => {
-                self.end_job();
-                if self.mirrored.take().is_some() {
-                    self.shown.permission = None;
-                    let (history, playback) = self.shown.run.parts();
-                    *history = history.fork(playback);
-                }
-            }
+            (MirrorUpdate::End, _) => self.stop_mirroring(),
         }
         Ok(())
     }
 
+    /// Starts mirroring the given recording, and restricts the actions that the user can perform.
     pub(super) fn mirror_run(&mut self, recording: Recording, beginning: Beginning) {
-        self.take_recording(recording, beginning);
-        self.mirrored = Some(MirrorTarget::at_rest(&self.shown.run));
+        self.adopt_recording(recording, beginning);
+        self.mirror_target = Some(MirrorTarget::at_current_position(&self.shown.run));
         self.shown.permission = Some(mirror::permission());
     }
 
-    /// Switches a mirror to another recording. Continues from the current instant if both agree up
-    /// to it, or else from the last keyframe before they differ.
-    fn take_recording(&mut self, recording: Recording, beginning: Beginning) {
-        self.end_job();
-        let begins_alike = self.recording().cluster_config == recording.cluster_config
+    /// Turns a mirror into an independent playground that continues from the current instant.
+    fn stop_mirroring(&mut self) {
+        self.cancel_job();
+
+        let was_mirror = self.mirror_target.take().is_some();
+        if was_mirror {
+            self.shown.permission = None;
+            self.discard_future();
+        }
+    }
+
+    /// Cuts the current branch off at the current instant, without keeping the rest in a branch.
+    pub(super) fn discard_future(&mut self) {
+        let (history, playback) = self.shown.run.parts();
+        *history = history.fork(playback);
+    }
+
+    /// Switches to a recording from the mirror's source, reusing as much as possible of what has
+    /// already been played.
+    fn adopt_recording(&mut self, recording: Recording, beginning: Beginning) {
+        self.cancel_job();
+
+        // Nothing can be reused unless we were already mirroring the same cluster.
+        let has_same_start = self.recording().cluster_config == recording.cluster_config
             && self.history().beginning == beginning;
-        if !self.is_mirror() || !begins_alike {
+        if !self.is_mirror() || !has_same_start {
             let id = self.allocate_run_id();
             let mut run = ShownRun::new(id, recording.cluster_config, beginning.clone());
-            (run.branches[0].history, run.playback) =
-                BranchHistory::of(recording, beginning, Instant::default());
+            let (history, playback) = BranchHistory::of(recording, beginning, Instant::default());
+            run.branches[0].history = history;
+            run.playback = playback;
             self.replace_run(run);
             return;
         }
-        if let Some(last) = mirror::last_shared_position(&self.shown.run, &recording) {
-            let playback = self.history().start_seek(Destination::Position(last), None);
-            self.show(playback);
+
+        // If the recordings differ in the past, rewind to the last keyframe before that.
+        if let Some(position) = mirror::last_shared_position(&self.shown.run, &recording) {
+            let keyframe = self.history().start_seek(Destination::Position(position), None);
+            self.show(keyframe);
         }
+
         let (history, playback) = self.shown.run.parts();
         *history = history.fork_with(playback, recording);
     }
 
-    /// Moves a mirror toward its source's position.
-    pub(crate) fn approach_mirrored(&mut self, real: RealTime) -> Result<(), Problem> {
+    /// Moves a mirror toward its source's position, smoothly if it's nearby and by seeking if not.
+    pub(crate) fn approach_mirror_target(&mut self, elapsed: RealTime) -> Result<(), Problem> {
         let run = &mut self.shown.run;
-        let Some(target) = self.mirrored.as_mut().filter(|mirror| !mirror.is_settled(run)) else {
+        let Some(target) = &mut self.mirror_target else { return Ok(()) };
+        if target.is_settled(run) {
             return Ok(());
-        };
-        if let Some(to) = target.needed_seek(run) {
-            return self.seek(to);
         }
+
+        if let Some(destination) = target.needed_seek(run) {
+            return self.seek(destination);
+        }
+
         self.revision += 1;
-        target.approach(run, real);
+        target.approach(run, elapsed);
         Ok(())
     }
+}
+
+/// Converts the branch at `index` to the form in which it's saved.
+fn archive_branch(run: &ShownRun, index: usize) -> ArchivedBranch {
+    let branch = &run.branches[index];
+
+    // A branch's resume point is only updated when the user leaves it.
+    let resume_point = if index == run.current {
+        ResumePoint::of(&branch.history, &run.playback)
+    } else {
+        branch.left_at
+    };
+    let forked_from = run.left(index).map(|(parent, time)| (index_in_archive(run, parent), time));
+
+    ArchivedBranch {
+        name: branch.name.clone(),
+        left: forked_from,
+        recording: branch.history.recording.clone(),
+        played: branch.history.end(),
+        shown: resume_point.instant,
+        done: resume_point.done,
+        digest: resume_point.digest,
+        differs_from: branch.history.differs_from,
+    }
+}
+
+/// The index that a branch will have in an archive, which leaves out deleted branches.
+fn index_in_archive(run: &ShownRun, index: usize) -> usize {
+    run.branches[..index].iter().filter(|branch| !branch.is_gone).count()
 }
 
 #[cfg(test)]
