@@ -52,7 +52,11 @@ impl App {
                     addresses={addresses.collect::<Vec<_>>()}
                     has_lesson={page.has_or_resumes_course()}
                 />
-                <WalkthroughEditor session={session()} opening={opening(Dialog::Talk)} {has_engine} />
+                <WalkthroughEditor
+                    session={session()}
+                    opening={opening(Dialog::Talk)}
+                    {has_engine}
+                />
                 <homework::NewAssignmentDialog
                     session={session()}
                     opening={of_homework(HomeworkDialog::Give)}
