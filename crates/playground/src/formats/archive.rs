@@ -1,10 +1,10 @@
-//! The text format of a whole run, for a file or for the browser's storage: all branches, which one
-//! was shown, and at which instant.
+//! The text format for saving a whole run to a file or the browser's storage. It includes every
+//! branch, and which branch and instant were on screen.
 //!
-//! The text is the branches' recordings one after the other, so `kvorum run` plays it and people
-//! can read it. A branch's metadata is in lines that begin with `#:`, which are comments in a
-//! script. The first of these lines holds a checksum of everything after it. To edit a file by
-//! hand, remove that line. Lines that begin with `#+` hold optional data, which older versions
+//! The text consists of the branches' recordings, one after the other, so people can read it and
+//! `kvorum run` can run it. Metadata goes in lines that start with `#:`, which scripts treat as
+//! comments. The first of these holds a checksum of everything after it, so remove that line if you
+//! want to edit a file by hand. Lines that start with `#+` hold optional data that older versions
 //! ignore.
 
 use std::fmt::{self, Write};
@@ -19,55 +19,64 @@ use kvorum_sim::program::Source;
 
 use crate::formats::{Bookmark, LinkStart};
 use crate::history::Introduction;
-use crate::history::names::{letters, tidy_name};
+use crate::history::names::{letters as default_branch_name, tidy_name};
 use crate::view::Speed;
 
 /// The maximum length of an archive's text, in bytes.
 pub const MAX_ARCHIVE_BYTES: usize = LIMITS.bytes;
 
-/// The line after which a file may have the trace of its run. The trace is no part of the archive.
+/// The line that introduces a file's optional trace. The trace isn't part of the archive.
 pub const TRACE_SECTION: &str = "\n#+ trace\n";
 
-/// A run to store.
+const CHECKSUM_PREFIX: &str = "#: checksum ";
+
+/// Starts the optional line for [`ArchivedBranch::differs_from`].
+const DIVERGENCE_PREFIX: &str = "#+ differs ";
+
+/// Everything that's saved about a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Archive {
-    /// `None` for the first behavior, and for texts that predate behavior numbers.
+    /// The simulation version. It's `None` for the first version, and in files from before versions
+    /// were numbered.
     pub behavior: Option<Behavior>,
     pub branches: Vec<ArchivedBranch>,
-    /// The index of the branch that is shown.
+    /// The index of the branch that's on screen.
     pub current: usize,
     pub speed: Speed,
     pub playing: bool,
     pub introduction: Introduction,
-    /// The instant to show first after opening. The text does not store it: a stored run resumes
-    /// where it was left.
+    /// Where playback starts when the run is opened. This isn't written to the text, because a
+    /// saved run resumes where the user left it.
     pub start: LinkStart,
 }
 
-/// A branch to store.
+/// Everything that's saved about one branch of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ArchivedBranch {
     pub name: String,
-    /// The index of the branch that it was forked from, and when.
+    /// The index of the branch that this one was forked from, and the time of the fork.
     pub left: Option<(usize, Time)>,
     pub recording: Recording,
-    /// How far it was played.
+    /// The furthest instant that the branch has reached.
     pub played: Instant,
+    /// The instant that was last on screen.
     pub shown: Instant,
-    /// The number of actions performed at `shown`, if more are recorded at that same instant.
+    /// How many actions had been performed by `shown`. It's only set if the recording has more
+    /// actions at that same instant.
     pub done: Option<usize>,
-    /// The cluster's digest at the instant that is shown, if known.
+    /// The cluster's digest at `shown`, if it's known.
     pub digest: Option<Digest>,
     /// The first event at which the branch was found to diverge from its recording, if any.
     pub differs_from: Option<u64>,
 }
 
 impl From<Bookmark> for Archive {
+    /// Turns the contents of a link into an archive with a single branch.
     fn from(bookmark: Bookmark) -> Self {
         let Bookmark { recording, behavior, shown, done, digest, speed, introduction, start } =
             bookmark;
         let branch = ArchivedBranch {
-            name: letters(0),
+            name: default_branch_name(0),
             left: None,
             recording,
             played: shown,
@@ -76,71 +85,63 @@ impl From<Bookmark> for Archive {
             digest,
             differs_from: None,
         };
-        let branches = vec![branch];
-        Self { behavior, branches, speed, introduction, start, ..Self::default() }
+        Self { behavior, branches: vec![branch], speed, introduction, start, ..Self::default() }
     }
 }
 
 impl Archive {
-    /// Whether a text looks like an archive: it contains a recording's header line, of any version.
+    /// Whether a text looks like an archive, meaning that it has a recording header of any version.
     pub fn is_meant(text: &str) -> bool {
         text.lines().any(|line| line.starts_with("# Kvorum recording"))
     }
 
-    /// The programs that nodes run in its branches, each once.
+    /// Returns the programs that nodes run in any of the branches, without duplicates.
     pub fn programs(&self) -> Vec<Source> {
         let actions = self.branches.iter().flat_map(|branch| &branch.recording.actions);
-        let mut known = SortedSet::new();
         let sources = actions.filter_map(|timed| match &timed.action {
             Action::Program { source, .. } => Some(source),
             _ => None,
         });
-        sources.filter(|source| known.insert(source.digest().0)).cloned().collect()
+
+        let mut seen_digests = SortedSet::new();
+        sources.filter(|source| seen_digests.insert(source.digest().0)).cloned().collect()
     }
 
-    /// Parses a text written by [`Display`](fmt::Display), or a single recording.
+    /// Parses an archive's [`Display`](fmt::Display) output, or a single recording.
     ///
-    /// Fails like [`Recording::parse`] for each branch; with [`RecordingError::TooLong`] for too
-    /// many bytes or branches; and with [`RecordingError::Damaged`] if the checksum is wrong, a
-    /// branch forks from a missing one, or two branches name different behaviors.
+    /// Each branch can fail in the same ways as [`Recording::parse`]. In addition, this returns
+    /// [`RecordingError::TooLong`] if there are too many bytes or branches. It returns
+    /// [`RecordingError::Damaged`] if the checksum is wrong, a branch forks from one that doesn't
+    /// exist, or two branches use different simulation versions.
     pub fn parse(text: &str) -> Result<Self, RecordingError> {
         if text.len() > MAX_ARCHIVE_BYTES {
             return Err(RecordingError::TooLong);
         }
-        let text =
-            text.find(TRACE_SECTION.trim_end()).map_or(text, |end| &text[..=end]).trim_start();
-        check_sum(text)?;
+        let text = strip_trace(text).trim_start();
+        verify_checksum(text)?;
+
         let mut archive = Self::default();
-        for (first_line, chunk) in chunks(text) {
-            if archive.branches.len() == LIMITS.branches {
-                return Err(RecordingError::TooLong);
-            }
-            let read = Recording::parse_with_behavior(chunk);
-            let (recording, behavior) = read.map_err(|error| error.moved(first_line))?;
-            if archive.branches.is_empty() {
-                archive.behavior = behavior;
-            } else if archive.behavior != behavior {
-                return Err(RecordingError::Damaged);
-            }
-            archive.read_branch(recording, chunk).map_err(|error| error.moved(first_line))?;
+        for (lines_before, branch_text) in split_branches(text) {
+            archive.add_branch(branch_text).map_err(|error| error.moved(lines_before))?;
         }
-        let count = archive.branches.len();
-        let is_unknown =
-            |branch: &ArchivedBranch| branch.left.is_some_and(|(from, _)| from >= count);
-        if archive.branches.iter().any(is_unknown) {
+
+        let branch_count = archive.branches.len();
+        let has_missing_parent =
+            |branch: &ArchivedBranch| branch.left.is_some_and(|(parent, _)| parent >= branch_count);
+        if archive.branches.iter().any(has_missing_parent) {
             return Err(RecordingError::Damaged);
         }
         Ok(archive)
     }
 
-    /// The archive with only the branch that is shown.
+    /// Returns a copy of the archive that has only the current branch.
     #[must_use]
     pub fn shown_alone(&self) -> Self {
-        let shown = self.branches.get(self.current).cloned();
-        let branches = shown.map(|branch| ArchivedBranch { left: None, ..branch });
+        let current = self.branches.get(self.current).cloned();
+        let without_parent = current.map(|branch| ArchivedBranch { left: None, ..branch });
         Self {
             behavior: self.behavior,
-            branches: branches.into_iter().collect(),
+            branches: without_parent.into_iter().collect(),
             current: 0,
             speed: self.speed,
             playing: self.playing,
@@ -149,151 +150,216 @@ impl Archive {
         }
     }
 
-    fn read_branch(&mut self, recording: Recording, chunk: &str) -> Result<(), RecordingError> {
-        let place = self.branches.len();
-        let last = recording.actions.last().map_or(Instant::default(), |last| last.when);
-        let differs_from =
-            chunk.lines().find_map(|line| line.strip_prefix(DIFFERS)?.trim().parse().ok());
+    /// Parses one branch and adds it to the archive. Line numbers in errors are relative to `text`.
+    fn add_branch(&mut self, text: &str) -> Result<(), RecordingError> {
+        if self.branches.len() == LIMITS.branches {
+            return Err(RecordingError::TooLong);
+        }
+
+        // Every branch must use the same simulation version as the first.
+        let (recording, behavior) = Recording::parse_with_behavior(text)?;
+        if self.branches.is_empty() {
+            self.behavior = behavior;
+        } else if self.behavior != behavior {
+            return Err(RecordingError::Damaged);
+        }
+
+        // A plain recording has no metadata, so it keeps these defaults and opens at its end.
+        let last_action = recording.actions.last().map_or(Instant::default(), |action| action.when);
         let mut branch = ArchivedBranch {
-            name: letters(place),
+            name: default_branch_name(self.branches.len()),
             left: None,
             recording,
-            played: last,
-            shown: last,
+            played: last_action,
+            shown: last_action,
             done: None,
             digest: None,
-            differs_from,
+            differs_from: find_divergence(text),
         };
-        for (number, line) in chunk.lines().enumerate() {
-            let Some(words) = line.strip_prefix("#: ") else { continue };
-            let words = if words.trim_end().contains(' ') { words.trim_end() } else { words };
-            let wrong = RecordingError::Line(number + 1);
-            let (what, rest) = words.split_once(' ').ok_or(wrong.clone())?;
-            match what {
-                "checksum" => {}
-                "title" => self.introduction = Introduction::new(rest, self.introduction.note()),
-                "note" => {
-                    let note = format!("{}\n{rest}", self.introduction.note());
-                    self.introduction = Introduction::new(self.introduction.title(), &note);
-                }
-                "story" => branch.name = tidy_name(rest).ok_or(wrong)?,
-                "left" => {
-                    let [from, at] = numbers(rest).ok_or(wrong.clone())?;
-                    branch.left =
-                        Some((usize::try_from(from).map_err(|_| wrong)?, Time::from_micros(at)));
-                }
-                "played" => branch.played = instant(rest).ok_or(wrong)?,
-                "shown" => (branch.shown, branch.done) = parse_position(rest).ok_or(wrong)?,
-                "digest" => {
-                    branch.digest = Some(Digest(u64::from_str_radix(rest, 16).map_err(|_| wrong)?));
-                }
-                "speed" => {
-                    let (speed, playing) = rest.split_once(' ').ok_or(wrong.clone())?;
-                    self.speed = Speed::new(speed.parse().map_err(|_| wrong)?);
-                    (self.current, self.playing) = (place, playing == "playing");
-                }
-                _ => return Err(wrong),
+        for (index, line) in text.lines().enumerate() {
+            if let Some(metadata) = line.strip_prefix("#: ") {
+                self.read_metadata(metadata, &mut branch).ok_or(RecordingError::Line(index + 1))?;
             }
         }
-        let far = branch.played.max(branch.shown).max(last);
-        if far.events > LIMITS.events || far.at > LIMITS.time {
+
+        let furthest = branch.played.max(branch.shown).max(last_action);
+        if furthest.events > LIMITS.events || furthest.at > LIMITS.time {
             return Err(RecordingError::TooFar);
         }
         self.branches.push(branch);
         Ok(())
     }
-}
 
-/// Checks the checksum, if there is one.
-fn check_sum(text: &str) -> Result<(), RecordingError> {
-    let Some(rest) = text.strip_prefix(VERSION).map(|rest| rest.trim_start_matches(['\r', '\n']))
-    else {
-        return Ok(());
-    };
-    let Some((sum, rest)) = rest.strip_prefix(CHECKSUM).and_then(|rest| rest.split_once('\n'))
-    else {
-        return Ok(());
-    };
-    let is_right = |text: &str| Digest::of(text.as_bytes()).to_string() == sum.trim();
-    // Editors and mail clients change line endings, add spaces and empty lines, or drop the final
-    // newline. Accept that.
-    let tidied = |tidy: fn(&str) -> &str| -> String {
-        let lines = rest.lines().filter(|line| !line.trim().is_empty());
-        lines.flat_map(|line| [tidy(line), "\n"]).collect()
-    };
-    if is_right(rest) || is_right(&tidied(|line| line)) || is_right(&tidied(str::trim_end)) {
-        return Ok(());
-    }
-    Err(RecordingError::Damaged)
-}
+    /// Applies a metadata line, without its `#: ` prefix, to the archive or to the branch that's
+    /// about to be added to it. Returns `None` if the line is invalid.
+    fn read_metadata(&mut self, line: &str, branch: &mut ArchivedBranch) -> Option<()> {
+        // Ignore trailing whitespace, unless it's the space between a keyword and an empty value.
+        let (keyword, value) = line.trim_end().split_once(' ').or_else(|| line.split_once(' '))?;
 
-const CHECKSUM: &str = "#: checksum ";
+        match keyword {
+            // The checksum has already been verified.
+            "checksum" => {}
+            "title" => self.introduction = Introduction::new(value, self.introduction.note()),
+            "note" => {
+                let note = format!("{}\n{value}", self.introduction.note());
+                self.introduction = Introduction::new(self.introduction.title(), &note);
+            }
 
-/// The prefix of an optional line, which older versions skip as a comment.
-const DIFFERS: &str = "#+ differs ";
+            "story" => branch.name = tidy_name(value)?,
+            "left" => {
+                let [parent, micros] = parse_numbers(value)?;
+                branch.left = Some((usize::try_from(parent).ok()?, Time::from_micros(micros)));
+            }
+            "played" => branch.played = parse_instant(value)?,
+            "shown" => (branch.shown, branch.done) = parse_position(value)?,
+            "digest" => branch.digest = Some(Digest(u64::from_str_radix(value, 16).ok()?)),
 
-/// The recordings in a text, each with the number of lines before it.
-fn chunks(text: &str) -> Vec<(usize, &str)> {
-    let mut starts = vec![(0, 0)];
-    let mut at = 0;
-    for (line, piece) in text.split_inclusive('\n').enumerate() {
-        if at > 0 && piece.trim_end() == VERSION {
-            starts.push((line, at));
+            // Only the current branch has this line.
+            "speed" => {
+                let (speed, play_state) = value.split_once(' ')?;
+                self.speed = Speed::new(speed.parse().ok()?);
+                self.playing = play_state == "playing";
+                self.current = self.branches.len();
+            }
+            _ => return None,
         }
-        at += piece.len();
+        Some(())
     }
-    let ends = starts.iter().skip(1).map(|(_, at)| *at).chain([text.len()]);
-    starts.iter().zip(ends).map(|((line, at), end)| (*line, &text[*at..end])).collect()
 }
 
-fn numbers<const N: usize>(text: &str) -> Option<[u64; N]> {
+/// Removes the trace from the end of a file, if it has one.
+fn strip_trace(text: &str) -> &str {
+    // Don't match the end of the marker's line, because an editor may have changed line endings.
+    match text.find(TRACE_SECTION.trim_end()) {
+        Some(newline_before_marker) => &text[..=newline_before_marker],
+        None => text,
+    }
+}
+
+/// Checks that an archive's text matches its checksum. A text without a checksum always passes, so
+/// that people can edit files by hand.
+fn verify_checksum(text: &str) -> Result<(), RecordingError> {
+    let Some((checksum, body)) = split_checksum(text) else { return Ok(()) };
+    let matches = |body: &str| Digest::of(body.as_bytes()).to_string() == checksum;
+
+    // Editors and mail clients may change line endings, add empty lines or trailing spaces, or drop
+    // the final newline. None of that counts as damage.
+    let normalize = |clean_line: fn(&str) -> &str| -> String {
+        let lines = body.lines().filter(|line| !line.trim().is_empty());
+        lines.flat_map(|line| [clean_line(line), "\n"]).collect()
+    };
+
+    // The original may have had trailing spaces of its own, so try both with and without them.
+    if matches(body) || matches(&normalize(|line| line)) || matches(&normalize(str::trim_end)) {
+        Ok(())
+    } else {
+        Err(RecordingError::Damaged)
+    }
+}
+
+/// Returns an archive's checksum and the text that it covers, or `None` if there's no checksum.
+fn split_checksum(text: &str) -> Option<(&str, &str)> {
+    let after_header = text.strip_prefix(VERSION)?.trim_start_matches(['\r', '\n']);
+    let (checksum, body) = after_header.strip_prefix(CHECKSUM_PREFIX)?.split_once('\n')?;
+    Some((checksum.trim(), body))
+}
+
+/// Splits an archive before each recording header. Returns the number of lines that precede each
+/// branch, which error messages need, and the branch's text.
+fn split_branches(text: &str) -> Vec<(usize, &str)> {
+    let mut branches = Vec::new();
+    let mut branch_first_line = 0;
+    let mut branch_start = 0;
+    let mut offset = 0;
+
+    for (line_index, line) in text.split_inclusive('\n').enumerate() {
+        let starts_next_branch = line_index > 0 && line.trim_end() == VERSION;
+        if starts_next_branch {
+            branches.push((branch_first_line, &text[branch_start..offset]));
+            branch_first_line = line_index;
+            branch_start = offset;
+        }
+        offset += line.len();
+    }
+
+    branches.push((branch_first_line, &text[branch_start..]));
+    branches
+}
+
+/// Finds the optional line that says at which event a branch diverged from its recording.
+fn find_divergence(branch_text: &str) -> Option<u64> {
+    branch_text.lines().find_map(|line| line.strip_prefix(DIVERGENCE_PREFIX)?.trim().parse().ok())
+}
+
+/// Parses exactly `N` numbers that are separated by single spaces.
+fn parse_numbers<const N: usize>(text: &str) -> Option<[u64; N]> {
     let numbers: Option<Vec<u64>> = text.split(' ').map(|word| word.parse().ok()).collect();
     numbers?.try_into().ok()
 }
 
-fn instant(text: &str) -> Option<Instant> {
-    numbers(text).map(|[events, at]| Instant { events, at: Time::from_micros(at) })
+/// Parses an instant of the form `events micros`.
+fn parse_instant(text: &str) -> Option<Instant> {
+    let [events, micros] = parse_numbers(text)?;
+    Some(Instant { events, at: Time::from_micros(micros) })
 }
 
-/// An instant and, if given, the number of actions done by then.
+/// Parses an instant that may be followed by the number of actions performed by then.
 fn parse_position(text: &str) -> Option<(Instant, Option<usize>)> {
-    let Some([events, at, done]) = numbers(text) else { return Some((instant(text)?, None)) };
-    Some((Instant { events, at: Time::from_micros(at) }, Some(usize::try_from(done).ok()?)))
+    match parse_numbers(text) {
+        Some([events, micros, actions_done]) => {
+            let instant = Instant { events, at: Time::from_micros(micros) };
+            Some((instant, Some(usize::try_from(actions_done).ok()?)))
+        }
+        None => Some((parse_instant(text)?, None)),
+    }
 }
 
 impl fmt::Display for Archive {
+    /// Writes the archive in the format that [`Archive::parse`] reads.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut text = String::new();
-        for (word, line) in self.introduction.lines() {
-            writeln!(text, "#: {word} {line}")?;
+        // The checksum comes before the text that it covers, so we have to buffer that text.
+        let mut body = String::new();
+        for (keyword, line) in self.introduction.lines() {
+            writeln!(body, "#: {keyword} {line}")?;
         }
-        for (place, branch) in self.branches.iter().enumerate() {
-            if place > 0 {
-                writeln!(text, "{VERSION}")?;
+
+        for (index, branch) in self.branches.iter().enumerate() {
+            // The first branch shares the header at the top of the file.
+            if index > 0 {
+                writeln!(body, "{VERSION}")?;
             }
-            writeln!(text, "#: story {}", branch.name)?;
-            if let Some((from, at)) = branch.left {
-                writeln!(text, "#: left {from} {}", at.as_micros())?;
+            write_branch_metadata(&mut body, branch)?;
+            if index == self.current {
+                let play_state = if self.playing { "playing" } else { "paused" };
+                writeln!(body, "#: speed {} {play_state}", self.speed.get())?;
             }
-            let [played, shown] = [branch.played, branch.shown]
-                .map(|Instant { events, at }| format!("{events} {}", at.as_micros()));
-            let done = branch.done.map_or(String::new(), |done| format!(" {done}"));
-            writeln!(text, "#: played {played}\n#: shown {shown}{done}")?;
-            if let Some(digest) = branch.digest {
-                writeln!(text, "#: digest {digest}")?;
-            }
-            if let Some(event) = branch.differs_from {
-                writeln!(text, "{DIFFERS}{event}")?;
-            }
-            if place == self.current {
-                let playing = if self.playing { "playing" } else { "paused" };
-                writeln!(text, "#: speed {} {playing}", self.speed.get())?;
-            }
-            branch.recording.write_lines(&mut text, self.behavior)?;
+            branch.recording.write_lines(&mut body, self.behavior)?;
         }
-        writeln!(f, "{VERSION}\n{CHECKSUM}{}", Digest::of(text.as_bytes()))?;
-        f.write_str(&text)
+
+        writeln!(f, "{VERSION}\n{CHECKSUM_PREFIX}{}", Digest::of(body.as_bytes()))?;
+        f.write_str(&body)
     }
+}
+
+/// Writes the comment lines that hold everything about a branch except for its recording.
+fn write_branch_metadata(out: &mut String, branch: &ArchivedBranch) -> fmt::Result {
+    writeln!(out, "#: story {}", branch.name)?;
+    if let Some((parent, forked_at)) = branch.left {
+        writeln!(out, "#: left {parent} {}", forked_at.as_micros())?;
+    }
+
+    let ArchivedBranch { played, shown, .. } = branch;
+    let actions_done = branch.done.map_or(String::new(), |count| format!(" {count}"));
+    writeln!(out, "#: played {} {}", played.events, played.at.as_micros())?;
+    writeln!(out, "#: shown {} {}{actions_done}", shown.events, shown.at.as_micros())?;
+
+    if let Some(digest) = branch.digest {
+        writeln!(out, "#: digest {digest}")?;
+    }
+    if let Some(event) = branch.differs_from {
+        writeln!(out, "{DIVERGENCE_PREFIX}{event}")?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

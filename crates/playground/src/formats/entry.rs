@@ -1,102 +1,130 @@
-//! Maps runs to entries of the browser's storage.
+//! Decides which entry in the browser's storage each run is saved to.
 //!
-//! Each run has its own entry, whose id is generated when the run is first saved. No other run ever
-//! writes to it, so no run overwrites another, whatever is opened, canceled or started meanwhile,
-//! in this tab or another. A run that is opened from an entry continues in a new entry, and the old
-//! entry is deleted in the same transaction that saves the new one. Both share a lineage (`line`,
-//! the id of the first entry), by which a tab finds a run that another tab has opened since.
+//! Each run has its own entry, whose ID is generated when the run is first saved. No other run ever
+//! writes to that entry, so runs can't overwrite each other, no matter what the user opens,
+//! cancels, or starts in this tab or another.
+//!
+//! A run that's opened from storage continues in a new entry, and the old entry is deleted in the
+//! same transaction that saves the new one. Both entries share a *lineage*, which lets a tab find
+//! its run again after another tab has opened it.
 
 use kvorum_determinism::time::Time;
 
 use crate::view::RunId;
 
-/// A storage entry of a run.
+/// A run's entry in the browser's storage.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Entry {
     pub id: String,
-    /// The id of the first entry of this lineage; its own id for a new run.
+    /// The entry's lineage, which is the ID of the first entry that the run was saved to.
     pub line: String,
     pub name: String,
-    /// The entry to delete when this one is saved, since its run continues here.
+    /// The ID of the entry that the run was opened from. It's deleted when this one is saved.
     pub replaces: Option<String>,
-    /// The playground's revision and time at the last save.
-    state: Option<(u64, Time)>,
+    /// The playground's revision and time at the last save, or `None` if a save is needed anyway.
+    saved_state: Option<(u64, Time)>,
+    /// Whether this entry has ever been written to storage.
     was_saved: bool,
 }
 
 impl Entry {
-    /// The entry of a new run.
+    /// Creates the entry for a new run, which starts its own lineage.
     pub fn new(id: String, name: String) -> Self {
         Self { line: id.clone(), id, name, ..Self::default() }
     }
 
-    /// The entry of a run that is opened from the entry `from`, whose lineage is `line`.
-    pub fn of_kept(id: String, name: String, from: &str, line: &str) -> Self {
-        let (line, replaces) = (line.to_string(), Some(from.to_string()));
-        Self { id, line, name, replaces, ..Self::default() }
+    /// Creates the entry for a run that's opened from storage. It continues the lineage of the old
+    /// entry, and replaces that entry once it's saved.
+    pub fn of_kept(id: String, name: String, old_id: &str, lineage: &str) -> Self {
+        Self {
+            id,
+            line: lineage.to_string(),
+            name,
+            replaces: Some(old_id.to_string()),
+            ..Self::default()
+        }
     }
 
-    /// Renames it; the new name has to be saved.
+    /// Renames the entry and marks it as unsaved, so that the new name reaches storage.
     pub fn rename(&mut self, name: String) {
-        (self.name, self.state) = (name, None);
+        self.name = name;
+        self.mark_unsaved();
     }
 
-    /// Marks `state` as saved. Returns whether it is new, so that the caller has to save it.
+    /// Records that the run is about to be saved in `state`, which is the playground's revision and
+    /// time. Returns `false` if that state was already recorded, so the caller can skip the save.
     pub fn take_up(&mut self, state: (u64, Time)) -> bool {
-        self.state.replace(state) != Some(state)
+        let has_changed = self.saved_state != Some(state);
+        self.saved_state = Some(state);
+        has_changed
     }
 
-    /// Saving has failed and must be retried.
+    /// Forces the run to be saved again even if it hasn't changed, such as after a failed save.
     pub fn mark_unsaved(&mut self) {
-        self.state = None;
+        self.saved_state = None;
     }
 }
 
-/// The entries of the run that is shown, and of the one that is being opened from the storage.
+/// Tracks the storage entries of the run on screen and of the run that's being opened.
 #[derive(Debug, Default)]
 pub struct StorageEntries {
     shown: Option<(RunId, Entry)>,
-    coming: Option<(RunId, Entry)>,
+    opening: Option<(RunId, Entry)>,
 }
 
 impl StorageEntries {
-    /// Registers that a run is being opened from an entry. The opening may still fail.
+    /// Records the entry of a run that's being opened from storage. Opening can still fail or be
+    /// canceled, so the run on screen keeps its own entry for now.
     pub fn expect(&mut self, run: RunId, entry: Entry) {
-        self.coming = Some((run, entry));
+        self.opening = Some((run, entry));
     }
 
-    /// The entry of the run that is shown; `fresh` creates it for a run that was not opened from
-    /// one.
-    pub fn entry(&mut self, run: RunId, fresh: impl FnOnce() -> Entry) -> &mut Entry {
-        if let Some(come) = self.coming.take_if(|(coming, _)| *coming == run) {
-            self.shown = Some(come);
+    /// Returns the entry of `run`, which must be the run on screen. Calls `create_entry` if the run
+    /// doesn't have one yet.
+    pub fn entry(&mut self, run: RunId, create_entry: impl FnOnce() -> Entry) -> &mut Entry {
+        // The run may have just finished opening.
+        if let Some(opened) = self.opening.take_if(|(opening_run, _)| *opening_run == run) {
+            self.shown = Some(opened);
         }
-        let known = self.shown.take().filter(|(shown, _)| *shown == run);
-        &mut self.shown.insert(known.unwrap_or_else(|| (run, fresh()))).1
-    }
 
-    /// The entry of a run, if it has one.
-    pub fn known(&self, run: RunId) -> Option<&Entry> {
-        let mut known = [&self.coming, &self.shown].into_iter().flatten();
-        known.find(|(of, _)| *of == run).map(|(_, entry)| entry)
-    }
-
-    /// Registers that the entry with this id was saved and the one it replaces deleted. Returns
-    /// whether the number of stored entries grew.
-    pub fn mark_saved(&mut self, id: &str) -> bool {
-        let Some((_, entry)) = self.shown.as_mut().filter(|(_, entry)| entry.id == id) else {
-            return false;
+        // Never reuse another run's entry, because saving to it would overwrite that run.
+        let entry = match self.shown.take() {
+            Some((shown_run, entry)) if shown_run == run => entry,
+            _ => create_entry(),
         };
-        let was_saved = std::mem::replace(&mut entry.was_saved, true);
-        entry.replaces.take().is_none() && !was_saved
+        let (_, entry) = self.shown.insert((run, entry));
+        entry
     }
 
-    /// Registers that saving the entry with this id has failed.
+    /// Returns a run's entry if it already has one.
+    pub fn known(&self, run: RunId) -> Option<&Entry> {
+        let mut entries = [&self.opening, &self.shown].into_iter().flatten();
+        entries.find(|(owner, _)| *owner == run).map(|(_, entry)| entry)
+    }
+
+    /// Records that an entry was saved, and that any entry it replaces was deleted. Returns whether
+    /// storage now has one more entry than before.
+    pub fn mark_saved(&mut self, id: &str) -> bool {
+        let Some(entry) = self.shown_entry_with_id(id) else { return false };
+        let is_additional = !entry.was_saved && entry.replaces.is_none();
+
+        entry.was_saved = true;
+        entry.replaces = None;
+        is_additional
+    }
+
+    /// Records that saving an entry failed, so that it's tried again.
     pub fn mark_unsaved(&mut self, id: &str) {
-        let shown = self.shown.as_mut().filter(|(_, entry)| entry.id == id);
-        if let Some((_, entry)) = shown {
+        if let Some(entry) = self.shown_entry_with_id(id) {
             entry.mark_unsaved();
         }
+    }
+
+    /// Returns the entry of the run on screen if it has this ID. It may not, because the user can
+    /// switch runs while a save is in progress.
+    fn shown_entry_with_id(&mut self, id: &str) -> Option<&mut Entry> {
+        let (_, entry) = self.shown.as_mut()?;
+        if entry.id == id { Some(entry) } else { None }
     }
 }
 

@@ -1,31 +1,36 @@
-//! The event log as text, and as a table in CSV by RFC 4180.
+//! Exports the event log as plain text, or as a CSV table that follows RFC 4180.
 
-use super::export::{NodeSentence, seconds};
+use super::export::{NodeSentence, format_seconds};
 
-/// The names of the columns.
 pub(crate) const CSV_HEADER: &str = "seconds,topic,node,detail,event\r\n";
 
-/// Adds a line for each sentence, except details.
-pub(crate) fn write_lines(text: &mut String, sentences: &[NodeSentence]) {
-    for NodeSentence { sentence, .. } in sentences.iter().filter(|item| !item.sentence.detail) {
-        // A value may have several lines.
+/// Appends a line of plain text for each event, skipping those that are only minor details.
+pub(crate) fn write_lines(out: &mut String, events: &[NodeSentence]) {
+    for NodeSentence { sentence, .. } in events {
+        if sentence.detail {
+            continue;
+        }
+
+        // A sentence can quote a value that contains line breaks.
         let line = sentence.text.replace(['\r', '\n'], " ");
-        *text += &format!("{} s  {line}\n", seconds(sentence.at));
+        *out += &format!("{} s  {line}\n", format_seconds(sentence.at));
     }
 }
 
-/// Adds a row for each sentence.
-pub(crate) fn write_rows(text: &mut String, sentences: &[NodeSentence]) {
-    for NodeSentence { node, sentence } in sentences {
+/// Appends a CSV row for each event, including the minor details.
+pub(crate) fn write_rows(out: &mut String, events: &[NodeSentence]) {
+    for NodeSentence { node, sentence } in events {
+        let seconds = format_seconds(sentence.at);
+        let topic = sentence.topic.name();
         let node = node.map_or(String::new(), |node| node.to_string());
         let detail = if sentence.detail { "yes" } else { "no" };
-        let (at, topic) = (seconds(sentence.at), sentence.topic.name());
-        *text += &format!("{at},{topic},{node},{detail},{}\r\n", field(&sentence.text));
+        let event = escape_csv_field(&sentence.text);
+        *out += &format!("{seconds},{topic},{node},{detail},{event}\r\n");
     }
 }
 
-/// A CSV field, quoted if necessary.
-fn field(text: &str) -> String {
+/// Quotes a CSV field if it contains a comma, a quotation mark, or a line break.
+fn escape_csv_field(text: &str) -> String {
     if text.contains([',', '"', '\r', '\n']) {
         format!("\"{}\"", text.replace('"', "\"\""))
     } else {

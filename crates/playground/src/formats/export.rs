@@ -1,7 +1,7 @@
-//! The export formats for other tools, and the steps of a run from which they are written.
+//! The formats for exporting a run to other tools, and the data from which they're written.
 //!
-//! The tests read all these files with independent libraries. Nobody has opened them in a
-//! spreadsheet program, in Jepsen or in ShiViz yet.
+//! The tests parse all of these formats with independent libraries, but nobody has opened them in a
+//! spreadsheet program, Jepsen, or ShiViz yet.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -14,16 +14,16 @@ use super::jepsen;
 use crate::history::LogLine;
 use crate::view::{MessageEnd, Sentence, type_of};
 
-/// The maximum size of a file exported from the page, in bytes. Browsers and spreadsheets can still
-/// open that much.
+/// The maximum size of a file that the app exports, in bytes. Browsers and spreadsheets can still
+/// open a file this large.
 pub const MAX_EXPORT_BYTES: usize = 64 * 1024 * 1024;
 
 /// A text format for exporting a run to other tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// The events, one sentence a line.
+    /// The events, with one sentence per line.
     Text,
-    /// The events as a table, by RFC 4180.
+    /// The events as a table, following RFC 4180.
     Csv,
     /// The clients' history, as Jepsen stores it.
     Jepsen,
@@ -34,7 +34,7 @@ pub enum Format {
 impl Format {
     pub const ALL: [Self; 4] = [Self::Text, Self::Csv, Self::Jepsen, Self::ShiViz];
 
-    /// Its name on a command line.
+    /// The format's name on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Text => "text",
@@ -64,7 +64,7 @@ impl Format {
         }
     }
 
-    /// The file's purpose, in a sentence.
+    /// A sentence that tells the user what the file is good for.
     pub const fn purpose(self) -> &'static str {
         match self {
             Self::Text => "The main events, one sentence per line, for reading or quoting.",
@@ -78,12 +78,13 @@ impl Format {
         }
     }
 
-    /// Splits an exported text into its files, each with a label that distinguishes it; empty for a
-    /// single file.
+    /// Splits an exported text into files, and returns the label and contents of each. A Jepsen
+    /// history has one file per key, labeled with that key. The other formats have a single file
+    /// with an empty label.
     pub fn files(self, text: &str) -> Vec<(String, &str)> {
         match self {
             Self::Text | Self::Csv | Self::ShiViz => vec![(String::new(), text)],
-            Self::Jepsen => jepsen::registers(text)
+            Self::Jepsen => jepsen::split_by_key(text)
                 .into_iter()
                 .map(|(key, history)| (key.trim_matches('"').to_string(), history))
                 .collect(),
@@ -91,7 +92,7 @@ impl Format {
     }
 }
 
-/// The file would exceed this limit, in bytes.
+/// The error for an export that would exceed the size limit. It holds the limit, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TooLong(pub usize);
 
@@ -112,17 +113,17 @@ impl std::error::Error for TooLong {}
 #[derive(Debug)]
 pub struct Step<'a> {
     pub at: Time,
-    /// The message that a node or a client received.
+    /// The message that a node or a client received in this step.
     pub received: Option<ExportedMessage>,
-    /// The step's sentences in the event log.
+    /// The sentences that this step added to the event log.
     pub told: Vec<NodeSentence>,
-    /// The messages that were sent, in the order of their ids.
+    /// The messages that were sent, in the order of their IDs.
     pub sent: Vec<ExportedMessage>,
     /// The client operations that began or ended.
     pub calls: &'a [CallEvent],
 }
 
-/// A sentence of the event log, and the node that it is mainly about.
+/// A sentence from the event log, and the node that it's mainly about.
 #[derive(Debug)]
 pub struct NodeSentence {
     pub(crate) node: Option<NodeId>,
@@ -130,30 +131,37 @@ pub struct NodeSentence {
 }
 
 impl NodeSentence {
+    /// Formats a line of the event log as a sentence.
     pub fn of(line: LogLine<'_>) -> Self {
         Self { node: line.node(), sentence: line.sentence() }
     }
 }
 
+/// A message as it appears in an export, without its contents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportedMessage {
     pub id: u64,
-    /// `AppendEntries`, `request`.
+    /// The message's type, such as `AppendEntries` or `request`.
     pub kind: Cow<'static, str>,
     pub from: MessageEnd,
     pub to: MessageEnd,
 }
 
 impl ExportedMessage {
+    /// Describes a message in flight. A program's message uses the type that the program gave it,
+    /// if it has one.
     pub(crate) fn of(flight: &Flight) -> Self {
-        let own = if let Body::Program(message) = &flight.body { type_of(message) } else { None };
-        let kind = own.map_or(flight.body.kind().name().into(), Cow::Owned);
+        let program_type = match &flight.body {
+            Body::Program(message) => type_of(message),
+            _ => None,
+        };
+        let kind = program_type.map_or(flight.body.kind().name().into(), Cow::Owned);
         Self { id: flight.id.0, kind, from: flight.from.into(), to: flight.to.into() }
     }
 }
 
-/// Seconds with all their decimals: `2.784012`.
-pub(crate) fn seconds(at: Time) -> String {
+/// Formats a time in seconds with all six decimal places, such as `2.784012`.
+pub(crate) fn format_seconds(at: Time) -> String {
     let micros = at.as_micros();
     format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000)
 }

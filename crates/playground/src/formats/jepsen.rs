@@ -1,13 +1,15 @@
-//! The clients' history in Jepsen's form: one operation a line in EDN, as `jepsen.store` writes
-//! `history.edn`.
+//! Exports the clients' history for Jepsen, with one EDN map per line, just as `jepsen.store`
+//! writes `history.edn`.
 //!
-//! Each key is a register with its own history, below a comment with its name.
-//! (`jepsen.independent` would need tuples, which EDN can't carry.) An absent key has the value
-//! `:not-found`, since `nil` in a read means an unknown result. A model must start with that value,
-//! as in `(cas-register :not-found)`. A deletion writes it.
+//! Each key is a register with its own history, which follows a comment that names the key. We
+//! can't use `jepsen.independent`, because EDN has no way to represent its tuples.
 //!
-//! Membership changes are left out, and so are reads that may be stale: a register promises nothing
-//! about them.
+//! A missing key has the value `:not-found`, since `nil` in a read means that the result is
+//! unknown. A model must start with that value, as in `(cas-register :not-found)`, and a delete
+//! writes it.
+//!
+//! Membership changes and reads that may be stale are left out, because a register makes no
+//! promises about them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,118 +17,168 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::store::{ClientId, Command, Key, Outcome, Value};
 use kvorum_sim::cluster::{Answer, CallEvent, Operation, RequestId};
 
-/// Writes the history.
+/// The start of the comment that introduces each key's history.
+const KEY_HEADER: &str = ";; key ";
+
+/// The value of a key that doesn't exist.
+const NOT_FOUND: &str = ":not-found";
+
+/// Builds a Jepsen history from the clients' requests and responses.
 #[derive(Debug, Default)]
 pub(crate) struct ClientHistory {
-    /// By key, in the order of their first operations.
+    /// One register for each key, in the order in which the keys were first used.
     registers: Vec<Register>,
     pending: BTreeMap<RequestId, PendingOperation>,
-    /// Each client's idle Jepsen processes.
-    free: BTreeMap<ClientId, BTreeSet<u64>>,
-    /// The number of processes.
-    processes: u64,
+    /// The Jepsen processes that each client can reuse for its next operation.
+    idle_processes: BTreeMap<ClientId, BTreeSet<u64>>,
+    /// The number of the next new Jepsen process.
+    next_process: u64,
 }
 
-/// The history of a key.
+/// The history of one key.
 #[derive(Debug)]
 struct Register {
     key: Key,
     text: String,
-    /// The number of its invocations and completions.
-    count: u64,
+    /// The `:index` of the next invocation or completion.
+    next_index: u64,
 }
 
-/// The start of the comment above the history of a key.
-const HEAD: &str = ";; key ";
-
-/// Splits an exported text into its histories, each with its key as an EDN string.
-pub(crate) fn registers(text: &str) -> Vec<(&str, &str)> {
-    let starts = text.match_indices(HEAD).map(|(at, _)| at);
-    let starts: Vec<usize> = starts.filter(|at| *at == 0 || text[..*at].ends_with('\n')).collect();
-    let ends = starts.iter().skip(1).copied().chain([text.len()]);
-    let register = |(start, end): (&usize, usize)| text[start + HEAD.len()..end].split_once('\n');
-    starts.iter().zip(ends).filter_map(register).collect()
-}
-
-/// An operation without an answer.
+/// An operation that has been invoked but hasn't completed yet.
 #[derive(Debug)]
 struct PendingOperation {
     client: ClientId,
-    /// A Jepsen process has one operation at a time, and none after an `:info`. So one client may
-    /// need several processes.
+    /// The Jepsen process that runs the operation.
     process: u64,
     operation: Operation,
 }
 
+/// Splits an exported text into one history per key. Returns each key, as an EDN string, together
+/// with its history.
+pub(crate) fn split_by_key(text: &str) -> Vec<(&str, &str)> {
+    // A value could contain the header's text too, but never at the start of a line.
+    let is_line_start = |offset: &usize| *offset == 0 || text[..*offset].ends_with('\n');
+    let header_offsets = text.match_indices(KEY_HEADER).map(|(offset, _)| offset);
+    let starts: Vec<usize> = header_offsets.filter(is_line_start).collect();
+    let ends = starts.iter().skip(1).copied().chain([text.len()]);
+
+    // The key takes up the rest of the header's line, and the history follows it.
+    let sections = starts.iter().zip(ends).map(|(start, end)| &text[start + KEY_HEADER.len()..end]);
+    sections.filter_map(|section| section.split_once('\n')).collect()
+}
+
 impl ClientHistory {
+    /// Returns the histories of all keys, each under a comment that names its key.
     pub(crate) fn text(&self) -> String {
-        let text = |register: &Register| {
-            format!("{HEAD}{}\n{}", quoted(register.key.as_str()), register.text)
+        let section = |register: &Register| {
+            format!("{KEY_HEADER}{}\n{}", edn_string(register.key.as_str()), register.text)
         };
-        self.registers.iter().map(text).collect()
+        self.registers.iter().map(section).collect()
     }
 
-    /// The length of the text in bytes, without the comments that name the keys.
+    /// Returns the length of the text in bytes, not counting the comments that name the keys.
     pub(crate) fn len(&self) -> usize {
         self.registers.iter().map(|register| register.text.len()).sum()
     }
 
-    /// Adds the invocations and completions of an instant.
-    pub(crate) fn take(&mut self, at: Time, calls: &[CallEvent]) {
+    /// Adds the invocations and completions that happened at one instant.
+    pub(crate) fn add_calls(&mut self, at: Time, calls: &[CallEvent]) {
         for call in calls {
             match call {
                 CallEvent::Began { id, client, operation } => {
-                    if operation.ordered_key().is_none() {
-                        continue;
-                    }
-                    let free = self.free.get_mut(client).and_then(BTreeSet::pop_first);
-                    let process = free.unwrap_or_else(|| {
-                        self.processes += 1;
-                        self.processes - 1
-                    });
-                    let pending =
-                        PendingOperation { client: *client, process, operation: operation.clone() };
-                    self.write(at, ":invoke", &pending, None);
-                    self.pending.insert(*id, pending);
+                    self.add_invocation(at, *id, *client, operation);
                 }
-                CallEvent::Ended { id, answer, .. } => {
-                    let Some(pending) = self.pending.remove(id) else { continue };
-                    let end = end(answer);
-                    self.write(at, end, &pending, Some(answer));
-                    if end != ":info" {
-                        self.free.entry(pending.client).or_default().insert(pending.process);
-                    }
-                }
+                CallEvent::Ended { id, answer, .. } => self.add_completion(at, *id, answer),
             }
         }
     }
 
-    fn write(&mut self, at: Time, kind: &str, pending: &PendingOperation, answer: Option<&Answer>) {
+    /// Records that a client started an operation. Membership changes and reads that may be stale
+    /// are skipped, because they don't have to be linearizable.
+    fn add_invocation(&mut self, at: Time, id: RequestId, client: ClientId, operation: &Operation) {
+        if operation.ordered_key().is_none() {
+            return;
+        }
+
+        let process = self.acquire_process(client);
+        let pending = PendingOperation { client, process, operation: operation.clone() };
+        self.write_event(at, ":invoke", &pending, None);
+        self.pending.insert(id, pending);
+    }
+
+    /// Records how an operation ended, unless its invocation was left out of the history.
+    fn add_completion(&mut self, at: Time, id: RequestId, response: &Answer) {
+        let Some(pending) = self.pending.remove(&id) else { return };
+        let event_type = completion_type(response);
+        self.write_event(at, event_type, &pending, Some(response));
+
+        // After `:info`, the operation might still take effect, so Jepsen never reuses its process.
+        if event_type != ":info" {
+            self.idle_processes.entry(pending.client).or_default().insert(pending.process);
+        }
+    }
+
+    /// Returns one of a client's idle Jepsen processes, or a new one if it has none. A process runs
+    /// only one operation at a time, so a client may need several.
+    fn acquire_process(&mut self, client: ClientId) -> u64 {
+        if let Some(idle) = self.idle_processes.get_mut(&client).and_then(BTreeSet::pop_first) {
+            return idle;
+        }
+
+        let process = self.next_process;
+        self.next_process += 1;
+        process
+    }
+
+    /// Appends a line to the history of the operation's key. `event_type` is Jepsen's `:type`, and
+    /// `response` is `None` for an invocation.
+    fn write_event(
+        &mut self,
+        at: Time,
+        event_type: &str,
+        pending: &PendingOperation,
+        response: Option<&Answer>,
+    ) {
         let PendingOperation { client, process, operation } = pending;
-        let Some((function, key, value)) = parts(operation, answer) else { return };
-        let why = answer.filter(|_| kind != ":ok");
-        let why = why.map_or(String::new(), |why| format!(", :error {}", quoted(&why.to_string())));
-        let place = self.registers.iter().position(|register| register.key == *key);
-        let place = place.unwrap_or_else(|| {
-            self.registers.push(Register { key: key.clone(), text: String::new(), count: 0 });
+        let Some(RegisterOperation { function, key, value }) =
+            RegisterOperation::new(operation, response)
+        else {
+            return;
+        };
+
+        let nanos = u128::from(at.as_micros()) * 1_000;
+        let client = edn_string(&client.to_string());
+        let error_field = match response {
+            Some(error) if event_type != ":ok" => {
+                format!(", :error {}", edn_string(&error.to_string()))
+            }
+            _ => String::new(),
+        };
+
+        let register = self.find_or_add_register(key);
+        let index = register.next_index;
+        register.text += &format!(
+            "{{:type {event_type}, :f {function}, :process {process}, :time {nanos}, \
+             :value {value}, :index {index}, :client {client}{error_field}}}\n"
+        );
+        register.next_index += 1;
+    }
+
+    /// Returns the register for a key, and creates an empty one if the key is new.
+    fn find_or_add_register(&mut self, key: &Key) -> &mut Register {
+        let existing = self.registers.iter().position(|register| register.key == *key);
+        let index = existing.unwrap_or_else(|| {
+            self.registers.push(Register { key: key.clone(), text: String::new(), next_index: 0 });
             self.registers.len() - 1
         });
-        let register = &mut self.registers[place];
-        register.text += &format!(
-            "{{:type {kind}, :f {function}, :process {process}, :time {}, :value {value}, :index \
-             {}, :client {}{why}}}\n",
-            u128::from(at.as_micros()) * 1_000,
-            register.count,
-            quoted(&client.to_string()),
-        );
-        register.count += 1;
+        &mut self.registers[index]
     }
 }
 
-/// Jepsen's completion type for an answer: `:info` if the client can't know whether the operation
-/// took effect.
-fn end(answer: &Answer) -> &'static str {
-    match answer {
+/// Returns Jepsen's `:type` for a response. It's `:ok` if the operation took effect, `:fail` if it
+/// definitely didn't, and `:info` if the client can't know.
+fn completion_type(response: &Answer) -> &'static str {
+    match response {
         Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound)
         | Answer::Value(_)
         | Answer::Changed => ":ok",
@@ -141,45 +193,52 @@ fn end(answer: &Answer) -> &'static str {
     }
 }
 
-/// The value of a key that does not exist.
-const NOT_FOUND: &str = ":not-found";
-
-/// Jepsen's `:f`, the key, and `:value`. For a read, the value is the one that was returned.
-fn parts<'a>(
-    operation: &'a Operation,
-    answer: Option<&Answer>,
-) -> Option<(&'static str, &'a Key, String)> {
-    let text = |value: &Value| quoted(value.as_str());
-    Some(match operation {
-        Operation::Write(Command::Set { key, value }) => (":write", key, text(value)),
-        Operation::Write(Command::Delete { key }) => (":write", key, NOT_FOUND.to_string()),
-        Operation::Write(Command::Cas { key, old, new }) => {
-            (":cas", key, format!("[{} {}]", text(old), text(new)))
-        }
-        Operation::Read { key, .. } => {
-            let value = match answer {
-                Some(Answer::Value(Some(value))) => text(value),
-                Some(Answer::Value(None)) => NOT_FOUND.to_string(),
-                _ => "nil".to_string(),
-            };
-            (":read", key, value)
-        }
-        Operation::Change(_) => return None,
-    })
+/// An operation in the terms of Jepsen's register model.
+struct RegisterOperation<'a> {
+    /// Jepsen's `:f`, which is `:read`, `:write`, or `:cas`.
+    function: &'static str,
+    key: &'a Key,
+    /// Jepsen's `:value`, formatted as EDN.
+    value: String,
 }
 
-/// An EDN string literal.
-fn quoted(text: &str) -> String {
-    let mut quoted = String::from("\"");
+impl<'a> RegisterOperation<'a> {
+    /// Translates a client's operation for Jepsen. A read's value comes from its response, and is
+    /// `nil` if that's unknown. Returns `None` for a membership change.
+    fn new(operation: &'a Operation, response: Option<&Answer>) -> Option<Self> {
+        let edn = |value: &Value| edn_string(value.as_str());
+        let (function, key, value) = match operation {
+            Operation::Write(Command::Set { key, value }) => (":write", key, edn(value)),
+            Operation::Write(Command::Delete { key }) => (":write", key, NOT_FOUND.to_string()),
+            Operation::Write(Command::Cas { key, old, new }) => {
+                (":cas", key, format!("[{} {}]", edn(old), edn(new)))
+            }
+            Operation::Read { key, .. } => {
+                let value = match response {
+                    Some(Answer::Value(Some(value))) => edn(value),
+                    Some(Answer::Value(None)) => NOT_FOUND.to_string(),
+                    _ => "nil".to_string(),
+                };
+                (":read", key, value)
+            }
+            Operation::Change(_) => return None,
+        };
+        Some(Self { function, key, value })
+    }
+}
+
+/// Quotes and escapes a text as an EDN string literal.
+fn edn_string(text: &str) -> String {
+    let mut literal = String::from("\"");
     for c in text.chars() {
         match c {
-            '"' | '\\' => quoted.extend(['\\', c]),
-            '\n' => quoted += "\\n",
-            '\r' => quoted += "\\r",
-            '\t' => quoted += "\\t",
-            c if c.is_control() => quoted += &format!("\\u{:04x}", u32::from(c)),
-            c => quoted.push(c),
+            '"' | '\\' => literal.extend(['\\', c]),
+            '\n' => literal += "\\n",
+            '\r' => literal += "\\r",
+            '\t' => literal += "\\t",
+            c if c.is_control() => literal += &format!("\\u{:04x}", u32::from(c)),
+            c => literal.push(c),
         }
     }
-    quoted + "\""
+    literal + "\""
 }

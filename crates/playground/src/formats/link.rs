@@ -1,9 +1,9 @@
-//! Links: a branch of a run in the fragment of a URL, with the instant and the speed at which it
-//! was shared, and its title and note.
+//! Stores one branch of a run in a URL's fragment, along with its title, its note, and the instant
+//! and speed at which it was shared.
 //!
-//! The fragment holds the recording's actions as text, with times relative to the action before,
-//! packed by `packed.rs`. Links are untrusted input: a link that is cut, altered, too long or of
-//! another version is refused with a reason.
+//! The fragment holds the recording's actions as text, which `packed.rs` compresses. Each action's
+//! time is relative to the one before it. Links are untrusted input, so if one is truncated,
+//! altered, too long, or from another version, we reject it and say why.
 
 use std::fmt;
 use std::iter::Peekable;
@@ -14,32 +14,35 @@ use kvorum_raft::{Behavior, UnknownBehavior};
 use kvorum_script::Runner;
 use kvorum_script::recording::{Instant, LIMITS, Recording, TimedAction};
 use kvorum_script::{Command, parse_recorded};
-use kvorum_sim::cluster::ClusterConfig;
+use kvorum_sim::cluster::{ClusterConfig, MAX_NODES};
 
 use super::packed::{UnpackError, pack, unpack};
 use crate::history::Introduction;
 use crate::view::Speed;
 
-/// A recording and the instant that was shown.
+/// The contents of a link, which are a recording and the instant that was on screen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bookmark {
     pub recording: Recording,
-    /// `None` for the first behavior, and for links that predate behavior numbers.
+    /// The simulation version. It's `None` for the first version, and in links from before versions
+    /// were numbered.
     pub behavior: Option<Behavior>,
+    /// The instant at which the link was shared.
     pub shown: Instant,
-    /// The number of actions performed at `shown`, if more are recorded at that same instant.
+    /// How many actions had been performed by `shown`. It's only set if the recording has more
+    /// actions at that same instant.
     pub done: Option<usize>,
-    /// The cluster's digest at that instant; old links have none.
+    /// The cluster's digest at `shown`. Old links don't have one.
     pub digest: Option<Digest>,
     pub speed: Speed,
     pub introduction: Introduction,
     pub start: LinkStart,
 }
 
-/// Where a link begins to show its run.
+/// Where playback starts when a link is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LinkStart {
-    /// At the instant at which it was shared.
+    /// At the instant at which the link was shared.
     #[default]
     Shared,
     /// At the beginning of the run.
@@ -51,7 +54,8 @@ pub enum LinkStart {
 impl LinkStart {
     pub const ALL: [Self; 3] = [Self::Shared, Self::Beginning, Self::LastAction];
 
-    /// The word in a link's `start` line; empty for the default, which has no such line.
+    /// Returns the value for a link's `start` line. It's empty for the default, which doesn't need
+    /// that line.
     const fn name(self) -> &'static str {
         match self {
             Self::Shared => "",
@@ -64,25 +68,25 @@ impl LinkStart {
 /// The prefix of a link's fragment.
 pub const RUN_MARK: &str = "run=";
 
-/// The version of the link format; it follows the prefix.
+/// The version of the link format, which comes right after the prefix.
 const VERSION: &str = "1";
 
 /// Why a text can't be opened as a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BadLink {
-    /// The text contains no link prefix.
+    /// The text doesn't contain a link.
     NoLink,
-    /// Its version is not supported.
+    /// The link uses this format version, which isn't supported.
     Version(String),
     /// The link or its unpacked text exceeds the size limit.
     TooLong,
-    /// A part is missing or was changed.
+    /// Part of the link is missing or has been changed.
     Damaged,
-    /// It was made by a newer version, whose behavior is not known here.
+    /// The link needs a newer simulation version than this build has.
     Newer(UnknownBehavior),
-    /// This line, counted from 1, is not an action.
+    /// This line of the unpacked text, counting from 1, is invalid.
     Line(usize),
-    /// It goes beyond the limits of a run.
+    /// The run exceeds the limit on events or simulated time.
     TooFar,
 }
 
@@ -113,7 +117,8 @@ impl fmt::Display for BadLink {
 impl std::error::Error for BadLink {}
 
 impl Bookmark {
-    /// A bookmark at the current instant of a script's run, with its behavior and its digest.
+    /// Bookmarks the current instant of a script's run, including its simulation version and
+    /// digest.
     #[doc(hidden)]
     pub fn of(runner: &Runner) -> Self {
         let cluster = runner.run().cluster();
@@ -125,7 +130,7 @@ impl Bookmark {
         }
     }
 
-    /// A bookmark with the newest behavior, and defaults for all optional fields.
+    /// Creates a bookmark for the newest simulation version, with defaults for everything optional.
     pub fn new(recording: Recording, shown: Instant) -> Self {
         Self {
             recording,
@@ -139,14 +144,14 @@ impl Bookmark {
         }
     }
 
-    /// The fragment of a URL, without the `#`.
+    /// Encodes the bookmark as a URL fragment, without the leading `#`.
     pub fn to_fragment(&self) -> String {
         pack(RUN_MARK, VERSION, &self.to_text())
     }
 
-    /// Parses a link, or only its fragment. [`BadLink`] lists why that can fail.
+    /// Parses a whole link or just its fragment. [`BadLink`] lists the ways that this can fail.
     pub fn parse(link: &str) -> Result<Self, BadLink> {
-        let text = unpack(RUN_MARK, VERSION, link).map_err(|unpackable| match unpackable {
+        let text = unpack(RUN_MARK, VERSION, link).map_err(|error| match error {
             UnpackError::NoMark => BadLink::NoLink,
             UnpackError::Version(version) => BadLink::Version(version),
             UnpackError::TooLong => BadLink::TooLong,
@@ -155,30 +160,41 @@ impl Bookmark {
         Self::from_text(&text)
     }
 
-    /// The first line is `nodes seed events micros speed`, with the instant and the speed at which
-    /// it was shared, then the digest there, and the number of performed actions if needed.
-    /// Optional lines follow for the behavior, the title, the note and the start. Each further line
-    /// is an action, preceded by the number of events and microseconds since the previous one.
+    /// Formats the bookmark as the text that gets compressed into a link.
+    ///
+    /// The first line is `nodes seed events micros speed [digest [done]]`, which describes the
+    /// cluster and the instant at which it was shared. Optional lines follow for the simulation
+    /// version, title, note, and start. Each remaining line is an action, preceded by the number of
+    /// events and microseconds since the previous one.
     #[doc(hidden)]
     pub fn to_text(&self) -> String {
         let ClusterConfig { nodes, seed } = self.recording.cluster_config;
         let Instant { events, at } = self.shown;
         let mut text = format!("{nodes} {seed} {events} {} {}", at.as_micros(), self.speed.get());
+        // These fields are identified by their position, so `done` can't appear without the digest.
         if let Some(Digest(digest)) = self.digest {
             text.push_str(&format!(" {digest}"));
-            // Most links don't need it.
-            text.extend(self.done.map(|done| format!(" {done}")));
+            if let Some(done) = self.done {
+                text.push_str(&format!(" {done}"));
+            }
         }
-        text.extend(self.behavior.map(|number| format!("\nbehavior {number}")));
-        text.extend(self.introduction.lines().map(|(word, line)| format!("\n{word} {line}")));
+
+        if let Some(behavior) = self.behavior {
+            text.push_str(&format!("\nbehavior {behavior}"));
+        }
+        for (keyword, line) in self.introduction.lines() {
+            text.push_str(&format!("\n{keyword} {line}"));
+        }
         if self.start != LinkStart::Shared {
             text.push_str(&format!("\nstart {}", self.start.name()));
         }
-        let mut last = Instant::default();
+
+        let mut previous = Instant::default();
         for TimedAction { when, action } in &self.recording.actions {
-            let (events, micros) = (when.events - last.events, when.at.since(last.at).as_micros());
-            text.push_str(&format!("\n{events} {micros} {action}"));
-            last = *when;
+            let events_since = when.events - previous.events;
+            let micros_since = when.at.since(previous.at).as_micros();
+            text.push_str(&format!("\n{events_since} {micros_since} {action}"));
+            previous = *when;
         }
         text
     }
@@ -188,94 +204,137 @@ impl Bookmark {
     #[doc(hidden)]
     pub fn from_text(text: &str) -> Result<Self, BadLink> {
         let mut lines = text.lines().enumerate().peekable();
-        let (_, first) = lines.next().unwrap_or_default();
-        let numbers: Option<Vec<u64>> = first.split(' ').map(|word| word.parse().ok()).collect();
-        let numbers = numbers.ok_or(BadLink::Line(1))?;
-        let Some((&[nodes, seed, events, micros, speed], rest)) = numbers.split_first_chunk::<5>()
-        else {
-            return Err(BadLink::Line(1));
-        };
-        let (digest, done) = match rest {
-            [] => (None, None),
-            [digest] => (Some(Digest(*digest)), None),
-            [digest, done] => (Some(Digest(*digest)), usize::try_from(*done).ok()),
-            _ => return Err(BadLink::Line(1)),
-        };
-        let nodes = u32::try_from(nodes).map_err(|_| BadLink::Line(1))?;
-        if nodes == 0 || nodes as usize > kvorum_sim::cluster::MAX_NODES {
-            return Err(BadLink::Line(1));
-        }
+        let (_, first_line) = lines.next().unwrap_or_default();
+        let Header { cluster_config, shown, speed, digest, done } =
+            Header::parse(first_line).ok_or(BadLink::Line(1))?;
+
         let behavior = read_behavior(&mut lines)?;
         let (introduction, start) = read_introduction(&mut lines)?;
-        let mut when = Instant::default();
-        let mut actions = Vec::new();
-        for (at, line) in lines {
-            if actions.len() == LIMITS.actions {
-                return Err(BadLink::TooLong);
-            }
-            let timed = read_line(line, when).ok_or(BadLink::Line(at + 1))?;
-            when = timed.when;
-            actions.push(timed);
-        }
-        let shown = Instant { events, at: Time::from_micros(micros) };
-        let (events, at) = (shown.events.max(when.events), shown.at.max(when.at));
-        if events > LIMITS.events || at > LIMITS.time {
+        let actions = read_actions(lines)?;
+
+        // Opening a link replays its run, so a link mustn't be able to demand unlimited work.
+        let last_action = actions.last().map_or(Instant::default(), |action| action.when);
+        let is_too_far =
+            |instant: Instant| instant.events > LIMITS.events || instant.at > LIMITS.time;
+        if is_too_far(shown) || is_too_far(last_action) {
             return Err(BadLink::TooFar);
         }
-        let speed = Speed::new(u32::try_from(speed).unwrap_or(u32::MAX));
-        Ok(Self {
-            recording: Recording { cluster_config: ClusterConfig { nodes, seed }, actions },
-            behavior,
-            shown,
-            done,
+
+        let recording = Recording { cluster_config, actions };
+        Ok(Self { recording, behavior, shown, done, digest, speed, introduction, start })
+    }
+}
+
+/// The first line of a link's text. The fields mean the same as in [`Bookmark`].
+struct Header {
+    cluster_config: ClusterConfig,
+    shown: Instant,
+    speed: Speed,
+    digest: Option<Digest>,
+    done: Option<usize>,
+}
+
+impl Header {
+    /// Parses a line of the form `nodes seed events micros speed [digest [done]]`. Returns `None`
+    /// if it's malformed or the number of nodes is out of range.
+    fn parse(line: &str) -> Option<Self> {
+        let numbers: Vec<u64> =
+            line.split(' ').map(|word| word.parse().ok()).collect::<Option<_>>()?;
+        let (&[nodes, seed, events, micros, speed], optional) = numbers.split_first_chunk()?;
+        let (digest, done) = match *optional {
+            [] => (None, None),
+            [digest] => (Some(Digest(digest)), None),
+            [digest, done] => (Some(Digest(digest)), usize::try_from(done).ok()),
+            _ => return None,
+        };
+
+        let nodes = u32::try_from(nodes).ok()?;
+        if nodes == 0 || nodes as usize > MAX_NODES {
+            return None;
+        }
+
+        Some(Self {
+            cluster_config: ClusterConfig { nodes, seed },
+            shown: Instant { events, at: Time::from_micros(micros) },
+            speed: Speed::new(u32::try_from(speed).unwrap_or(u32::MAX)),
             digest,
-            speed,
-            introduction,
-            start,
+            done,
         })
     }
 }
 
-/// Reads the line that names the behavior, if it comes next.
+/// Reads the simulation version if the next line is a `behavior` line, which is optional.
 fn read_behavior<'a>(
     lines: &mut Peekable<impl Iterator<Item = (usize, &'a str)>>,
 ) -> Result<Option<Behavior>, BadLink> {
-    let Some((at, line)) = lines.next_if(|(_, line)| line.starts_with("behavior ")) else {
+    const PREFIX: &str = "behavior ";
+    let Some((index, line)) = lines.next_if(|(_, line)| line.starts_with(PREFIX)) else {
         return Ok(None);
     };
-    let number = line["behavior ".len()..].parse().map_err(|_| BadLink::Line(at + 1))?;
+
+    let number = line[PREFIX.len()..].parse().map_err(|_| BadLink::Line(index + 1))?;
     Behavior::numbered(number).map(Some).map_err(BadLink::Newer)
 }
 
-/// Reads the lines before the actions. Only action lines begin with a number.
+/// Reads the optional `title`, `note`, and `start` lines. It stops at the first action, which
+/// starts with a number instead of a keyword.
 fn read_introduction<'a>(
     lines: &mut Peekable<impl Iterator<Item = (usize, &'a str)>>,
 ) -> Result<(Introduction, LinkStart), BadLink> {
-    let (mut title, mut note, mut start) = ("", Vec::new(), LinkStart::default());
-    let is_keyword = |(_, line): &(usize, &str)| line.starts_with(|c: char| c.is_ascii_lowercase());
-    while let Some((at, line)) = lines.next_if(is_keyword) {
-        let wrong = BadLink::Line(at + 1);
+    let mut title = "";
+    let mut note_lines = Vec::new();
+    let mut start = LinkStart::default();
+
+    let has_keyword =
+        |(_, line): &(usize, &str)| line.starts_with(|c: char| c.is_ascii_lowercase());
+    while let Some((index, line)) = lines.next_if(has_keyword) {
+        let invalid_line = BadLink::Line(index + 1);
         match line.split_once(' ') {
-            Some(("title", said)) => title = said,
-            Some(("note", said)) => note.push(said),
+            Some(("title", text)) => title = text,
+            Some(("note", text)) => note_lines.push(text),
             Some(("start", name)) => {
-                let known = LinkStart::ALL.into_iter().find(|start| start.name() == name);
-                start = known.ok_or(wrong)?;
+                let named = LinkStart::ALL.into_iter().find(|start| start.name() == name);
+                start = named.ok_or(invalid_line)?;
             }
-            _ => return Err(wrong),
+            _ => return Err(invalid_line),
         }
     }
-    Ok((Introduction::new(title, &note.join("\n")), start))
+
+    Ok((Introduction::new(title, &note_lines.join("\n")), start))
 }
 
-fn read_line(line: &str, last: Instant) -> Option<TimedAction> {
-    let mut words = line.splitn(3, ' ');
-    let events = last.events.checked_add(words.next()?.parse().ok()?)?;
-    let at = last.at + Duration::from_micros(words.next()?.parse().ok()?);
-    match parse_recorded(words.next()?) {
-        Some(Command::Act { action, background: false }) => {
-            Some(TimedAction { when: Instant { events, at }, action })
+/// Reads all remaining lines as actions. Fails if one is invalid or there are too many.
+fn read_actions<'a>(
+    lines: impl Iterator<Item = (usize, &'a str)>,
+) -> Result<Vec<TimedAction>, BadLink> {
+    let mut actions = Vec::new();
+    let mut previous = Instant::default();
+
+    for (index, line) in lines {
+        if actions.len() == LIMITS.actions {
+            return Err(BadLink::TooLong);
         }
+
+        let action = parse_action(line, previous).ok_or(BadLink::Line(index + 1))?;
+        previous = action.when;
+        actions.push(action);
+    }
+    Ok(actions)
+}
+
+/// Parses a line such as `3 70 kill n1`. The two numbers are the events and microseconds since the
+/// previous action.
+fn parse_action(line: &str, previous: Instant) -> Option<TimedAction> {
+    let mut fields = line.splitn(3, ' ');
+    let events_since = fields.next()?.parse().ok()?;
+    let micros_since = fields.next()?.parse().ok()?;
+    let when = Instant {
+        events: previous.events.checked_add(events_since)?,
+        at: previous.at + Duration::from_micros(micros_since),
+    };
+
+    match parse_recorded(fields.next()?)? {
+        Command::Act { action, background: false } => Some(TimedAction { when, action }),
         _ => None,
     }
 }

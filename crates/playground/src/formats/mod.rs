@@ -1,7 +1,11 @@
-//! External formats: a run as text (`archive`, and `saved_run` with its base), a branch in a link
-//! (`link`, `packed`), and the entries of the browser's storage ([`entry`]). For other tools there
-//! are files of the events (`event_list`), of the clients' history (`jepsen`) and of the messages
-//! (`shiviz`), which are written step by step (`export`, `writer`).
+//! The formats in which runs are saved, shared, and exported.
+//!
+//! - `archive` stores a whole run as text, and `saved_run` adds the checkpoint that it starts from.
+//! - `link` stores one branch in a URL, using [`packed`] to compress it.
+//! - [`entry`] decides where in the browser's storage each run goes.
+//! - [`export`] lists the formats for other tools, and `writer` writes them one step at a time.
+//!   They cover the events (`event_list`), the clients' history (`jepsen`), and the messages
+//!   (`shiviz`).
 
 pub(crate) mod archive;
 pub mod entry;

@@ -1,12 +1,13 @@
-//! Text in the fragment of a URL: compressed (`miniz_oxide`), with a checksum, in the URL-safe
-//! alphabet (`base64ct`).
+//! Packs text into a URL fragment by compressing it, adding a checksum, and encoding the result as
+//! URL-safe Base64.
 //!
-//! A fragment holds a prefix (the *mark*) that names its kind, a version, and the packed text. It
-//! is untrusted input, so decompression is bounded.
+//! A fragment such as `run=1.AbCd` consists of a prefix that says what kind of link it is (the
+//! *mark*), a format version, and the payload. Fragments are untrusted input, so we limit how much
+//! they can decompress to.
 //!
-//! Links are also found inside sentences, emails and tables. Trailing text is harmless, since the
-//! compressed stream encodes its own end: the reader takes all characters that could belong to the
-//! link, also from the following lines, and ignores the surplus.
+//! People also paste links into sentences, emails, and tables, where it can be hard to tell where a
+//! link ends. Fortunately, the compressed stream marks its own end. We can therefore read every
+//! character that might belong to the link, even from later lines, and ignore the excess.
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kvorum_determinism::digest::Digest;
@@ -14,133 +15,180 @@ use kvorum_script::recording::LIMITS;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 
+/// The payload starts with this many bytes of the text's digest.
+const CHECKSUM_BYTES: usize = 4;
+
+/// DEFLATE's highest standard level, which keeps links short.
+const COMPRESSION_LEVEL: u8 = 9;
+
+/// An error message repeats at most this many digits of an unsupported version.
+const MAX_VERSION_DIGITS: usize = 12;
+
+/// The ways that a mark's `=` can appear: in a quoted-printable email, as is, or percent-encoded.
+/// `=3D` has to come before `=`, or its `3` would be mistaken for the version.
+const EQUALS_SIGNS: [&str; 4] = ["=3D", "=", "%3D", "%3d"];
+
+/// Invisible characters that some apps insert into long words so that lines can wrap.
+const INVISIBLE_CHARS: [char; 4] = ['\u{ad}', '\u{200b}', '\u{2060}', '\u{feff}'];
+
 /// Why a text can't be unpacked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UnpackError {
-    /// It has no such mark.
+    /// The text doesn't contain a link with the given mark.
     NoMark,
-    /// Its version is not supported.
+    /// The link uses this format version, which isn't supported.
     Version(String),
     /// The fragment or its unpacked text exceeds the size limit.
     TooLong,
-    /// A part is missing or was changed.
+    /// Part of the link is missing or has been changed.
     Damaged,
 }
 
-/// The fragment of a URL that holds a text, without the `#`.
+/// Packs `text` into a URL fragment, without the leading `#`. `mark` is the prefix that says what
+/// kind of link this is, such as `run=`.
 pub fn pack(mark: &str, version: &str, text: &str) -> String {
-    let checksum = Digest::of(text.as_bytes()).0.to_le_bytes();
-    let packed = compress_to_vec(text.as_bytes(), 9);
-    let bytes = [&checksum[..4], &packed].concat();
-    format!("{mark}{version}.{}", Base64UrlUnpadded::encode_string(&bytes))
+    let digest = Digest::of(text.as_bytes()).0.to_le_bytes();
+    let compressed = compress_to_vec(text.as_bytes(), COMPRESSION_LEVEL);
+    let payload = [&digest[..CHECKSUM_BYTES], &compressed].concat();
+    format!("{mark}{version}.{}", Base64UrlUnpadded::encode_string(&payload))
 }
 
-/// Finds the first link or bare fragment with this mark, and unpacks it.
+/// Finds the first link or bare fragment with the given mark, such as `run=`, and unpacks it.
 pub fn unpack(mark: &str, version: &str, text: &str) -> Result<String, UnpackError> {
-    let place = places(text, mark).next().ok_or(UnpackError::NoMark)?;
-    unpack_at(version, &text[place.behind..])
+    let location = places(text, mark).next().ok_or(UnpackError::NoMark)?;
+    let payload = strip_version(&text[location.version_start..], version)?;
+    unpack_payload(payload)
 }
 
-/// The location of a link's fragment in a text.
+/// The location of a link's fragment in a longer text.
 #[derive(Clone, Copy, Debug)]
 pub struct LinkLocation {
-    /// The first byte of its mark.
+    /// The byte offset of the link's mark.
     pub at: usize,
-    /// The first byte after the mark.
-    behind: usize,
+    /// The byte offset of the version, which comes right after the mark.
+    version_start: usize,
 }
 
-/// The places of all links with this mark.
+/// Finds every link in `text` that has the given mark, such as `run=`, followed by a version.
 pub fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = LinkLocation> + 't {
+    // The equals sign may have been escaped, so search for the name alone.
     let name = mark.strip_suffix('=').unwrap_or(mark);
-    text.match_indices(name).filter_map(move |(at, name)| {
-        // `rerun=1.` is not a link, but `%23run%3D1.` is.
+
+    text.match_indices(name).filter_map(move |(at, _)| {
+        // `rerun=1.` isn't a link, but `%23run%3D1.` is, because `%23` is an escaped `#`.
         let before = &text[..at];
-        let is_whole = !before.ends_with(|c: char| c.is_alphanumeric()) || before.ends_with("%23");
-        let behind = at + name.len();
-        let equals = ["=3D", "=", "%3D", "%3d"].into_iter();
-        let equals = equals.filter(|sign| text[behind..].starts_with(sign));
-        let mut after = equals.map(|sign| behind + sign.len());
-        let is_version = |after: &usize| text[*after..].starts_with(|c: char| c.is_ascii_digit());
-        let behind = after.find(is_version).filter(|_| is_whole)?;
-        Some(LinkLocation { at, behind })
+        let is_inside_word = before.ends_with(char::is_alphanumeric) && !before.ends_with("%23");
+        if is_inside_word {
+            return None;
+        }
+
+        let name_end = at + name.len();
+        let equals_sign = EQUALS_SIGNS.into_iter().find(|sign| {
+            let after_sign = text[name_end..].strip_prefix(sign);
+            after_sign.is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
+        })?;
+        Some(LinkLocation { at, version_start: name_end + equals_sign.len() })
     })
 }
 
-/// The fragment of the first link with this mark, without the surrounding text and inserted line
-/// breaks.
+/// Extracts the fragment of the first link with the given mark, such as `run=`. It leaves out the
+/// surrounding text and any line breaks that were inserted into the link.
 pub fn fragment(text: &str, mark: &str) -> Option<String> {
-    let rest = &text[places(text, mark).next()?.behind..];
-    let (version, packed) = rest.split_once('.')?;
-    Some(format!("{mark}{version}.{}", letters(packed)))
+    let location = places(text, mark).next()?;
+    let (version, payload) = text[location.version_start..].split_once('.')?;
+    Some(format!("{mark}{version}.{}", collect_base64(payload)))
 }
 
-/// The Base64 payload of the link at the start of a text.
+/// Returns the Base64 payload of a link, given a text that starts at the link's mark.
 pub fn base64_payload(text: &str) -> String {
-    text.split_once('.').map(|(_, rest)| letters(rest)).unwrap_or_default()
+    text.split_once('.').map(|(_, payload)| collect_base64(payload)).unwrap_or_default()
 }
 
-/// Unpacks a link, given the text after its mark.
-fn unpack_at(version: &str, link: &str) -> Result<String, UnpackError> {
-    let digits = link.find(|c: char| !c.is_ascii_digit()).unwrap_or(link.len());
-    let (other, rest) = link.split_at(digits);
-    let rest = rest.strip_prefix('.').ok_or(UnpackError::Damaged)?;
-    if other != version {
-        return Err(UnpackError::Version(other.chars().take(12).collect()));
+/// Checks that `text` starts with the expected version and a dot, and returns what follows them.
+fn strip_version<'t>(text: &'t str, expected_version: &str) -> Result<&'t str, UnpackError> {
+    let digit_count = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
+    let (version, rest) = text.split_at(digit_count);
+    let payload = rest.strip_prefix('.').ok_or(UnpackError::Damaged)?;
+
+    if version != expected_version {
+        return Err(UnpackError::Version(version.chars().take(MAX_VERSION_DIGITS).collect()));
     }
-    let mut packed = letters(rest);
-    let is_cut = packed.len() >= LIMITS.link;
-    packed.truncate(LIMITS.link);
-    let bytes = decode(packed).ok_or(UnpackError::Damaged)?;
-    let (checksum, packed) = bytes.split_first_chunk::<4>().ok_or(UnpackError::Damaged)?;
-    let text = decompress_to_vec_with_limit(packed, LIMITS.branch_bytes);
-    let text = text.map_err(|error| match error.status {
-        TINFLStatus::HasMoreOutput => UnpackError::TooLong,
-        _ if is_cut => UnpackError::TooLong,
-        _ => UnpackError::Damaged,
-    })?;
-    if Digest::of(&text).0.to_le_bytes()[..4] != checksum[..] {
+    Ok(payload)
+}
+
+/// Decodes and decompresses the payload at the start of `text`, and verifies its checksum.
+fn unpack_payload(text: &str) -> Result<String, UnpackError> {
+    // The excess might be text that follows the link, so reaching the limit isn't an error yet.
+    let mut base64 = collect_base64(text);
+    let reached_limit = base64.len() >= LIMITS.link;
+    base64.truncate(LIMITS.link);
+
+    let payload = decode_base64(base64).ok_or(UnpackError::Damaged)?;
+    let (checksum, compressed) =
+        payload.split_first_chunk::<CHECKSUM_BYTES>().ok_or(UnpackError::Damaged)?;
+
+    let unpacked = match decompress_to_vec_with_limit(compressed, LIMITS.branch_bytes) {
+        Ok(bytes) => bytes,
+        Err(error) if error.status == TINFLStatus::HasMoreOutput || reached_limit => {
+            return Err(UnpackError::TooLong);
+        }
+        Err(_) => return Err(UnpackError::Damaged),
+    };
+
+    let digest = Digest::of(&unpacked).0.to_le_bytes();
+    if digest[..CHECKSUM_BYTES] != checksum[..] {
         return Err(UnpackError::Damaged);
     }
-    String::from_utf8(text).map_err(|_| UnpackError::Damaged)
+    String::from_utf8(unpacked).map_err(|_| UnpackError::Damaged)
 }
 
-/// Collects Base64 characters up to the first one that can't belong to a link. Skips the line
-/// wrapping of mail clients: `=` at the end of a continued line, and `>` before a quoted one. Stops
-/// once the maximum length is exceeded.
-fn letters(text: &str) -> String {
-    let mut letters = String::new();
+/// Collects the Base64 characters at the start of `text`, skipping any line wrapping that an app
+/// has added. It stops at the first character that can't belong to a link, or once it has collected
+/// more than the longest allowed link.
+fn collect_base64(text: &str) -> String {
+    let is_base64 = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    let mut base64 = String::new();
     let mut rest = text;
-    while letters.len() <= LIMITS.link {
-        let is_letter = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-        let end = rest.find(|c| !is_letter(c)).unwrap_or(rest.len());
-        letters.push_str(&rest[..end]);
-        rest = &rest[end..];
-        // Some apps insert invisible characters at which a long word may break.
-        if let Some(after) = rest.strip_prefix(['\u{ad}', '\u{200b}', '\u{2060}', '\u{feff}']) {
-            rest = after;
-            continue;
-        }
-        let line_end = rest.strip_prefix('=').unwrap_or(rest).trim_start_matches([' ', '\t', '\r']);
-        let Some(next) = line_end.strip_prefix('\n') else { break };
-        rest = next.trim_start_matches(['>', ' ', '\t']);
+
+    while base64.len() <= LIMITS.link {
+        let chunk_len = rest.find(|c| !is_base64(c)).unwrap_or(rest.len());
+        let (chunk, after_chunk) = rest.split_at(chunk_len);
+        base64.push_str(chunk);
+
+        let Some(continuation) = skip_line_wrap(after_chunk) else { break };
+        rest = continuation;
     }
-    letters
+    base64
 }
 
-/// Decodes Base64, ignoring an incomplete last byte.
-fn decode(mut letters: String) -> Option<Vec<u8>> {
-    // A leftover character, like leftover bits, belongs to the text after the link.
-    if letters.len() % 4 == 1 {
-        letters.pop();
+/// Skips a line break or an invisible wrapping character at the start of `text`, and returns the
+/// rest. Returns `None` if `text` starts with anything else.
+fn skip_line_wrap(text: &str) -> Option<&str> {
+    if let Some(rest) = text.strip_prefix(INVISIBLE_CHARS) {
+        return Some(rest);
     }
-    let whole = letters.len() / 4 * 4;
-    let mut bytes = Base64UrlUnpadded::decode_vec(&letters[..whole]).ok()?;
-    let last = &letters[whole..];
-    if !last.is_empty() {
-        let filled = format!("{last:A<4}");
-        let last_bytes = Base64UrlUnpadded::decode_vec(&filled).ok()?;
-        bytes.extend(&last_bytes[..last.len() - 1]);
+
+    // Mail clients end a wrapped line with `=`, and start a quoted line with `>`.
+    let line_end = text.strip_prefix('=').unwrap_or(text).trim_start_matches([' ', '\t', '\r']);
+    let next_line = line_end.strip_prefix('\n')?;
+    Some(next_line.trim_start_matches(['>', ' ', '\t']))
+}
+
+/// Decodes Base64, ignoring any bits at the end that don't make up a whole byte. A strict decoder
+/// would reject them, but they may just come from the text that follows a link.
+fn decode_base64(mut base64: String) -> Option<Vec<u8>> {
+    // Each group of four characters encodes three bytes. A lone character is less than a byte.
+    if base64.len() % 4 == 1 {
+        base64.pop();
+    }
+    let (full_groups, partial_group) = base64.split_at(base64.len() / 4 * 4);
+    let mut bytes = Base64UrlUnpadded::decode_vec(full_groups).ok()?;
+
+    // Pad the last group with zero bits (`A`), and keep only the bytes that were already complete.
+    if !partial_group.is_empty() {
+        let padded = Base64UrlUnpadded::decode_vec(&format!("{partial_group:A<4}")).ok()?;
+        let complete_bytes = partial_group.len() - 1;
+        bytes.extend(&padded[..complete_bytes]);
     }
     Some(bytes)
 }

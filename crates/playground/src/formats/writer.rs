@@ -1,9 +1,9 @@
-//! Passes the steps of a run to the format that is exported.
+//! Exports a run by passing each of its steps to the chosen format.
 
 use super::export::{Format, Step};
 use super::{event_list, jepsen, shiviz};
 
-/// Writes a file of one format, step by step.
+/// Builds an exported file in memory, one step of the run at a time.
 #[derive(Debug)]
 pub(crate) enum Writer {
     Text(String),
@@ -22,16 +22,17 @@ impl Writer {
         }
     }
 
+    /// Appends the next step of the run to the file.
     pub(crate) fn take(&mut self, step: &Step<'_>) {
         match self {
             Self::Text(text) => event_list::write_lines(text, &step.told),
             Self::Csv(text) => event_list::write_rows(text, &step.told),
-            Self::Jepsen(history) => history.take(step.at, step.calls),
-            Self::ShiViz(log) => log.take(step),
+            Self::Jepsen(history) => history.add_calls(step.at, step.calls),
+            Self::ShiViz(log) => log.add_step(step),
         }
     }
 
-    /// The text written so far.
+    /// Returns a copy of everything that has been written so far.
     pub(crate) fn text(&self) -> String {
         match self {
             Self::Text(text) | Self::Csv(text) => text.clone(),
@@ -40,7 +41,7 @@ impl Writer {
         }
     }
 
-    /// Its length, in bytes.
+    /// Returns the number of bytes written so far, for checking against the size limit.
     pub(crate) fn len(&self) -> usize {
         match self {
             Self::Text(text) | Self::Csv(text) => text.len(),

@@ -1,69 +1,76 @@
-//! Differences between the states of nodes: of one at two instants or on two branches, or of two
-//! at one instant.
+//! Compares the states of nodes. You can compare one node at two instants or on two branches, or
+//! two nodes at the same instant.
 //!
-//! A difference is a list of rows in words, with only what differs. Logs are compared entry by
-//! entry and stores key by key, at any length, but a row shows only the first few. To compare with
-//! another instant, the user pins that instant first: its cluster is stored, so that no replay is
-//! needed.
+//! The result is a table with a row of text for each thing that differs. Logs and stores are
+//! compared in full, but a row lists only the first few differences. To compare with another
+//! instant, the user first pins it, which stores a copy of its cluster so that we don't have to
+//! replay the run.
 
 mod programs;
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_raft::{Index, Log, NodeId, count};
-use kvorum_sim::cluster::{Cluster, Server, what};
+use kvorum_sim::cluster::{Cluster, Server, what as describe_payload};
 
-use crate::projection::cluster::{StoreHeadCache, log_of, nodes};
-use crate::projection::program::{Pairs, store_of};
+use crate::projection::cluster::{StoreHeadCache, log_of, node_views};
+use crate::projection::program::{StoreEntries, store_of};
 use crate::view::{NodeDifference, NodeView, Spot, cut};
 
-/// The maximum number of log entries or keys in one row.
+/// A row lists at most this many log entries or keys.
 const MAX_ROW_ITEMS: usize = 4;
 
-/// A field's name and its two values.
+/// A row's label, followed by the text for its left and right columns.
 type Row = (&'static str, String, String);
 
-/// A pinned instant that others are compared with.
+/// An instant that the user has pinned in order to compare others with it.
 #[derive(Debug)]
 pub(crate) struct Pin {
     pub(crate) spot: Spot,
     pub(crate) cluster: Cluster,
 }
 
-/// The state with which a node is compared.
+/// What to compare a node with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiffBase {
-    /// Itself, at the pinned instant.
+    /// The same node at the pinned instant.
     Pin,
-    /// Another node, at the instant that is shown.
+    /// Another node at the current instant.
     Node(NodeId),
 }
 
-/// The differences between the nodes of the same name in two clusters.
-pub(crate) fn of_clusters(one: &Cluster, other: &Cluster) -> Vec<NodeDifference> {
-    let mut heads = StoreHeadCache::default();
-    let (ones, others) = (nodes(one, &mut heads), nodes(other, &mut heads));
-    let ids: SortedSet<NodeId> = ones.iter().chain(&others).map(|node| node.id).collect();
+/// Compares each node in one cluster with the node of the same name in the other. Nodes that are
+/// identical in both are left out.
+pub(crate) fn of_clusters(left: &Cluster, right: &Cluster) -> Vec<NodeDifference> {
+    let mut store_heads = StoreHeadCache::default();
+    let left_views = node_views(left, &mut store_heads);
+    let right_views = node_views(right, &mut store_heads);
+    let ids: SortedSet<NodeId> =
+        left_views.iter().chain(&right_views).map(|node| node.id).collect();
+
     let difference = |id| {
-        let rows = rows(ComparedNode::of(one, &ones, id), ComparedNode::of(other, &others, id));
+        let rows = compare(
+            ComparedNode::find(left, &left_views, id),
+            ComparedNode::find(right, &right_views, id),
+        );
         (!rows.is_empty()).then_some(NodeDifference { id, rows })
     };
     ids.into_iter().filter_map(difference).collect()
 }
 
-/// The differences of each node from this one.
-pub(crate) fn of_nodes(cluster: &Cluster, with: NodeId) -> Vec<NodeDifference> {
-    let nodes = nodes(cluster, &mut StoreHeadCache::default());
+/// Compares each node in a cluster with the node `base_id`. Nodes that match it are left out.
+pub(crate) fn of_nodes(cluster: &Cluster, base_id: NodeId) -> Vec<NodeDifference> {
+    let views = node_views(cluster, &mut StoreHeadCache::default());
+    let base = ComparedNode::find(cluster, &views, base_id);
+
     let difference = |node: &NodeView| {
-        let rows = rows(
-            ComparedNode::of(cluster, &nodes, with),
-            ComparedNode::of(cluster, &nodes, node.id),
-        );
+        let rows = compare(base, ComparedNode::find(cluster, &views, node.id));
         (!rows.is_empty()).then_some(NodeDifference { id: node.id, rows })
     };
-    nodes.iter().filter_map(difference).collect()
+    views.iter().filter_map(difference).collect()
 }
 
-/// The state of a node that is compared.
+/// One side of a comparison. The view has only part of the log and the store, so we need the server
+/// as well.
 #[derive(Clone, Copy)]
 struct ComparedNode<'a> {
     view: &'a NodeView,
@@ -71,127 +78,158 @@ struct ComparedNode<'a> {
 }
 
 impl<'a> ComparedNode<'a> {
-    fn of(cluster: &'a Cluster, nodes: &'a [NodeView], id: NodeId) -> Option<Self> {
-        let view = nodes.iter().find(|node| node.id == id)?;
+    /// Looks up a node's view and server. Returns `None` if the cluster has no such node.
+    fn find(cluster: &'a Cluster, views: &'a [NodeView], id: NodeId) -> Option<Self> {
+        let view = views.iter().find(|node| node.id == id)?;
         Some(Self { view, server: cluster.server(id)? })
     }
 
-    /// The rows whose value is a single word or number.
-    fn words(self) -> [(&'static str, String); 8] {
-        let Self { view, .. } = self;
-        [
-            ("state", view.status.to_string()),
-            ("role", or_none(view.role)),
-            ("term", view.term.to_string()),
-            ("vote", name(view.voted_for)),
-            ("leader", name(view.leader)),
-            ("configuration", or_none(view.config.as_ref())),
-            ("commit index", view.commit_index.to_string()),
-            ("applied", view.last_applied.to_string()),
-        ]
-    }
-
-    fn disk(self) -> String {
+    /// Summarizes the Raft state on the node's disk in one line.
+    fn describe_disk(self) -> String {
         let durable = self.server.disk().durable();
-        let vote = name(durable.voted_for);
-        let last = count(durable.log.last_index());
-        let mut words =
-            format!("term {}, voted for {vote}, log up to {last}", durable.current_term);
+        let term = durable.current_term;
+        let vote = name_or_nobody(durable.voted_for);
+        let last_index = count(durable.log.last_index());
+
+        let mut text = format!("term {term}, voted for {vote}, log up to {last_index}");
         if let Some(snapshot) = &durable.snapshot {
-            words += &format!(", snapshot up to {}", snapshot.about.last.index);
+            text += &format!(", snapshot up to {}", snapshot.about.last.index);
         }
-        words
+        text
     }
 }
 
-fn or_none(value: Option<impl ToString>) -> String {
+fn text_or_none(value: Option<impl ToString>) -> String {
     value.map_or("none".to_string(), |value| value.to_string())
 }
 
-fn name(id: Option<NodeId>) -> String {
-    id.map_or("nobody".to_string(), |id| id.to_string())
+fn name_or_nobody(node: Option<NodeId>) -> String {
+    node.map_or("nobody".to_string(), |node| node.to_string())
 }
 
-fn rows(one: Option<ComparedNode>, other: Option<ComparedNode>) -> Vec<Row> {
-    let (one, other) = match (one, other) {
-        (None, None) => return Vec::new(),
-        (Some(one), Some(other)) => (one, other),
-        (one, other) => {
-            let words = |state: Option<ComparedNode>| {
-                state.map_or("doesn't exist".to_string(), |state| state.view.status.to_string())
-            };
-            return vec![("state", words(one), words(other))];
-        }
+/// Returns a row for each difference between two nodes. `None` stands for a node that doesn't
+/// exist.
+fn compare(left: Option<ComparedNode>, right: Option<ComparedNode>) -> Vec<Row> {
+    let status = |node: Option<ComparedNode>| {
+        node.map_or("doesn't exist".to_string(), |node| node.view.status.to_string())
     };
-    if one.view.program.is_some() || other.view.program.is_some() {
-        return programs::rows(one, other);
+
+    match (left, right) {
+        (None, None) => Vec::new(),
+        (None, Some(_)) | (Some(_), None) => vec![("state", status(left), status(right))],
+        (Some(left), Some(right)) => {
+            if left.view.program.is_some() || right.view.program.is_some() {
+                programs::compare(left, right)
+            } else {
+                compare_raft_nodes(left, right)
+            }
+        }
     }
-    let words = one.words().into_iter().zip(other.words());
-    let mut rows: Vec<Row> = words.map(|((what, one), (_, other))| (what, one, other)).collect();
-    // The log's row goes before the rows that depend on it.
-    let before = rows.len() - 2;
-    rows.splice(before..before, log_row(log_of(one.server), log_of(other.server)));
-    rows.extend(store_row(one, other));
-    rows.push(("digest", or_none(one.view.digest.as_ref()), or_none(other.view.digest.as_ref())));
-    rows.push(("disk", one.disk(), other.disk()));
-    rows.retain(|(_, one, other)| one != other);
+}
+
+/// Returns a row for each difference between two nodes that run the built-in Raft.
+fn compare_raft_nodes(left: ComparedNode, right: ComparedNode) -> Vec<Row> {
+    let row = |label, describe: fn(&NodeView) -> String| {
+        (label, describe(left.view), describe(right.view))
+    };
+
+    let mut rows = vec![
+        row("state", |node| node.status.to_string()),
+        row("role", |node| text_or_none(node.role)),
+        row("term", |node| node.term.to_string()),
+        row("vote", |node| name_or_nobody(node.voted_for)),
+        row("leader", |node| name_or_nobody(node.leader)),
+        row("configuration", |node| text_or_none(node.config.as_ref())),
+    ];
+
+    // The log comes before the rows that depend on it.
+    rows.extend(log_row(log_of(left.server), log_of(right.server)));
+    rows.push(row("commit index", |node| node.commit_index.to_string()));
+    rows.push(row("applied", |node| node.last_applied.to_string()));
+    rows.extend(store_row(left, right));
+    rows.push(row("digest", |node| text_or_none(node.digest.as_ref())));
+    rows.push(("disk", left.describe_disk(), right.describe_disk()));
+
+    rows.retain(|(_, left_text, right_text)| left_text != right_text);
     rows
 }
 
-/// The logs from the first index at which they differ. Entries that one log has only in its
-/// snapshot are not compared.
-fn log_row(one: &Log, other: &Log) -> Option<Row> {
-    let first = one.first_index().get().max(other.first_index().get());
-    let last = count(one.last_index()).max(count(other.last_index()));
-    let is_same = |index: Index| one.get(index) == other.get(index);
-    let differs = (first..=last).find(|index| !Index::new(*index).is_some_and(is_same))?;
-    Some(("log", entries(one, differs), entries(other, differs)))
+/// Lists both logs from the first index at which they differ, or returns `None` if they match.
+/// Entries that either node has only in its snapshot aren't compared.
+fn log_row(left: &Log, right: &Log) -> Option<Row> {
+    let first_index = left.first_index().get().max(right.first_index().get());
+    let last_index = count(left.last_index()).max(count(right.last_index()));
+
+    let matches_at = |index| Index::new(index).is_some_and(|at| left.get(at) == right.get(at));
+    let first_mismatch = (first_index..=last_index).find(|index| !matches_at(*index))?;
+
+    Some(("log", list_entries(left, first_mismatch), list_entries(right, first_mismatch)))
 }
 
-/// `5 (term 2): set color blue` and so on, one per line.
-fn entries(log: &Log, from: u64) -> String {
-    let last = count(log.last_index());
-    if last < from {
-        return if last == 0 { "empty".to_string() } else { format!("ends at {last}") };
+/// Lists a log's entries from `start_index` on, in lines such as `5 (term 2): set color blue`. If
+/// the log doesn't reach that far, says where it ends instead.
+fn list_entries(log: &Log, start_index: u64) -> String {
+    let last_index = count(log.last_index());
+    if last_index < start_index {
+        return if last_index == 0 { "empty".to_string() } else { format!("ends at {last_index}") };
     }
-    let entry = |index| {
+
+    let describe_entry = |index| {
         let entry = log.get(Index::new(index)?)?;
-        let what = cut(what(&entry.payload));
-        Some(format!("{index} (term {}): {what}", entry.term))
+        let payload = cut(describe_payload(&entry.payload));
+        Some(format!("{index} (term {}): {payload}", entry.term))
     };
-    list((from..=last).filter_map(entry).take(MAX_ROW_ITEMS), last + 1 - from)
+    let lines = (start_index..=last_index).filter_map(describe_entry);
+    join_truncated(lines.take(MAX_ROW_ITEMS), last_index + 1 - start_index)
 }
 
-/// The keys whose values differ.
-fn store_row(one: ComparedNode, other: ComparedNode) -> Option<Row> {
-    fn get<'a>(store: Option<&Pairs<'a>>, key: &str) -> Option<&'a str> {
-        let place = store?.binary_search_by_key(&key, |(key, _)| key).ok()?;
-        Some(store?[place].1)
+/// Lists the keys whose values differ between two nodes, or returns `None` if there are none.
+fn store_row(left: ComparedNode, right: ComparedNode) -> Option<Row> {
+    let stores = [left, right].map(|node| store_of(node.server));
+    let [left_store, right_store] = stores.each_ref().map(Option::as_ref);
+
+    let all_entries = stores.iter().flatten().flatten();
+    let all_keys: SortedSet<&str> = all_entries.map(|(key, _)| *key).collect();
+    let differs = |key: &&str| look_up(left_store, key) != look_up(right_store, key);
+    let differing_keys: Vec<&str> = all_keys.into_iter().filter(differs).collect();
+    if differing_keys.is_empty() {
+        return None;
     }
-    let stores = [one, other].map(|state| store_of(state.server));
-    let [one, other] = stores.each_ref().map(Option::as_ref);
-    let keys: SortedSet<&str> = stores.iter().flatten().flatten().map(|(key, _)| *key).collect();
-    let keys: Vec<&str> = keys.into_iter().filter(|key| get(one, key) != get(other, key)).collect();
-    let words = |store: Option<&Pairs>| match store {
-        None => "not in memory".to_string(),
-        Some(store) if store.is_empty() => "empty".to_string(),
-        Some(_) => {
-            let pair = |key: &&str| match get(store, key) {
-                Some(value) => cut(format!("{key} = {value}")),
-                None => cut(format!("{key} not set")),
-            };
-            list(keys.iter().map(pair).take(MAX_ROW_ITEMS), keys.len() as u64)
-        }
-    };
-    (!keys.is_empty()).then(|| ("store", words(one), words(other)))
+
+    let left_text = list_values(left_store, &differing_keys);
+    let right_text = list_values(right_store, &differing_keys);
+    Some(("store", left_text, right_text))
 }
 
-/// Joins the first lines of a list of `count` items, and says how many more there are.
-fn list(first: impl Iterator<Item = String>, count: u64) -> String {
-    let first: Vec<String> = first.collect();
-    match count - first.len() as u64 {
-        0 => first.join("\n"),
-        more => format!("{}\nand {more} more", first.join("\n")),
+/// Returns a key's value in a sorted store, or `None` if the key or the whole store is missing.
+fn look_up<'a>(store: Option<&StoreEntries<'a>>, key: &str) -> Option<&'a str> {
+    let entries = store?;
+    let index = entries.binary_search_by_key(&key, |(key, _)| key).ok()?;
+    let (_, value) = entries[index];
+    Some(value)
+}
+
+/// Lists the values of `keys` in a store, in lines such as `color = blue`. `store` is `None` if the
+/// node has none, for example because it's down.
+fn list_values(store: Option<&StoreEntries>, keys: &[&str]) -> String {
+    let Some(entries) = store else { return "not in memory".to_string() };
+    if entries.is_empty() {
+        return "empty".to_string();
+    }
+
+    let lines = keys.iter().map(|key| match look_up(store, key) {
+        Some(value) => cut(format!("{key} = {value}")),
+        None => cut(format!("{key} not set")),
+    });
+    join_truncated(lines.take(MAX_ROW_ITEMS), keys.len() as u64)
+}
+
+/// Joins the first few lines of a list that has `total` lines, and says how many were left out.
+fn join_truncated(first_lines: impl Iterator<Item = String>, total: u64) -> String {
+    let lines: Vec<String> = first_lines.collect();
+    match total - lines.len() as u64 {
+        0 => lines.join("\n"),
+        omitted => format!("{}\nand {omitted} more", lines.join("\n")),
     }
 }
 

@@ -1,7 +1,7 @@
-//! Data for the stage's controls: the details of a message, and the actions that would repair
-//! everything.
+//! Data for the cluster view's controls: the details of a message, and the actions that would
+//! repair every fault.
 //!
-//! Nothing is changed here: every change is an [`Action`] like any other.
+//! Nothing here changes the cluster. A repair is an [`Action`] like any other.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_sim::cluster::{
@@ -10,75 +10,81 @@ use kvorum_sim::cluster::{
 };
 
 use crate::history::playback::Playback;
-use crate::projection::refusal;
+use crate::projection::rejections;
 use crate::view::{MessageDetail, REASON, excerpt};
 
-/// The details of a message in flight; `None` once it has arrived or is lost.
+/// Returns the details of a message, or `None` if it's no longer in flight.
 pub(crate) fn message(playback: &Playback, id: u64) -> Option<MessageDetail> {
     let flight = playback.run.cluster().network().flights().find(|flight| flight.id.0 == id)?;
-    Some(detail(playback, flight))
+    Some(message_detail(playback, flight))
 }
 
-/// Up to `max` messages in flight, the oldest first, and the total number in flight.
+/// Returns the details of the `max` oldest messages in flight, and the total number in flight.
 pub(crate) fn messages(playback: &Playback, max: usize) -> (Vec<MessageDetail>, usize) {
     let mut flights: Vec<&Flight> = playback.run.cluster().network().flights().collect();
     tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
-    (flights.iter().take(max).map(|flight| detail(playback, flight)).collect(), flights.len())
+
+    let details = flights.iter().take(max).map(|flight| message_detail(playback, flight)).collect();
+    (details, flights.len())
 }
 
-/// The actions that repair everything broken or slow in the environment: links, processes, disks,
-/// clocks. They don't restore what a disk has lost.
+/// Returns the actions that restore every broken or slow link, process, disk, and clock. They can't
+/// bring back data that a disk has lost.
 pub(crate) fn repairs(cluster: &Cluster) -> impl Iterator<Item = Action> {
     let network = cluster.network();
-    let usual = network.default_link();
-    let links = network.own_links().map(|((from, to), _)| Action::Link {
+    let heal = network.cuts().next().is_some().then_some(Action::Heal);
+
+    let default_link = network.default_link();
+    let link_resets = network.own_links().map(|((from, to), _)| Action::Link {
         from,
         to,
-        change: LinkChange::from(*usual),
+        change: LinkChange::from(*default_link),
     });
-    let cuts = network.cuts().next().map(|_| Action::Heal);
-    cuts.into_iter().chain(links).chain(cluster.servers().flat_map(repair))
+
+    let node_repairs = cluster.servers().flat_map(repairs_for_node);
+    heal.into_iter().chain(link_resets).chain(node_repairs)
 }
 
-/// The actions that repair a node and its machine.
-fn repair(server: &Server) -> impl Iterator<Item = Action> {
-    let (node, clock) = (server.id(), server.clock());
-    let process = match server.status() {
+/// Returns the actions that get a node running again and undo any faults on its machine.
+fn repairs_for_node(server: &Server) -> impl Iterator<Item = Action> {
+    let node = server.id();
+
+    let is_disk_faulty = server.disk().state() != DiskState::Good;
+    let fix_disk = is_disk_faulty.then_some(Action::SetDisk { node, state: DiskState::Good });
+
+    let start_process = match server.status() {
         Status::Down => Some(Action::Restart(node)),
         Status::Paused => Some(Action::Resume(node)),
         Status::Running => None,
     };
-    let right = (Rate::TRUE, Offset::Ahead(Duration::ZERO));
-    let change = ClockChange { rate: Some(right.0), offset: Some(right.1) };
-    let clock = ((clock.rate(), clock.offset()) != right).then_some(Action::Clock { node, change });
-    let disk =
-        (server.disk().fsync() != Disk::FSYNC).then_some(Action::Disk { node, fsync: Disk::FSYNC });
-    let cpu =
-        (server.cpu() != Duration::ZERO).then_some(Action::Cpu { node, takes: Duration::ZERO });
-    let is_good = server.disk().state() == DiskState::Good;
-    let writes = (!is_good).then_some(Action::SetDisk { node, state: DiskState::Good });
-    [writes, process, clock, disk, cpu].into_iter().flatten()
+
+    let no_offset = Offset::Ahead(Duration::ZERO);
+    let is_clock_wrong =
+        server.clock().rate() != Rate::TRUE || server.clock().offset() != no_offset;
+    let change = ClockChange { rate: Some(Rate::TRUE), offset: Some(no_offset) };
+    let reset_clock = is_clock_wrong.then_some(Action::Clock { node, change });
+
+    let has_custom_fsync = server.disk().fsync() != Disk::FSYNC;
+    let reset_fsync = has_custom_fsync.then_some(Action::Disk { node, fsync: Disk::FSYNC });
+
+    let is_cpu_slow = server.cpu() != Duration::ZERO;
+    let reset_cpu = is_cpu_slow.then_some(Action::Cpu { node, takes: Duration::ZERO });
+
+    [fix_disk, start_process, reset_clock, reset_fsync, reset_cpu].into_iter().flatten()
 }
 
-fn detail(playback: &Playback, flight: &Flight) -> MessageDetail {
-    let data = if let Body::Program(data) = &flight.body { Some(data.clone()) } else { None };
-    let mut fields: Vec<_> = match &data {
-        Some(data) => vec![("message", excerpt(data, MessageDetail::MAX_VALUE_CHARS))],
-        None => flight
-            .body
-            .fields()
-            .into_iter()
-            .map(|(name, value)| (name, value.to_string()))
-            .collect(),
-    };
-    // A program can redirect to a node that is not the leader.
-    if let Body::Answer(ClientAnswer { reply: Reply::Redirect(to), .. }) = &flight.body
-        && playback.run.cluster().has_programs()
-        && let Some((_, reply)) = fields.last_mut()
-    {
-        *reply = to.map_or("ask another node".to_string(), |to| format!("ask {to}"));
+/// Collects everything that the app shows when the user inspects a message.
+fn message_detail(playback: &Playback, flight: &Flight) -> MessageDetail {
+    let mut fields = message_fields(playback.run.cluster(), &flight.body);
+    if let Some(reason) = rejections::explain(playback, flight) {
+        fields.push((REASON, reason));
     }
-    fields.extend(refusal::sentence(playback, flight).map(|why| (REASON, why)));
+
+    let program_data = match &flight.body {
+        Body::Program(data) => Some(data.clone()),
+        _ => None,
+    };
+
     MessageDetail {
         id: flight.id.0,
         kind: flight.body.kind().name(),
@@ -88,7 +94,27 @@ fn detail(playback: &Playback, flight: &Flight) -> MessageDetail {
         arrives_at: if flight.is_held() { Time::END } else { flight.arrives_at },
         lost: flight.lost.map(|loss| loss.to_string()),
         fields,
-        data,
+        data: program_data,
         text: None,
     }
+}
+
+/// Returns the name and formatted value of each of a message's fields. A program's message can have
+/// any structure, so it appears as a single field.
+fn message_fields(cluster: &Cluster, body: &Body) -> Vec<(&'static str, String)> {
+    if let Body::Program(data) = body {
+        return vec![("message", excerpt(data, MessageDetail::MAX_VALUE_CHARS))];
+    }
+
+    let mut fields: Vec<_> =
+        body.fields().into_iter().map(|(name, value)| (name, value.to_string())).collect();
+
+    // A program can redirect a client to any node, so don't call that node the leader.
+    if let Body::Answer(ClientAnswer { reply: Reply::Redirect(target), .. }) = body
+        && cluster.has_programs()
+        && let Some((_, reply)) = fields.last_mut()
+    {
+        *reply = target.map_or("ask another node".to_string(), |target| format!("ask {target}"));
+    }
+    fields
 }

@@ -1,4 +1,5 @@
-//! Projects a cluster's state to the plain data of [`view`](super::view).
+//! Turns a cluster's state into the plain data that the app draws, which [`view`](super::view)
+//! defines. Much of this code runs on every frame.
 
 pub mod cluster;
 pub(crate) mod difference;
@@ -6,7 +7,7 @@ pub(crate) mod inspection;
 pub mod keys;
 pub(crate) mod motion;
 pub(crate) mod program;
-mod refusal;
+mod rejections;
 pub mod request_trace;
 pub mod rules;
 
@@ -17,20 +18,21 @@ pub use difference::DiffBase;
 use crate::history::playback::Playback;
 use crate::view::StageFacts;
 
-/// The number of last log entries in a card's data.
-const LOG_TAIL: usize = 64;
+/// A node's view includes at most this many entries from the end of its log.
+const MAX_LOG_ENTRIES: usize = 64;
 
-/// The number of store entries that are shown.
-const STORE_HEAD: usize = 100;
+/// A view includes at most this many keys from the start of each store.
+const MAX_STORE_KEYS: usize = 100;
 
-/// The messages and requests for a still picture, in which no message is too fast for a label.
+/// Collects the messages and requests for a still picture. Nothing moves in it, so no message is
+/// too fast to be labeled.
 pub(crate) fn still_facts(playback: &Playback) -> StageFacts {
     StageFacts { traffic: motion::traffic(playback, None), requests: cluster::requests(playback) }
 }
 
-/// The first digits of a digest, as a card shows them.
-fn short(digest: Digest) -> String {
-    let mut text = digest.to_string();
-    text.truncate(4);
-    text
+/// Shortens a digest to the four hex digits that a node's card shows.
+fn short_digest(digest: Digest) -> String {
+    let mut hex = digest.to_string();
+    hex.truncate(4);
+    hex
 }

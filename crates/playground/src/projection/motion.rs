@@ -1,4 +1,4 @@
-//! The moving parts: messages in flight and election timers.
+//! Describes what moves from frame to frame: the messages in flight and the election timers.
 
 use std::cmp::Reverse;
 
@@ -10,249 +10,377 @@ use kvorum_sim::program::ProgramValue;
 use crate::director::is_news;
 use crate::history::first_arrivals::{KINDS, kind_number};
 use crate::history::playback::Playback;
-use crate::projection::refusal;
+use crate::projection::rejections;
 use crate::view::{
     EntryText, LogPosition, MAX_DESCRIBED_ENTRIES, MessageContent, MessageFacts, MessageView,
     Motion, Shape, TimeScale, Traffic, label_of_type, term_of, type_of,
 };
 
-/// The minimum real time that a viewer needs to read a label.
+/// A message must be on screen at least this long for a viewer to read its label.
 const MIN_LABEL_TIME: RealTime = RealTime::from_millis(150);
 
-/// The most messages of one kind that are labeled by name at the same time.
-const MAX_NAMED: u8 = 2;
+/// At most this many messages of one kind are labeled by name at the same time.
+const MAX_NAMED_PER_KIND: u8 = 2;
 
 /// A kind of message is labeled by name for this many heartbeat intervals after its first arrival.
-const NAMED_INTERVALS: u64 = 2;
+const NAMING_PERIOD_HEARTBEATS: u64 = 2;
 
-/// The released form of [`traffic`].
-pub(crate) fn motion(playback: &Playback, passing: Option<TimeScale>) -> Motion {
-    traffic(playback, passing).into()
+// A held message waits in one of several slots along its link. Positions are fractions of the
+// link's length.
+const HELD_SLOT_COUNT: u64 = 5;
+const FIRST_HELD_SLOT: f32 = 0.35;
+const HELD_SLOT_SPACING: f32 = 0.075;
+
+/// Returns the same data as [`traffic`], in the form that the public library exposes.
+pub(crate) fn motion(playback: &Playback, speed: Option<TimeScale>) -> Motion {
+    traffic(playback, speed).into()
 }
 
-/// Everything that moves, as of now, at a playback speed or paused (`None`).
-pub(crate) fn traffic(playback: &Playback, passing: Option<TimeScale>) -> Traffic {
+/// Describes the messages and election timers at the current instant. `speed` is the playback
+/// speed, or `None` while playback is paused.
+pub(crate) fn traffic(playback: &Playback, speed: Option<TimeScale>) -> Traffic {
     let cluster = playback.run.cluster();
-    let now = cluster.now();
-    // The cluster time that passes in `MIN_LABEL_TIME`.
-    let readable = passing.map_or(Duration::ZERO, |scale| scale.covers(MIN_LABEL_TIME));
-    let checks = leadership_checks(cluster);
-    let facts = |flight: &&Flight| {
-        let is_check = |&(leader, since): &(NodeId, Time)| {
-            flight.sent_at >= since && [flight.from, flight.to].contains(&Endpoint::Node(leader))
-        };
-        let view = message(flight, now);
-        let is_readable = flight.arrives_at.since(flight.sent_at) >= readable;
-        MessageFacts {
-            kind: flight.body.raft_kind(),
-            content: if is_readable { content(playback, flight) } else { MessageContent::TooFast },
-            is_routine: is_routine(playback, flight, view.shape, checks.iter().any(is_check)),
-            is_first: false,
-            view,
-        }
-    };
     let mut flights: Vec<&Flight> = cluster.network().flights().collect();
     tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
-    let mut messages: Vec<MessageFacts> = flights.iter().map(facts).collect();
-    mark_first(playback, &flights, &mut messages);
-    let timers = cluster
-        .servers()
-        .filter(|server| server.status() != Status::Down)
-        .filter_map(|server| {
-            let (set_at, deadline) = server.election_timer()?;
-            let now = if server.is_timer_held() { set_at } else { now };
-            Some((server.id(), 1.0 - share(set_at, deadline, now)))
-        })
-        .collect();
-    Traffic { messages, timers, first_timer: first_timer(playback, &flights) }
+
+    // The faster the playback, the longer a message has to travel for its label to be readable.
+    let min_flight_time = speed.map_or(Duration::ZERO, |speed| speed.covers(MIN_LABEL_TIME));
+    let checks = leadership_checks(cluster);
+    let describe = |flight: &&Flight| message_facts(playback, flight, min_flight_time, &checks);
+    let mut messages: Vec<MessageFacts> = flights.iter().map(describe).collect();
+    mark_first_of_each_kind(playback, &flights, &mut messages);
+
+    Traffic {
+        messages,
+        timers: election_timers(cluster),
+        first_timer: first_to_time_out(playback, &flights),
+    }
 }
 
-/// Marks the messages that introduce their kinds. `flights` and `messages` are in the same order.
-fn mark_first(playback: &Playback, flights: &[&Flight], messages: &mut [MessageFacts]) {
-    let period = playback.run.cluster().settings().heartbeat_interval * NAMED_INTERVALS;
-    // The slowest messages of a broadcast are chosen, since they stay on screen the longest.
-    let rank = |place: usize| (flights[place].sent_at, Reverse(flights[place].arrives_at));
-    for _ in 0..MAX_NAMED {
-        let mut chosen = [None; KINDS];
-        for (place, message) in messages.iter().enumerate() {
-            let Some(kind) = message.kind.filter(|_| !message.is_first) else { continue };
-            let (number, sent_at) = (kind_number(message.view.shape, kind), flights[place].sent_at);
-            let first = playback.first_arrivals.of(number);
-            if (sent_at <= first || sent_at.since(first) <= period)
-                && chosen[number].is_none_or(|best| rank(place) < rank(best))
-            {
-                chosen[number] = Some(place);
-            }
-        }
+/// Describes a message in flight. If its trip is shorter than `min_flight_time`, nobody could read
+/// its label, so its content is left out.
+fn message_facts(
+    playback: &Playback,
+    flight: &Flight,
+    min_flight_time: Duration,
+    leadership_checks: &[LeadershipCheck],
+) -> MessageFacts {
+    let view = message_view(flight, playback.run.cluster().now());
+    let confirms_read = leadership_checks.iter().any(|check| check.involves(flight));
+
+    let content = if flight.arrives_at.since(flight.sent_at) >= min_flight_time {
+        message_content(playback, flight)
+    } else {
+        MessageContent::TooFast
+    };
+
+    MessageFacts {
+        kind: flight.body.raft_kind(),
+        content,
+        is_routine: is_routine(playback, flight, view.shape, confirms_read),
+        is_first: false,
+        view,
+    }
+}
+
+/// Returns the fraction of each node's election timeout that remains, from 1 down to 0.
+fn election_timers(cluster: &Cluster) -> Vec<(NodeId, f32)> {
+    let remaining_fraction = |server: &Server| {
+        let (set_at, deadline) = server.election_timer()?;
+        // A held timer doesn't expire until the user fires it, so it stays full.
+        let now = if server.is_timer_held() { set_at } else { cluster.now() };
+        Some((server.id(), 1.0 - elapsed_fraction(set_at, deadline, now)))
+    };
+
+    let live_servers = cluster.servers().filter(|server| server.status() != Status::Down);
+    live_servers.filter_map(remaining_fraction).collect()
+}
+
+/// Marks the first few messages of each kind in the run, so that they're labeled by name. `flights`
+/// and `messages` must be in the same order.
+fn mark_first_of_each_kind(
+    playback: &Playback,
+    flights: &[&Flight],
+    messages: &mut [MessageFacts],
+) {
+    // Each round marks one more message of every kind.
+    for _ in 0..MAX_NAMED_PER_KIND {
+        let chosen = choose_messages_to_name(playback, flights, messages);
         if chosen.iter().all(Option::is_none) {
             break;
         }
-        for place in chosen.into_iter().flatten() {
-            messages[place].is_first = true;
+
+        for index in chosen.into_iter().flatten() {
+            messages[index].is_first = true;
         }
     }
 }
 
-/// The node that times out first, until the first message of its election arrives.
-fn first_timer(playback: &Playback, flights: &[&Flight]) -> Option<NodeId> {
+/// For each kind of message that's still new to the viewer, returns the index of the next message
+/// to label by name. `flights` and `messages` must be in the same order.
+fn choose_messages_to_name(
+    playback: &Playback,
+    flights: &[&Flight],
+    messages: &[MessageFacts],
+) -> [Option<usize>; KINDS] {
+    let heartbeat_interval = playback.run.cluster().settings().heartbeat_interval;
+    let naming_period = heartbeat_interval * NAMING_PERIOD_HEARTBEATS;
+    // Prefer the earliest broadcast, and then its slowest message, which stays on screen longest.
+    let rank = |index: usize| (flights[index].sent_at, Reverse(flights[index].arrives_at));
+
+    let mut best_by_kind = [None; KINDS];
+    for (index, message) in messages.iter().enumerate() {
+        let is_already_named = message.is_first;
+        if is_already_named {
+            continue;
+        }
+        let Some(raft_kind) = message.kind else { continue };
+        let kind = kind_number(message.view.shape, raft_kind);
+
+        let sent_at = flights[index].sent_at;
+        let first_arrival = playback.first_arrivals.of(kind);
+        let is_new_kind = sent_at <= first_arrival || sent_at.since(first_arrival) <= naming_period;
+        if is_new_kind && best_by_kind[kind].is_none_or(|best| rank(index) < rank(best)) {
+            best_by_kind[kind] = Some(index);
+        }
+    }
+    best_by_kind
+}
+
+/// Returns the node whose election timer is the first in the run to expire, so that the timer can
+/// be labeled. Returns `None` once any Raft message has arrived.
+fn first_to_time_out(playback: &Playback, flights: &[&Flight]) -> Option<NodeId> {
     if !playback.first_arrivals.is_empty() {
         return None;
     }
-    let running = playback.run.cluster().servers().filter(|it| it.status() == Status::Running);
-    let timers = running.filter(|server| server.node().is_some()).filter_map(|server| {
-        // A node that has sent a message has already timed out, which restarted its timer.
-        let has_expired = flights.iter().find_map(|flight| match &flight.body {
-            Body::Raft(envelope) => Some(envelope.from),
-            _ => None,
-        }) == Some(server.id());
-        Some((!has_expired, server.election_timer()?.1, server.id()))
+
+    let first_sender = flights.iter().find_map(|flight| match &flight.body {
+        Body::Raft(envelope) => Some(envelope.from),
+        _ => None,
+    });
+
+    let servers = playback.run.cluster().servers();
+    let running =
+        servers.filter(|server| server.status() == Status::Running && server.node().is_some());
+    let timers = running.filter_map(|server| {
+        let (_, deadline) = server.election_timer()?;
+        // A node that has sent a message has already timed out and restarted its timer, so it has
+        // to sort first regardless of its new deadline.
+        let is_still_waiting = first_sender != Some(server.id());
+        Some((is_still_waiting, deadline, server.id()))
     });
     timers.min().map(|(.., node)| node)
 }
 
-/// The leaders that ask a majority before they answer a manual read, and since when.
-fn leadership_checks(cluster: &Cluster) -> Vec<(NodeId, Time)> {
-    let check = |hop: &(Time, Hop)| match *hop {
-        (since, Hop::Confirming { by }) => Some((by, since)),
+/// A leader's attempt to confirm with a majority that it's still the leader, before it serves a
+/// manual read.
+struct LeadershipCheck {
+    leader: NodeId,
+    started_at: Time,
+}
+
+impl LeadershipCheck {
+    /// Whether a message was sent to or by the leader after this check started.
+    fn involves(&self, flight: &Flight) -> bool {
+        let leader = Endpoint::Node(self.leader);
+        flight.sent_at >= self.started_at && (flight.from == leader || flight.to == leader)
+    }
+}
+
+/// Returns the leadership checks that pending reads are waiting for.
+fn leadership_checks(cluster: &Cluster) -> Vec<LeadershipCheck> {
+    let checks = cluster.request_traces().filter_map(|request| match *request.hops.last()? {
+        (started_at, Hop::Confirming { by }) => Some(LeadershipCheck { leader: by, started_at }),
         _ => None,
-    };
-    cluster.request_traces().filter_map(|request| check(request.hops.last()?)).collect()
+    });
+    checks.collect()
 }
 
-fn is_routine(playback: &Playback, flight: &Flight, shape: Shape, serves_read: bool) -> bool {
-    let Body::Raft(envelope) = &flight.body else { return shape == Shape::Heartbeat };
+/// Whether a message tells its receiver nothing new, like a heartbeat or its acknowledgment. Those
+/// do matter if `confirms_read` is true, because a read is waiting for them.
+fn is_routine(playback: &Playback, flight: &Flight, shape: Shape, confirms_read: bool) -> bool {
+    let is_heartbeat = shape == Shape::Heartbeat;
+    let Body::Raft(envelope) = &flight.body else { return is_heartbeat };
     let Message::AppendEntriesResponse { result, .. } = &envelope.message else {
-        return shape == Shape::Heartbeat && !serves_read;
+        return is_heartbeat && !confirms_read;
     };
-    !serves_read && !is_news(result, envelope.from, envelope.to, playback.run.cluster())
-        || refusal::overtaken_entry(playback, envelope).is_some()
+
+    let is_significant =
+        confirms_read || is_news(result, envelope.from, envelope.to, playback.run.cluster());
+    if !is_significant {
+        return true;
+    }
+
+    // A rejection is harmless if it only happened because two messages arrived out of order.
+    rejections::overtaken_entry(playback, envelope).is_some()
 }
 
-fn message(flight: &Flight, now: Time) -> MessageView {
+/// Describes a message's shape and how far along its link it is. The renderer adds the label.
+fn message_view(flight: &Flight, now: Time) -> MessageView {
+    let progress = if flight.is_held() {
+        // Spread out the messages that are held on a link, so that they don't hide each other.
+        let slot = flight.id.0 % HELD_SLOT_COUNT;
+        FIRST_HELD_SLOT + HELD_SLOT_SPACING * slot as f32
+    } else {
+        elapsed_fraction(flight.sent_at, flight.arrives_at, now)
+    };
+
     MessageView {
         id: flight.id.0,
         shape: Shape::of(&flight.body),
         from: flight.from.into(),
         to: flight.to.into(),
-        // Held messages of one link must not hide each other.
-        progress: if flight.is_held() {
-            0.35 + 0.075 * (flight.id.0 % 5) as f32
-        } else {
-            share(flight.sent_at, flight.arrives_at, now)
-        },
+        progress,
         lost: flight.lost.is_some(),
         term: term_of(&flight.body),
         label: String::new(),
     }
 }
 
-fn content(playback: &Playback, flight: &Flight) -> MessageContent {
-    let (cluster, body) = (playback.run.cluster(), &flight.body);
-    let envelope = match body {
-        Body::Raft(envelope) => envelope,
-        Body::Program(message) => return content_of_program(Shape::of(body), message),
+/// Extracts the data from which a renderer writes a message's label.
+fn message_content(playback: &Playback, flight: &Flight) -> MessageContent {
+    let cluster = playback.run.cluster();
+    let body = &flight.body;
+    match body {
+        Body::Raft(envelope) => match rejections::reason(playback, flight) {
+            Some(rejection) => MessageContent::Rejection(rejection),
+            None => content_of_raft(cluster, envelope),
+        },
+        Body::Program(message) => content_of_program(Shape::of(body), message),
         Body::Request(_) | Body::Answer(_) => {
-            return content_of_client(cluster, body).unwrap_or(MessageContent::Empty);
+            content_of_client(cluster, body).unwrap_or(MessageContent::Empty)
         }
-    };
-    if let Some(rejection) = refusal::rejection(playback, flight) {
-        return MessageContent::Rejection(rejection);
     }
+}
+
+/// Extracts the data for the label of a Raft message that isn't a rejection.
+fn content_of_raft(cluster: &Cluster, envelope: &Envelope) -> MessageContent {
     match &envelope.message {
         Message::PreVote { last } | Message::RequestVote { last, .. } => {
-            MessageContent::VoteRequest { last: position(*last) }
+            MessageContent::VoteRequest { last: log_position(*last) }
         }
         Message::AppendEntries { prev, entries, leader_commit, .. } => {
             let describe =
                 |entry: &Entry| (entry.term.0, EntryText::Payload(entry.payload.clone()));
             MessageContent::Append {
-                prev: position(*prev),
+                prev: log_position(*prev),
                 count: entries.len() as u64,
                 entries: entries.iter().take(MAX_DESCRIBED_ENTRIES).map(describe).collect(),
                 leader_commit: count(*leader_commit),
             }
         }
+        // A successful response only gets a label if it raises the follower's match index.
         Message::AppendEntriesResponse {
             result: result @ AppendResult::Matched { .. }, ..
         } if is_news(result, envelope.from, envelope.to, cluster) => {
-            acknowledgment(cluster, envelope)
+            content_of_ack(cluster, envelope)
         }
         Message::InstallSnapshot { about, .. } => {
-            MessageContent::Snapshot { last: position(Some(about.last)) }
+            MessageContent::Snapshot { last: log_position(Some(about.last)) }
         }
         Message::InstallSnapshotResponse { installed: true, .. } => {
-            acknowledgment(cluster, envelope)
+            content_of_ack(cluster, envelope)
         }
         _ => MessageContent::Empty,
     }
 }
 
-fn acknowledgment(cluster: &Cluster, envelope: &Envelope) -> MessageContent {
-    let receiver = cluster.server(envelope.to).and_then(Server::node);
-    if receiver.is_some_and(|node| envelope.term < node.current_term()) {
+/// Describes a response that acknowledges entries or a snapshot. It's outdated if its receiver has
+/// moved on to a later term, and will therefore ignore it.
+fn content_of_ack(cluster: &Cluster, response: &Envelope) -> MessageContent {
+    let receiver = cluster.server(response.to).and_then(Server::node);
+    if receiver.is_some_and(|node| response.term < node.current_term()) {
         return MessageContent::Outdated;
     }
     MessageContent::Stored
 }
 
-fn position(position: Option<Position>) -> LogPosition {
-    let convert = |it: Position| LogPosition { index: it.index.get(), term: it.term.0 };
-    position.map(convert).unwrap_or_default()
+/// Converts a position to plain numbers. As in the paper, the start of the log has index 0.
+fn log_position(position: Option<Position>) -> LogPosition {
+    match position {
+        Some(Position { index, term }) => LogPosition { index: index.get(), term: term.0 },
+        None => LogPosition::default(),
+    }
 }
 
-/// A manual request, or the reply to it. The requests of a workload are too many to read.
+/// Extracts the data for the label of a manual request or its reply. Returns `None` for a
+/// workload's requests, because there are too many of them to read.
 #[inline(never)]
 fn content_of_client(cluster: &Cluster, body: &Body) -> Option<MessageContent> {
-    let (id, reply) = match body {
+    let (request_id, reply) = match body {
         Body::Request(request) => (request.id, None),
-        Body::Answer(answer) => (answer.id, Some(&answer.reply)),
+        Body::Answer(response) => (response.id, Some(&response.reply)),
         Body::Raft(_) | Body::Program(_) => return None,
     };
-    let request = cluster.request_traces().find(|it| it.id == id && it.client.is_by_hand())?;
+
+    let request = cluster
+        .request_traces()
+        .find(|request| request.id == request_id && request.client.is_by_hand())?;
+
     Some(match reply {
         None => MessageContent::Request(request.operation.clone()),
         Some(reply) => MessageContent::Reply(reply.clone()),
     })
 }
 
-/// The fields of a program's message if it uses the Raft paper's names, and otherwise its type.
+/// Extracts the data for the label of a program's message. A Raft message is recognized by the
+/// field names in the paper, and an unrecognized message is labeled with its type.
 #[inline(never)]
 fn content_of_program(shape: Shape, message: &ProgramValue) -> MessageContent {
-    let number = |of: &ProgramValue, name| of.get(name).and_then(ProgramValue::as_whole);
-    let position = |index, term| {
-        let term = number(message, term).unwrap_or_default();
-        Some(LogPosition { index: number(message, index)?, term })
-    };
     let content = match shape {
-        Shape::Append | Shape::Heartbeat => position("prevLogIndex", "prevLogTerm").map(|prev| {
-            let all = message.get("entries").and_then(ProgramValue::as_list).unwrap_or_default();
-            let describe = |entry: &ProgramValue| {
-                (number(entry, "term").unwrap_or_default(), EntryText::Program(entry.clone()))
-            };
-            MessageContent::Append {
-                prev,
-                count: all.len() as u64,
-                entries: all.iter().take(MAX_DESCRIBED_ENTRIES).map(describe).collect(),
-                leader_commit: number(message, "leaderCommit").unwrap_or_default(),
-            }
-        }),
-        Shape::VoteRequest => {
-            position("lastLogIndex", "lastLogTerm").map(|last| MessageContent::VoteRequest { last })
-        }
+        Shape::Append | Shape::Heartbeat => read_append_entries(message),
+        Shape::VoteRequest => read_position(message, "lastLogIndex", "lastLogTerm")
+            .map(|last| MessageContent::VoteRequest { last }),
         Shape::Message => {
-            Some(MessageContent::Text(label_of_type(&type_of(message).unwrap_or_default())))
+            let message_type = type_of(message).unwrap_or_default();
+            Some(MessageContent::Text(label_of_type(&message_type)))
         }
         _ => None,
     };
     content.unwrap_or(MessageContent::Empty)
 }
 
-/// The fraction of the time between two instants that has passed, 0 to 1.
-fn share(from: Time, to: Time, now: Time) -> f32 {
-    let whole = to.since(from).as_micros();
-    if whole == 0 {
+/// Reads the fields of a program's AppendEntries message. Only `prevLogIndex` is required.
+fn read_append_entries(message: &ProgramValue) -> Option<MessageContent> {
+    let prev = read_position(message, "prevLogIndex", "prevLogTerm")?;
+    let entries = message.get("entries").and_then(ProgramValue::as_list).unwrap_or_default();
+    let describe = |entry: &ProgramValue| {
+        let term = read_number(entry, "term").unwrap_or_default();
+        (term, EntryText::Program(entry.clone()))
+    };
+
+    Some(MessageContent::Append {
+        prev,
+        count: entries.len() as u64,
+        entries: entries.iter().take(MAX_DESCRIBED_ENTRIES).map(describe).collect(),
+        leader_commit: read_number(message, "leaderCommit").unwrap_or_default(),
+    })
+}
+
+/// Reads a log position from two fields of a program's message. The term defaults to 0.
+fn read_position(
+    message: &ProgramValue,
+    index_field: &str,
+    term_field: &str,
+) -> Option<LogPosition> {
+    Some(LogPosition {
+        index: read_number(message, index_field)?,
+        term: read_number(message, term_field).unwrap_or_default(),
+    })
+}
+
+/// Reads a field of a program's object, if the field holds a whole number.
+fn read_number(object: &ProgramValue, field: &str) -> Option<u64> {
+    object.get(field).and_then(ProgramValue::as_whole)
+}
+
+/// Returns how much of the time from `start` to `end` has passed, from 0 to 1.
+fn elapsed_fraction(start: Time, end: Time, now: Time) -> f32 {
+    let total = end.since(start).as_micros();
+    if total == 0 {
         return 1.0;
     }
-    let part = now.since(from).as_micros().min(whole);
-    part as f32 / whole as f32
+
+    let elapsed = now.since(start).as_micros().min(total);
+    elapsed as f32 / total as f32
 }

@@ -1,5 +1,8 @@
-//! Builds the views of nodes that run a program. The fields of its layout are shown as Raft state,
-//! and other fields as they are.
+//! Builds the views of nodes that run a program instead of the built-in Raft.
+//!
+//! A program's *layout* says where it keeps Raft's state, such as its term and log. We show those
+//! fields the same way as for the built-in Raft, and any others as they are. The pieces of Raft's
+//! state that a program exposes are called its *parts*.
 
 use std::sync::Arc;
 
@@ -10,98 +13,123 @@ use kvorum_sim::cluster::{Cluster, RoleKind, Server, Status};
 use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::layout::StateLayout;
 
-use super::{LOG_TAIL, STORE_HEAD, short};
+use super::{MAX_LOG_ENTRIES, MAX_STORE_KEYS, short_digest};
 use crate::view::{
     CommittedData, EntryText, EntryView, FollowerView, MAX_EXCERPT_CHARS, NodeView, Part, Parts,
     ProgramView, ProgressStateView, RoleView, Safety, StoreHead, Summary, excerpt, fields,
 };
 
-/// The maximum number of fields on a card.
+/// A card shows at most this many of a program's own fields.
 const MAX_CARD_FIELDS: usize = 4;
 
-/// The keys of a store with their values, in the order of the keys.
-pub(crate) type Pairs<'a> = Vec<(&'a str, &'a str)>;
+/// A program's error message is shortened to this many characters.
+const MAX_FAILURE_CHARS: usize = 4 * MAX_EXCERPT_CHARS;
 
-/// Fills a blank view with the memory of the node's program or, while the node is down, with the
-/// data on its disk.
+/// A store's keys and values, sorted by key.
+pub(crate) type StoreEntries<'a> = Vec<(&'a str, &'a str)>;
+
+/// Adds a program's state to the view of its machine. The state comes from the program's memory, or
+/// from its disk if the node is down.
 #[inline(never)]
-pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> NodeView {
-    let Some(layout) = server.program().map(|source| source.layout()) else { return blank };
+pub(super) fn node_view(cluster: &Cluster, server: &Server, machine: NodeView) -> NodeView {
+    let Some(layouts) = server.program().map(|source| source.layout()) else { return machine };
+
     let saved = server.saved();
     let on_disk = saved.as_ref().unwrap_or(&ProgramValue::Null);
-    let state = server.memory().unwrap_or(on_disk);
-    let fields = if server.memory().is_some() { &layout.memory } else { &layout.saved };
-    let parts = parts_in(server, fields, state);
-    let role = server.shown().map(|shown| match shown.stance {
+    let (layout, state) = match server.memory() {
+        Some(memory) => (&layouts.memory, memory),
+        None => (&layouts.saved, on_disk),
+    };
+
+    let term = layout.term(state).unwrap_or_default();
+    let voted_for = layout.vote(state);
+    let are_term_and_vote_durable = term == layouts.saved.term(on_disk).unwrap_or_default()
+        && voted_for == layouts.saved.vote(on_disk);
+
+    let log = ProgramLog::read(layout, state);
+    let saved_log = ProgramLog::read(&layouts.saved, on_disk);
+
+    let role = role_view(server);
+    let followers = match role {
+        Some(RoleView::Leader) => follower_views(cluster, server.id(), state),
+        _ => Vec::new(),
+    };
+
+    // The built-in store's digest also covers client sessions. In a mixed cluster, a program's
+    // digest would look wrong next to it, so we don't show one.
+    let store = store_of(server);
+    let is_mixed = cluster.servers().any(|server| server.program().is_none());
+    let digest = if is_mixed { None } else { store.as_ref().map(store_digest) };
+
+    let parts = parts_in(server, layout, state);
+    let card = card_fields(state, parts);
+    let timers = server.timers();
+
+    NodeView {
+        role,
+        term: term.0,
+        voted_for,
+        settled: are_term_and_vote_durable,
+        log: log_tail(layout, &log, &saved_log, count(server.known_committed())),
+        log_len: (log.compacted + log.entries.len()) as u64,
+        commit_index: layout.commit(state).unwrap_or_default(),
+        last_applied: state.get("lastApplied").and_then(ProgramValue::as_whole).unwrap_or_default(),
+        followers,
+        digest,
+        store: store.as_ref().map(store_head).unwrap_or_default(),
+        store_len: store.as_ref().map_or(0, Vec::len),
+        memory: server.memory().cloned(),
+        failure: failure_message(server),
+        program: Some(ProgramView { parts, is_mixed, card, saved: saved.clone(), timers }),
+        ..machine
+    }
+}
+
+/// Returns the role of a node that runs a program, or `None` if the node is down. A program that
+/// doesn't expose a role is shown as simply running.
+fn role_view(server: &Server) -> Option<RoleView> {
+    let raft_state = server.shown()?;
+    Some(match raft_state.stance {
         Some(RoleKind::Leader) => RoleView::Leader,
         Some(RoleKind::Candidate) => RoleView::Candidate,
         Some(RoleKind::Follower) => RoleView::Follower,
         None => RoleView::Running,
-    });
-    let is_mixed = cluster.servers().any(|server| server.program().is_none());
-    let (log, store) = (log_in(fields, state).unwrap_or_default(), store_of(server));
-    let promises = |at: &StateLayout, data| (at.term(data).unwrap_or_default().0, at.vote(data));
-    let (term, voted_for) = promises(fields, state);
-    let saved_log = log_in(&layout.saved, on_disk).unwrap_or_default();
-    let base = fields.compacted(state);
-    let saved_base = layout.saved.compacted(on_disk);
-    let (card, timers) = (card(state, parts), server.timers());
-    NodeView {
-        role,
-        term,
-        voted_for,
-        settled: (term, voted_for) == promises(&layout.saved, on_disk),
-        log: tail(fields, (base, log), (saved_base, saved_log), count(server.known_committed())),
-        log_len: (base + log.len()) as u64,
-        commit_index: fields.commit(state).unwrap_or_default(),
-        last_applied: state.get("lastApplied").and_then(ProgramValue::as_whole).unwrap_or_default(),
-        followers: if role == Some(RoleView::Leader) {
-            followers(cluster, server.id(), state)
-        } else {
-            Vec::new()
-        },
-        // The digests of Kvorum's own stores include client sessions, so the two kinds can't be
-        // compared.
-        digest: store.as_ref().filter(|_| !is_mixed).map(digest),
-        store: store.as_ref().map(head).unwrap_or_default(),
-        store_len: store.as_ref().map_or(0, Vec::len),
-        memory: server.memory().cloned(),
-        failure: failure_of(server),
-        program: Some(ProgramView { parts, is_mixed, card, saved: saved.clone(), timers }),
-        ..blank
-    }
+    })
 }
 
-/// Why a node's program has stopped. The card capitalizes the first word, so that must not be the
-/// name of a Go file.
-fn failure_of(server: &Server) -> Option<String> {
+/// Returns the error message of a node whose program has failed.
+fn failure_message(server: &Server) -> Option<String> {
     let failure = server.failure()?;
-    let begins_with_file = failure.why.split(' ').next().is_some_and(|word| word.contains(".go:"));
-    let prefix = if begins_with_file && failure.place.is_none() { "in " } else { "" };
-    Some(excerpt(&format_args!("{prefix}{failure}"), 4 * MAX_EXCERPT_CHARS))
+
+    // The card capitalizes the first word, which would turn `main.go` into `Main.go`.
+    let first_word = failure.why.split(' ').next();
+    let starts_with_go_file =
+        failure.place.is_none() && first_word.is_some_and(|word| word.contains(".go:"));
+    let prefix = if starts_with_go_file { "in " } else { "" };
+
+    Some(excerpt(&format_args!("{prefix}{failure}"), MAX_FAILURE_CHARS))
 }
 
-/// The parts that a node has.
+/// Returns the parts of Raft's state that a node exposes. The built-in Raft exposes all of them.
 pub(crate) fn parts_of(server: &Server) -> Parts {
-    match (server.program(), server.memory()) {
-        (None, _) => Parts::ALL,
-        (Some(source), Some(memory)) => parts_in(server, &source.layout().memory, memory),
-        (Some(source), None) => {
-            parts_in(server, &source.layout().saved, &server.saved().unwrap_or_default())
-        }
+    let Some(source) = server.program() else { return Parts::ALL };
+    match server.memory() {
+        Some(memory) => parts_in(server, &source.layout().memory, memory),
+        None => parts_in(server, &source.layout().saved, &server.saved().unwrap_or_default()),
     }
 }
 
-/// The parts that any node has.
+/// Returns the parts of Raft's state that at least one node exposes.
 #[inline(never)]
 pub(crate) fn parts(cluster: &Cluster) -> Parts {
-    let all: Vec<Parts> = cluster.servers().map(parts_of).collect();
-    Parts::of(|part| all.iter().any(|parts| parts.has(part)))
+    let parts_by_node: Vec<Parts> = cluster.servers().map(parts_of).collect();
+    Parts::of(|part| parts_by_node.iter().any(|parts| parts.has(part)))
 }
 
+/// Finds the parts of Raft's state in `state`, which is either a program's memory or its disk.
 fn parts_in(server: &Server, layout: &StateLayout, state: &ProgramValue) -> Parts {
     Parts::of(|part| match part {
-        Part::Role => server.shown().is_some_and(|shown| shown.stance.is_some()),
+        Part::Role => server.shown().is_some_and(|raft_state| raft_state.stance.is_some()),
         Part::Term => layout.term(state).is_some(),
         Part::Commit => layout.commit(state).is_some(),
         Part::Vote => layout.has_vote(state),
@@ -110,83 +138,134 @@ fn parts_in(server: &Server, layout: &StateLayout, state: &ProgramValue) -> Part
     })
 }
 
-/// The entries of the log after its snapshot; `None` if it is no list of entries with terms.
+/// Returns the entries that follow the snapshot in a program's log. Returns `None` if the program
+/// has no log, or if its first entry has no term, since then it isn't a Raft log.
 pub(crate) fn log_in<'v>(
     layout: &StateLayout,
-    data: &'v ProgramValue,
+    state: &'v ProgramValue,
 ) -> Option<&'v [ProgramValue]> {
-    layout.log(data).filter(|log| log.first().is_none_or(|first| layout.term_of(first).is_some()))
+    let entries = layout.log(state)?;
+    let is_raft_log = entries.first().is_none_or(|entry| layout.term_of(entry).is_some());
+    is_raft_log.then_some(entries)
 }
 
-/// Each log comes with the number of entries that a snapshot has replaced.
-fn tail(
+/// A program's log, either in memory or on disk.
+struct ProgramLog<'a> {
+    /// The number of entries that a snapshot has replaced.
+    compacted: usize,
+    /// The entries after the snapshot.
+    entries: &'a [ProgramValue],
+}
+
+impl<'a> ProgramLog<'a> {
+    /// Reads the log from a program's state. If there isn't one, the result has no entries.
+    fn read(layout: &StateLayout, state: &'a ProgramValue) -> Self {
+        Self {
+            compacted: layout.compacted(state),
+            entries: log_in(layout, state).unwrap_or_default(),
+        }
+    }
+
+    /// Returns the entry at a zero-based position in the whole log, unless it's in the snapshot.
+    fn get(&self, position: usize) -> Option<&'a ProgramValue> {
+        self.entries.get(position.checked_sub(self.compacted)?)
+    }
+}
+
+/// Builds the views of the last entries in a program's log. An uncommitted entry counts as being on
+/// disk if `saved_log` has an identical entry at the same index.
+fn log_tail(
     layout: &StateLayout,
-    (base, log): (usize, &[ProgramValue]),
-    (saved_base, on_disk): (usize, &[ProgramValue]),
-    committed: u64,
+    log: &ProgramLog,
+    saved_log: &ProgramLog,
+    commit_index: u64,
 ) -> Vec<EntryView> {
-    let view = |(place, entry): (usize, &ProgramValue)| {
-        let place = base + place;
-        let (index, term) = (place as u64 + 1, layout.term_of(entry).unwrap_or_default().0);
-        let safety = match place.checked_sub(saved_base).and_then(|place| on_disk.get(place)) {
-            _ if index <= committed => Safety::Committed,
-            Some(saved) if saved == entry => Safety::OnDisk,
-            _ => Safety::InMemory,
+    let entry_view = |(offset, entry): (usize, &ProgramValue)| {
+        let position = log.compacted + offset;
+        let index = position as u64 + 1;
+        let safety = if index <= commit_index {
+            Safety::Committed
+        } else if saved_log.get(position) == Some(entry) {
+            Safety::OnDisk
+        } else {
+            Safety::InMemory
         };
+
+        let term = layout.term_of(entry).unwrap_or_default().0;
         EntryView { index, term, safety, what: EntryText::Program(entry.clone()) }
     };
-    log.iter().enumerate().skip(log.len().saturating_sub(LOG_TAIL)).map(view).collect()
+
+    let skipped = log.entries.len().saturating_sub(MAX_LOG_ENTRIES);
+    log.entries.iter().enumerate().skip(skipped).map(entry_view).collect()
 }
 
-/// The number for a node in a field such as `matchIndex`, which is an object or a `Map`.
+/// Looks up a node's index in a field such as `matchIndex`, which may be a `Map` or a plain object.
 #[inline(never)]
 pub(crate) fn index_for(memory: &ProgramValue, field: &str, node: NodeId) -> Option<u64> {
-    let name = node.to_string();
+    let node_name = node.to_string();
     match memory.get(field)? {
         ProgramValue::Map(entries) => {
-            entries.iter().find(|(key, _)| key.as_str() == Some(&name))?.1.as_whole()
+            let (_, index) = entries.iter().find(|(key, _)| key.as_str() == Some(&node_name))?;
+            index.as_whole()
         }
-        object => object.get(&name)?.as_whole(),
+        object => object.get(&node_name)?.as_whole(),
     }
 }
 
-fn followers(cluster: &Cluster, leader: NodeId, memory: &ProgramValue) -> Vec<FollowerView> {
-    let view = |id| {
-        let (match_index, next_index) =
-            (index_for(memory, "matchIndex", id)?, index_for(memory, "nextIndex", id)?);
-        Some(FollowerView { id, match_index, next_index, pace: ProgressStateView::Streaming })
+/// Reads each follower's progress from the memory of a program that's the leader. Followers without
+/// both a `matchIndex` and a `nextIndex` are left out.
+fn follower_views(cluster: &Cluster, leader: NodeId, memory: &ProgramValue) -> Vec<FollowerView> {
+    let follower_view = |id| {
+        Some(FollowerView {
+            id,
+            match_index: index_for(memory, "matchIndex", id)?,
+            next_index: index_for(memory, "nextIndex", id)?,
+            pace: ProgressStateView::Streaming,
+        })
     };
-    cluster.servers().map(Server::id).filter(|id| *id != leader).filter_map(view).collect()
+
+    let followers = cluster.servers().map(Server::id).filter(|id| *id != leader);
+    followers.filter_map(follower_view).collect()
 }
 
-/// The fields that the memory lists in `card`. Without `card`, a node that has no log shows its
-/// first other fields.
-fn card(state: &ProgramValue, parts: Parts) -> Vec<(String, String)> {
-    let words = |(name, value): (&str, &ProgramValue)| {
-        let value = match value {
-            ProgramValue::Text(text) => excerpt(text, MAX_EXCERPT_CHARS),
-            ProgramValue::Null => "none".to_string(),
-            ProgramValue::Map(entries) => format!("Map({})", entries.len()),
-            other => excerpt(other, MAX_EXCERPT_CHARS),
-        };
-        (excerpt(&name, MAX_EXCERPT_CHARS), value)
-    };
-    if let Some(names) = state.get("card").and_then(ProgramValue::as_list) {
-        let names = names.iter().filter_map(ProgramValue::as_str);
-        let named = names.filter_map(|name| Some((name, state.get(name)?)));
-        return named.take(MAX_CARD_FIELDS).map(words).collect();
+/// Returns the names and values of the program's own fields to show on its card.
+///
+/// A program can choose them by listing their names in a field called `card`. Otherwise, a node
+/// without a log shows the first fields that don't already appear elsewhere on the card.
+fn card_fields(state: &ProgramValue, parts: Parts) -> Vec<(String, String)> {
+    if let Some(chosen_names) = state.get("card").and_then(ProgramValue::as_list) {
+        let names = chosen_names.iter().filter_map(ProgramValue::as_str);
+        let chosen = names.filter_map(|name| Some(format_card_field(name, state.get(name)?)));
+        return chosen.take(MAX_CARD_FIELDS).collect();
     }
-    // Without a log, a card shows neither the commit index nor the size of the store.
-    let shown = Parts::of(|part| parts.has(part) && !matches!(part, Part::Commit | Part::Store));
-    let is_other =
-        |(name, _): &&(Arc<str>, ProgramValue)| !parts.has(Part::Log) && !shown.covers(name);
-    let others = fields(state).iter().filter(is_other).take(MAX_CARD_FIELDS);
-    others.map(|(name, value)| words((name, value))).collect()
+
+    if parts.has(Part::Log) {
+        return Vec::new();
+    }
+
+    // A card without a log has no place for the commit index or the size of the store.
+    let shown_parts =
+        Parts::of(|part| parts.has(part) && !matches!(part, Part::Commit | Part::Store));
+    let is_hidden = |(name, _): &&(Arc<str>, ProgramValue)| !shown_parts.covers(name);
+    let extra_fields = fields(state).iter().filter(is_hidden).take(MAX_CARD_FIELDS);
+    extra_fields.map(|(name, value)| format_card_field(name, value)).collect()
 }
 
-/// The field `store`, if it is a `Map` or an object of texts.
-pub(crate) fn store_in(memory: &ProgramValue) -> Option<Pairs<'_>> {
-    let pairs: Option<Pairs> = match memory.get("store")? {
+/// Formats a field's name and value, and shortens them to fit on a card.
+fn format_card_field(name: &str, value: &ProgramValue) -> (String, String) {
+    let value = match value {
+        ProgramValue::Text(text) => excerpt(text, MAX_EXCERPT_CHARS),
+        ProgramValue::Null => "none".to_string(),
+        ProgramValue::Map(entries) => format!("Map({})", entries.len()),
+        other => excerpt(other, MAX_EXCERPT_CHARS),
+    };
+    (excerpt(&name, MAX_EXCERPT_CHARS), value)
+}
+
+/// Reads the `store` field of a program's memory and sorts it by key. Returns `None` unless it's a
+/// `Map` or an object that contains only strings.
+pub(crate) fn store_in(memory: &ProgramValue) -> Option<StoreEntries<'_>> {
+    let entries: Option<StoreEntries> = match memory.get("store")? {
         ProgramValue::Map(entries) => {
             entries.iter().map(|(key, value)| key.as_str().zip(value.as_str())).collect()
         }
@@ -195,14 +274,16 @@ pub(crate) fn store_in(memory: &ProgramValue) -> Option<Pairs<'_>> {
         }
         _ => None,
     };
-    let mut pairs = pairs?;
-    tiny_sort::unstable::sort(&mut pairs);
-    Some(pairs)
+
+    let mut entries = entries?;
+    tiny_sort::unstable::sort(&mut entries);
+    Some(entries)
 }
 
-/// The store of a node that runs Kvorum's own Raft or a program; `None` while it is down.
+/// Returns a node's store, whether the node runs the built-in Raft or a program. Returns `None` if
+/// the node is down or its program has no store.
 #[inline(never)]
-pub(crate) fn store_of(server: &Server) -> Option<Pairs<'_>> {
+pub(crate) fn store_of(server: &Server) -> Option<StoreEntries<'_>> {
     match server.store() {
         Some(store) => {
             Some(store.entries().map(|(key, value)| (key.as_str(), value.as_str())).collect())
@@ -211,70 +292,88 @@ pub(crate) fn store_of(server: &Server) -> Option<Pairs<'_>> {
     }
 }
 
-/// The store of the running node with the highest commit index.
-pub(crate) fn latest_store(cluster: &Cluster) -> Pairs<'_> {
+/// Returns the store of the node with the highest commit index, ignoring nodes that are down. The
+/// larger store wins a tie.
+pub(crate) fn latest_store(cluster: &Cluster) -> StoreEntries<'_> {
     let stores =
         cluster.servers().filter_map(|server| Some((server.known_committed(), store_of(server)?)));
-    let latest = stores.max_by_key(|(committed, store)| (*committed, store.len()));
+    let latest = stores.max_by_key(|(commit_index, store)| (*commit_index, store.len()));
     latest.map(|(_, store)| store).unwrap_or_default()
 }
 
-fn head(store: &Pairs) -> StoreHead {
-    let cut = |text: &str| excerpt(&text, MAX_EXCERPT_CHARS);
-    store.iter().take(STORE_HEAD).map(|(key, value)| (cut(key), cut(value))).collect()
+/// Returns a store's first keys and values, shortened for display.
+fn store_head(store: &StoreEntries) -> StoreHead {
+    let shorten = |text: &str| excerpt(&text, MAX_EXCERPT_CHARS);
+    store.iter().take(MAX_STORE_KEYS).map(|(key, value)| (shorten(key), shorten(value))).collect()
 }
 
-fn digest(store: &Pairs) -> String {
+/// Computes the short digest that lets a user see at a glance whether two stores are equal.
+fn store_digest(store: &StoreEntries) -> String {
     let mut digester = Digester::new(0);
     for (key, value) in store {
         digester.bytes(key.as_bytes()).bytes(value.as_bytes());
     }
-    short(digester.finish())
+    short_digest(digester.finish())
 }
 
-/// The store of the running node that has applied the most entries. Ties go to the leader, then to
-/// the first of the largest stores.
+/// Returns the committed data of a cluster with programs, which is the store of the running node
+/// that has applied the most entries. Ties go to the leader, and then to the largest store.
 #[inline(never)]
-pub(super) fn committed(cluster: &Cluster, nodes: &[NodeView]) -> Option<CommittedData> {
-    let executed = |node: &NodeView| match &node.memory {
+pub(super) fn committed_data(cluster: &Cluster, nodes: &[NodeView]) -> Option<CommittedData> {
+    let running = nodes.iter().filter(|node| node.status == Status::Running);
+    let stores: Vec<(&NodeView, StoreEntries)> =
+        running.filter_map(|node| Some((node, store_of(cluster.server(node.id)?)?))).collect();
+
+    // `max_by_key` returns the last of several equal items, and we want the first.
+    let (best_node, best_store) = stores.iter().rev().max_by_key(|(node, store)| {
+        let is_leader = node.role == Some(RoleView::Leader);
+        (applied_index(node), is_leader, store.len())
+    })?;
+
+    let mut lagging = Vec::new();
+    let mut differing = Vec::new();
+    for (node, store) in &stores {
+        if applied_index(node) < applied_index(best_node) {
+            lagging.push(node.id);
+        } else if store != best_store {
+            differing.push(node.id);
+        }
+    }
+
+    let entries = StoreHead::clone(&best_node.store);
+    Some(CommittedData { lagging, differing, entries, len: best_store.len() })
+}
+
+/// Returns the index of the last entry that a node has applied. If a program has no `lastApplied`
+/// field, we assume that it applies entries as soon as they're committed.
+fn applied_index(node: &NodeView) -> u64 {
+    match &node.memory {
         Some(memory) if memory.get("lastApplied").is_none() => node.commit_index,
         _ => node.last_applied,
-    };
-    let running = nodes.iter().filter(|node| node.status == Status::Running);
-    let stores: Vec<(&NodeView, Pairs)> =
-        running.filter_map(|node| Some((node, store_of(cluster.server(node.id)?)?))).collect();
-    let (first, store) = stores.iter().rev().max_by_key(|(node, store)| {
-        (executed(node), node.role == Some(RoleView::Leader), store.len())
-    })?;
-    let lags = |node: &NodeView| executed(node) < executed(first);
-    let lagging = stores.iter().filter(|(node, _)| lags(node));
-    let differing = stores.iter().filter(|(node, other)| !lags(node) && other != store);
-    Some(CommittedData {
-        lagging: lagging.map(|(node, _)| node.id).collect(),
-        differing: differing.map(|(node, _)| node.id).collect(),
-        entries: StoreHead::clone(&first.store),
-        len: store.len(),
-    })
+    }
 }
 
-/// Completes the summary of a cluster with programs, whose leaders need no terms.
+/// Adds what's specific to programs to a cluster's summary.
 #[inline(never)]
-pub(super) fn summarize(summary: &mut Summary, nodes: &[NodeView]) {
+pub(super) fn complete_summary(summary: &mut Summary, nodes: &[NodeView]) {
     summary.has_programs = true;
     summary.parts = Parts::of(|part| nodes.iter().any(|node| node.has(part)));
+
+    // The simulator only finds leaders that have a term, but a program doesn't have to use terms.
     if summary.leader.is_none() {
-        let leads = |node: &&NodeView| {
+        let is_leader = |node: &&NodeView| {
             node.status == Status::Running && node.role == Some(RoleView::Leader)
         };
-        let mut leaders = nodes.iter().filter(leads).map(|node| node.id);
-        (summary.leader, summary.rivals) = (leaders.next(), leaders.collect());
+        let mut leaders = nodes.iter().filter(is_leader).map(|node| node.id);
+        summary.leader = leaders.next();
+        summary.rivals = leaders.collect();
         summary.term = nodes.iter().map(|node| node.term).max().unwrap_or_default();
     }
 }
 
-/// Whether the judges can check a property of programs that have these parts.
-pub(super) fn is_judged(property: Property, parts: Parts) -> bool {
-    let needs: &[Part] = match property {
+/// Whether programs expose all the parts of Raft's state that are needed to check a property.
+pub(super) fn can_check(property: Property, exposed_parts: Parts) -> bool {
+    let required_parts: &[Part] = match property {
         Property::Linearizability | Property::Liveness | Property::Program => &[],
         Property::OneVote => &[Part::Term, Part::Vote],
         Property::ElectionSafety | Property::Monotonic => &[Part::Role, Part::Term],
@@ -282,7 +381,8 @@ pub(super) fn is_judged(property: Property, parts: Parts) -> bool {
         Property::LeaderCompleteness
         | Property::StateMachineSafety
         | Property::AcknowledgedWrites => &[Part::Role, Part::Term, Part::Log, Part::Commit],
+        // The remaining properties are only checked for the built-in Raft.
         _ => return false,
     };
-    needs.iter().all(|part| parts.has(*part))
+    required_parts.iter().all(|part| exposed_parts.has(*part))
 }

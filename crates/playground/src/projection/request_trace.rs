@@ -1,8 +1,9 @@
-//! The trace of a request as a list of hops: those it has passed and those still ahead.
+//! Describes a request as a list of hops, including both those that it has passed and those that
+//! are still ahead of it.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
-use kvorum_raft::store::{Command, Outcome};
+use kvorum_raft::store::{ClientId, Command, Outcome};
 use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace};
 
 use crate::history::stale_reads::StaleReads;
@@ -11,219 +12,279 @@ use crate::view::{
     brief_answer, excerpt,
 };
 
-/// The released label of the last hop of a read that missed an acknowledged write.
-const STALE: &str = "stale";
+/// The label on the last hop of a read that missed an acknowledged write. Users of the public
+/// library may depend on it.
+const STALE_LABEL: &str = "stale";
 
-/// Returns how many nodes have a leader's entry, and how many are needed; `None` if unknown.
+/// Given a leader and a log index, returns how many nodes have that entry and how many are needed
+/// to commit it, or `None` if that's unknown.
 pub(crate) type ReplicaCounter<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
 
-/// The view of a request as of `now`. `copies` is `None` for programs, which may need neither a
-/// leader nor a majority.
+/// Builds the hop-by-hop view of a request as of `now`. Pass `None` as the `replica_counter` if the
+/// nodes run programs, which may use neither a leader nor a majority.
 pub fn request_trace(
-    request_trace: &RequestTrace,
+    request: &RequestTrace,
     now: Time,
-    copies: Option<ReplicaCounter>,
+    replica_counter: Option<ReplicaCounter>,
 ) -> RequestTraceView {
-    let began = request_trace.hops.first().map_or(now, |(at, _)| *at);
-    let ended = request_trace.answer.as_ref().map(|(at, _)| *at);
-    let mut hops = passed(request_trace, began, copies.is_some());
-    match &request_trace.answer {
-        Some((at, answer)) => hops.push(HopView {
+    let started_at = request.hops.first().map_or(now, |(at, _)| *at);
+    let ended_at = request.answer.as_ref().map(|(at, _)| *at);
+    let is_raft = replica_counter.is_some();
+
+    let mut hops = past_hops(request, started_at, is_raft);
+    match &request.answer {
+        Some((at, response)) => hops.push(HopView {
             label: "answer".to_string(),
-            title: format!("Result: {answer}."),
-            at: Some(at.since(began)),
-            failed: !answer.has_come(),
+            title: format!("Result: {response}."),
+            at: Some(at.since(started_at)),
+            failed: !response.has_come(),
         }),
-        None => hops.extend(ahead(request_trace, copies)),
+        None => hops.extend(expected_hops(request, replica_counter)),
     }
+
     RequestTraceView {
-        id: request_trace.id.0,
-        client: request_trace.client.into(),
-        operation: request_trace.operation.to_string(),
-        took: ended.unwrap_or(now).since(began),
-        answer: request_trace.answer.as_ref().map(|(_, answer)| answer_view(answer)),
+        id: request.id.0,
+        client: request.client.into(),
+        operation: request.operation.to_string(),
+        took: ended_at.unwrap_or(now).since(started_at),
+        answer: request.answer.as_ref().map(|(_, response)| response_view(response)),
         hops,
     }
 }
 
-fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopView> {
-    let client = request_trace.client;
-    let (asks, gives_up) = match client {
-        client if client.is_own() => {
-            ("You send the request to".to_string(), "You give up.".to_string())
+/// How one of the simulator's hops changes the list of hops that the user sees.
+enum HopUpdate {
+    /// Adds a hop to the end of the list.
+    Add { label: String, title: String },
+    /// Replaces the hop of the node that received the request, which turned out to be the leader.
+    ReplaceWithLeader { leader: NodeId, title: String },
+    /// Changes the tooltip of the node that received the request to say how that node replied.
+    Retitle(String),
+    /// Leaves the list as it is.
+    Skip,
+}
+
+/// Lists the hops that a request has passed. The simulator records more of them than the user needs
+/// to see, so some are merged or left out.
+fn past_hops(request: &RequestTrace, started_at: Time, is_raft: bool) -> Vec<HopView> {
+    let mut hops: Vec<HopView> = Vec::new();
+    let mut is_following_redirect = false;
+
+    for (at, hop) in &request.hops {
+        // Following a redirect isn't a retry, so the client's next attempt gets no hop of its own.
+        match hop {
+            Hop::Redirected { leader: Some(_), .. } => is_following_redirect = true,
+            Hop::Redirected { leader: None, .. } if !is_raft => is_following_redirect = false,
+            Hop::Sent { .. } if is_following_redirect => {
+                is_following_redirect = false;
+                continue;
+            }
+            _ => {}
         }
-        _ => (format!("{client} sends the request to"), format!("{client} gives up.")),
-    };
-    let mut hops = Vec::new();
-    let mut sent_on = false;
-    for (at, hop) in &request_trace.hops {
-        let (label, title, failed) = match hop {
-            Hop::Sent { .. } if std::mem::take(&mut sent_on) => continue,
-            Hop::Sent { to, attempt: 1 } => (client.to_string(), format!("{asks} {to}."), false),
-            Hop::Sent { to, .. } => ("retry".to_string(), format!("{asks} {to}."), false),
-            Hop::Received { by } => (by.to_string(), format!("{by} receives the request."), false),
-            Hop::Redirected { by, leader } if !is_raft => {
-                let to = leader.map_or("another node".to_string(), |to| to.to_string());
-                replace_last(&mut hops, &format!("{by} redirects the client to {to}."));
-                sent_on = leader.is_some();
-                continue;
-            }
-            Hop::Redirected { by, leader: Some(leader) } => {
-                let title = format!("{by} isn't the leader and redirects the client to {leader}.");
-                replace_last(&mut hops, &title);
-                sent_on = true;
-                continue;
-            }
-            Hop::Redirected { by, leader: None } => {
-                replace_last(&mut hops, &format!("{by} doesn't know who the leader is."));
-                continue;
-            }
-            Hop::Appended { by, position } => {
+
+        let at = Some(at.since(started_at));
+        let failed = matches!(hop, Hop::TimedOut { .. } | Hop::GaveUp);
+        match describe_hop(*hop, request.client, is_raft) {
+            HopUpdate::Add { label, title } => hops.push(HopView { label, title, at, failed }),
+            HopUpdate::ReplaceWithLeader { leader, title } => {
                 hops.pop();
-                let title =
-                    format!("{by} adds the request to its log as entry {}.", position.index);
-                (format!("leader {by}"), title, false)
+                hops.push(HopView { label: format!("leader {leader}"), title, at, failed });
             }
-            Hop::Confirming { by } => {
-                hops.pop();
-                let title = format!("{by} confirms that it's still the leader.");
-                (format!("leader {by}"), title, false)
+            HopUpdate::Retitle(title) => {
+                if let Some(last_hop) = hops.last_mut() {
+                    last_hop.title = title;
+                }
             }
-            Hop::Committed { position, .. } => {
-                let title = format!("Entry {} is committed and applied.", position.index);
-                ("committed".to_string(), title, false)
-            }
-            Hop::Repeated { position, .. } => {
-                let title =
-                    format!("Entry {} repeats a request that was already applied.", position.index);
-                ("committed".to_string(), title, false)
-            }
-            Hop::Answered { .. } => continue,
-            Hop::Postponed { by, .. } => {
-                replace_last(&mut hops, &format!("{by} can't accept the request yet."));
-                continue;
-            }
-            Hop::AwaitsLearner { by, learner } => {
-                hops.pop();
-                let title = format!("{by} waits for {learner} to catch up.");
-                (format!("leader {by}"), title, false)
-            }
-            Hop::TimedOut { .. } => {
-                ("timed out".to_string(), "No reply arrived in time.".to_string(), true)
-            }
-            Hop::GaveUp => ("gave up".to_string(), gives_up.clone(), true),
-        };
-        let at = Some(at.since(began));
-        hops.push(HopView { label, title, at, failed });
+            HopUpdate::Skip => {}
+        }
     }
     hops
 }
 
-/// Replaces the last hop's title: a node's reply is shown at that node's hop.
-fn replace_last(hops: &mut [HopView], title: &str) {
-    if let Some(last) = hops.last_mut() {
-        last.title = title.to_string();
+/// Puts one of the simulator's hops into words, and decides how it appears in the request's trace.
+fn describe_hop(hop: Hop, client: ClientId, is_raft: bool) -> HopUpdate {
+    let add = |label: &str, title| HopUpdate::Add { label: label.to_string(), title };
+    match hop {
+        Hop::Sent { to, attempt: 1 } => add(&client.to_string(), describe_send(client, to)),
+        Hop::Sent { to, .. } => add("retry", describe_send(client, to)),
+        Hop::Received { by } => add(&by.to_string(), format!("{by} receives the request.")),
+
+        Hop::Redirected { by, leader } => {
+            HopUpdate::Retitle(describe_redirect(by, leader, is_raft))
+        }
+        Hop::Postponed { by, .. } => {
+            HopUpdate::Retitle(format!("{by} can't accept the request yet."))
+        }
+
+        Hop::Appended { by, position } => HopUpdate::ReplaceWithLeader {
+            leader: by,
+            title: format!("{by} adds the request to its log as entry {}.", position.index),
+        },
+        Hop::Confirming { by } => HopUpdate::ReplaceWithLeader {
+            leader: by,
+            title: format!("{by} confirms that it's still the leader."),
+        },
+        Hop::AwaitsLearner { by, learner } => HopUpdate::ReplaceWithLeader {
+            leader: by,
+            title: format!("{by} waits for {learner} to catch up."),
+        },
+
+        Hop::Committed { position, .. } => {
+            add("committed", format!("Entry {} is committed and applied.", position.index))
+        }
+        Hop::Repeated { position, .. } => add(
+            "committed",
+            format!("Entry {} repeats a request that was already applied.", position.index),
+        ),
+        // The response gets its hop when it reaches the client.
+        Hop::Answered { .. } => HopUpdate::Skip,
+
+        Hop::TimedOut { .. } => add("timed out", "No reply arrived in time.".to_string()),
+        Hop::GaveUp if client.is_own() => add("gave up", "You give up.".to_string()),
+        Hop::GaveUp => add("gave up", format!("{client} gives up.")),
     }
 }
 
-/// The hops that will follow if nothing fails.
-fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<HopView> {
-    let is_direct = copies.is_none()
-        || matches!(
-            request_trace.operation,
-            Operation::Read { consistency: Consistency::Stale | Consistency::Leader, .. }
-        );
-    let last = request_trace.hops.last().map(|(_, hop)| *hop);
+/// Describes a client sending its request to a node. The user's own client is addressed as "you."
+fn describe_send(client: ClientId, to: NodeId) -> String {
+    if client.is_own() {
+        format!("You send the request to {to}.")
+    } else {
+        format!("{client} sends the request to {to}.")
+    }
+}
+
+/// Describes a node redirecting a client. Only Raft's redirects mention the leader, because a
+/// program may not have one.
+fn describe_redirect(node: NodeId, target: Option<NodeId>, is_raft: bool) -> String {
+    match target {
+        Some(leader) if is_raft => {
+            format!("{node} isn't the leader and redirects the client to {leader}.")
+        }
+        None if is_raft => format!("{node} doesn't know who the leader is."),
+        Some(target) => format!("{node} redirects the client to {target}."),
+        None => format!("{node} redirects the client to another node."),
+    }
+}
+
+/// Lists the hops that a pending request will still pass if nothing goes wrong.
+fn expected_hops(request: &RequestTrace, replica_counter: Option<ReplicaCounter>) -> Vec<HopView> {
+    let is_raft = replica_counter.is_some();
+    let is_local_read = matches!(
+        request.operation,
+        Operation::Read { consistency: Consistency::Stale | Consistency::Leader, .. }
+    );
+    let needs_majority = is_raft && !is_local_read;
+
     let mut hops = Vec::new();
     let mut add = |label: &str, title: &str| {
         hops.push(HopView { label: label.into(), title: title.into(), at: None, failed: false });
     };
-    match last {
+
+    let last_hop = request.hops.last().map(|(_, hop)| *hop);
+    match last_hop {
         Some(Hop::Appended { by, position }) => {
-            let known = copies.and_then(|copies| copies(by, position.index.get()));
-            let label = match known.map_or(0, |(have_it, needed)| needed.saturating_sub(have_it)) {
-                0 => "majority".to_string(),
-                1 => "1 more copy".to_string(),
-                lacking => format!("{lacking} more copies"),
-            };
-            add(&label, "The leader is waiting for a majority.");
+            let replicas = replica_counter.and_then(|count| count(by, position.index.get()));
+            add(&missing_copies_label(replicas), "The leader is waiting for a majority.");
         }
         Some(Hop::Confirming { .. }) => add("majority", "The leader is waiting for a majority."),
         Some(Hop::Committed { .. } | Hop::Repeated { .. } | Hop::Answered { .. } | Hop::GaveUp) => {
+            // Only the response is left.
         }
         Some(Hop::Sent { to, .. }) => {
             add(&to.to_string(), &format!("The request is on its way to {to}."));
-            if !is_direct {
+            if needs_majority {
                 add("majority", "A majority has to agree.");
             }
         }
-        _ if !is_direct => {
+        _ if needs_majority => {
             add("leader", "The request has to reach the leader.");
             add("majority", "A majority has to agree.");
         }
         _ => {}
     }
+
     add("answer", "No reply has arrived yet.");
     hops
 }
 
-/// Marks a stale read in its last hop, because the released view type has no field for that.
-#[inline(never)]
-pub fn mark_if_stale(request: &mut RequestTraceView, stale_reads: &StaleReads) {
-    if let Some(missed) = stale_reads.missed_write(request.id)
-        && let Some(response) = request.hops.last_mut()
-    {
-        response.label = STALE.to_string();
-        response.title = missed.to_string();
+/// Says how many more copies an entry needs before it can be committed. `replicas` holds the number
+/// of copies that exist and the number that are needed, if we know them.
+fn missing_copies_label(replicas: Option<(usize, usize)>) -> String {
+    match replicas.map_or(0, |(existing, needed)| needed.saturating_sub(existing)) {
+        0 => "majority".to_string(),
+        1 => "1 more copy".to_string(),
+        missing => format!("{missing} more copies"),
     }
 }
 
-/// Reads the mark that [`mark_if_stale`] leaves, returning a note such as `Rome was saved`.
-pub fn stale_note(request: &RequestTraceView) -> Option<&str> {
-    let response = request.hops.last()?;
-    if response.label == STALE { Some(&response.title) } else { None }
+/// If a request is a stale read, relabels its last hop to say so. We can't add a field for this,
+/// because the view type is part of the public library.
+#[inline(never)]
+pub fn mark_if_stale(request: &mut RequestTraceView, stale_reads: &StaleReads) {
+    if let Some(missed_write) = stale_reads.missed_write(request.id)
+        && let Some(response) = request.hops.last_mut()
+    {
+        response.label = STALE_LABEL.to_string();
+        response.title = missed_write.to_string();
+    }
 }
 
-/// A request as its client's box shows it.
+/// If [`mark_if_stale`] has marked this request, returns its note about the write that the read
+/// missed, such as `Rome was saved`.
+pub fn stale_note(request: &RequestTraceView) -> Option<&str> {
+    let response = request.hops.last()?;
+    if response.label == STALE_LABEL { Some(&response.title) } else { None }
+}
+
+/// Summarizes a request for its client's box in the cluster view.
 #[inline(never)]
 pub fn request_facts(request: &RequestTrace, stale_reads: &StaleReads) -> RequestFacts {
-    let hops = || request.hops.iter().rev().map(|(_, hop)| *hop);
+    let hops_newest_first = || request.hops.iter().rev().map(|(_, hop)| *hop);
     // A node may still be handling an earlier attempt, so only the client's own hops say where the
     // request is going.
-    let target =
-        hops().find_map(|hop| if let Hop::Sent { to, .. } = hop { Some(to) } else { None });
-    let replier =
-        hops().find_map(|hop| if let Hop::Answered { by } = hop { Some(by) } else { None });
-    let answer = request.answer.as_ref().map(|(_, answer)| answer);
+    let target = hops_newest_first().find_map(|hop| match hop {
+        Hop::Sent { to, .. } => Some(to),
+        _ => None,
+    });
+    let responder = hops_newest_first().find_map(|hop| match hop {
+        Hop::Answered { by } => Some(by),
+        _ => None,
+    });
+
+    let response = request.answer.as_ref().map(|(_, response)| response);
+    let node = if response.is_some() { responder.or(target) } else { target };
+
+    let operation = match &request.operation {
+        Operation::Write(Command::Set { key, value }) => describe_set(key.as_str(), value.as_str()),
+        other => excerpt(other, MAX_EXCERPT_CHARS),
+    };
+
     RequestFacts {
         id: request.id.0,
         client: request.client.into(),
-        operation: match &request.operation {
-            Operation::Write(Command::Set { key, value }) => {
-                describe_set(key.as_str(), value.as_str())
-            }
-            operation => excerpt(operation, MAX_EXCERPT_CHARS),
-        },
+        operation,
         is_read: matches!(request.operation, Operation::Read { .. }),
-        answer: answer.map(|answer| (answer_kind(answer), brief_answer(answer))),
-        node: answer.and(replier).or(target),
+        answer: response.map(|response| (response_kind(response), brief_answer(response))),
+        node,
         missed: stale_reads.missed_write(request.id.0).map(ToString::to_string),
         breaks_linearizability: false,
     }
 }
 
-/// Spells a write the way a client's box does: `set city = Oslo`.
+/// Formats a write the way that a client's box shows it, such as `set city = Oslo`.
 pub fn describe_set(key: &str, value: &str) -> String {
     let value = if value.is_empty() { "\"\"" } else { value };
     excerpt(&format_args!("set {key} = {value}"), MAX_EXCERPT_CHARS)
 }
 
-fn answer_view(answer: &Answer) -> AnswerView {
-    AnswerView { kind: answer_kind(answer), text: answer.to_string() }
+fn response_view(response: &Answer) -> AnswerView {
+    AnswerView { kind: response_kind(response), text: response.to_string() }
 }
 
-fn answer_kind(answer: &Answer) -> AnswerKind {
-    match answer {
+/// Classifies a response as a success, a definite "no," or an unknown outcome.
+fn response_kind(response: &Answer) -> AnswerKind {
+    match response {
         Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::Forgotten)
         | Answer::Value(Some(_))
         | Answer::Changed => AnswerKind::Success,
@@ -239,9 +300,9 @@ fn answer_kind(answer: &Answer) -> AnswerKind {
     }
 }
 
-/// The node that has received a request last.
-pub fn last_node(request_trace: &RequestTrace) -> Option<NodeId> {
-    request_trace.hops.iter().rev().find_map(|(_, hop)| match hop {
+/// Returns the node that most recently received or worked on a request.
+pub fn last_node(request: &RequestTrace) -> Option<NodeId> {
+    request.hops.iter().rev().find_map(|(_, hop)| match hop {
         Hop::Received { by }
         | Hop::Appended { by, .. }
         | Hop::Confirming { by }
@@ -250,7 +311,7 @@ pub fn last_node(request_trace: &RequestTrace) -> Option<NodeId> {
     })
 }
 
-/// When a request began; used to order requests.
-pub(crate) fn began(request_trace: &RequestTrace) -> Time {
-    request_trace.hops.first().map_or(Time::ZERO, |(at, _)| *at)
+/// Returns the time of a request's first hop, or zero if it has none.
+pub(crate) fn start_time(request: &RequestTrace) -> Time {
+    request.hops.first().map_or(Time::ZERO, |(at, _)| *at)
 }

@@ -1,36 +1,36 @@
-//! The protocol's rules as a user sees and switches them.
+//! Describes Raft's rules so that a user can turn them on and off.
 
-use kvorum_raft::Rule;
+use kvorum_raft::{Rule, RuleInfo};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Action, Cluster};
 
-/// A rule, and whether it is on.
+/// A rule, and whether it's currently on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RuleView {
-    /// Its name in the script language.
+    /// The rule's name in the script language.
     pub name: &'static str,
     /// The rule in a few plain words.
     pub title: &'static str,
     /// The rule's purpose or effect.
     pub guards: &'static str,
-    /// The section of the paper or the thesis.
+    /// The section of the paper or the thesis that describes the rule.
     pub section: &'static str,
-    /// The property that can break without it; for a rule that is not part of Raft, the one that
-    /// can break with it.
+    /// The property that can be violated if the rule is off. If the rule isn't part of Raft, this
+    /// is the property that can be violated if it's on.
     pub falls: &'static str,
     pub on: bool,
-    /// Whether it is on in unmodified Raft.
+    /// Whether the rule is on in unmodified Raft.
     pub on_by_default: bool,
     rule: Rule,
 }
 
 impl RuleView {
-    /// Whether it deviates from its default.
+    /// Whether the rule has been changed from its default.
     pub fn is_switched(&self) -> bool {
         self.on != self.on_by_default
     }
 
-    /// The action that switches it.
+    /// Returns the action that turns the rule on or off.
     pub fn switch(&self, on: bool) -> Action {
         Action::Rule { rule: self.rule, on }
     }
@@ -40,32 +40,31 @@ impl RuleView {
     }
 }
 
-/// The names of all properties, as a search takes them.
+/// Returns the name of every property, in the form that a counterexample search accepts.
 pub fn properties() -> impl Iterator<Item = &'static str> {
     Property::ALL.into_iter().map(Property::name)
 }
 
-/// All rules, with their state at this instant.
+/// Describes every rule, including whether it's currently on in this cluster.
 pub(crate) fn rules(cluster: &Cluster) -> Vec<RuleView> {
     let rules = cluster.settings().rules;
-    let view = |about: &kvorum_raft::RuleInfo| RuleView {
-        name: about.name,
-        title: about.title,
-        guards: about.guards,
-        section: about.section,
-        falls: about.falls,
-        on: rules.on(about.rule),
-        on_by_default: about.rule.on_by_default(),
-        rule: about.rule,
+    let rule_view = |info: &RuleInfo| RuleView {
+        name: info.name,
+        title: info.title,
+        guards: info.guards,
+        section: info.section,
+        falls: info.falls,
+        on: rules.on(info.rule),
+        on_by_default: info.rule.on_by_default(),
+        rule: info.rule,
     };
-    Rule::TABLE.iter().map(view).collect()
+    Rule::TABLE.iter().map(rule_view).collect()
 }
 
-/// The actions that reset all switched rules to the default Raft, or to that of the paper if it is
-/// chosen.
+/// Returns the actions that reset every changed rule. They lead back to the paper's Raft if the
+/// user has chosen that, and to the default rules otherwise.
 pub(crate) fn resets(cluster: &Cluster) -> Vec<Action> {
     let baseline = cluster.settings().rules.baseline();
-    let switched =
-        rules(cluster).into_iter().filter(|switch| switch.on != baseline.on(switch.rule));
-    switched.map(|rule| rule.switch(!rule.on)).collect()
+    let changed = rules(cluster).into_iter().filter(|view| view.on != baseline.on(view.rule));
+    changed.map(|view| view.switch(!view.on)).collect()
 }

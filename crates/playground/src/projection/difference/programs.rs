@@ -1,113 +1,150 @@
-//! Differences between two states of which at least one is a program's.
+//! Compares two nodes when at least one of them runs a program.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::layout::StateLayout;
 
-use super::{ComparedNode, MAX_ROW_ITEMS, Row, list, name, or_none, store_row};
+use super::{
+    ComparedNode, MAX_ROW_ITEMS, Row, join_truncated, name_or_nobody, store_row, text_or_none,
+};
 use crate::projection::program::log_in;
 use crate::view::{EntryText, MAX_EXCERPT_CHARS, NodeView, Part, excerpt, fields};
 
-/// The maximum number of fields in one row.
+/// A row lists at most this many of a program's fields.
 const MAX_ROW_FIELDS: usize = 12;
 
-pub(super) fn rows(one: ComparedNode, other: ComparedNode) -> Vec<Row> {
-    let views = [one.view, other.view];
-    let row = |what, part, words: fn(&NodeView) -> String| {
-        let [one, other] = views.map(|view| or_none(view.has(part).then(|| words(view))));
-        (what, one, other)
+/// Returns a row for each difference between two nodes, at least one of which runs a program.
+pub(super) fn compare(left: ComparedNode, right: ComparedNode) -> Vec<Row> {
+    let views = [left.view, right.view];
+    // A program may not expose every part of Raft's state. A missing part is shown as "none."
+    let part_row = |label, part, describe: fn(&NodeView) -> String| {
+        let [left_text, right_text] =
+            views.map(|view| text_or_none(view.has(part).then(|| describe(view))));
+        (label, left_text, right_text)
     };
+
     let mut rows = vec![
-        ("state", one.view.status.to_string(), other.view.status.to_string()),
-        row("role", Part::Role, |view| or_none(view.role)),
-        row("term", Part::Term, |view| view.term.to_string()),
-        row("vote", Part::Vote, |view| name(view.voted_for)),
-        row("commit index", Part::Commit, |view| view.commit_index.to_string()),
+        ("state", left.view.status.to_string(), right.view.status.to_string()),
+        part_row("role", Part::Role, |view| text_or_none(view.role)),
+        part_row("term", Part::Term, |view| view.term.to_string()),
+        part_row("vote", Part::Vote, |view| name_or_nobody(view.voted_for)),
+        part_row("commit index", Part::Commit, |view| view.commit_index.to_string()),
+        ("runs", describe_software(left.view), describe_software(right.view)),
     ];
-    let [runs, other_runs] = views.map(|view| match (&view.program, &view.failure) {
-        (None, _) => "Kvorum's Raft".to_string(),
-        (_, None) => "a program".to_string(),
-        (_, Some(failure)) => format!("a program that failed: {failure}"),
-    });
-    rows.push(("runs", runs, other_runs));
+
+    // A program's entries look different from the built-in Raft's, so if we have one node of each
+    // kind, we can only compare where their logs end.
     let is_mixed = views.iter().any(|view| view.program.is_none());
     if is_mixed {
-        // The entries of the two kinds have different forms.
-        rows.push(row("log", Part::Log, |view| match view.log.last() {
-            Some(last) => format!("ends at {} (term {})", last.index, last.term),
-            None => format!("ends at {}", view.log_len),
-        }));
+        rows.push(part_row("log", Part::Log, describe_log_end));
     }
-    rows.retain(|(_, one, other)| one != other);
-    rows.extend(store_row(one, other));
+    rows.retain(|(_, left_text, right_text)| left_text != right_text);
+
+    rows.extend(store_row(left, right));
     if !is_mixed {
+        let has_no_own_row = |field: &str| !views.iter().any(|view| view.parts().covers(field));
         rows.extend(log_row(views));
-        let is_other = |field: &str| !views.iter().any(|view| view.parts().covers(field));
-        rows.extend(data_row("memory", views.map(|view| view.memory.as_ref()), &is_other));
-        rows.extend(data_row("disk", views.map(saved), &|_| true));
+        rows.extend(data_row("memory", views.map(|view| view.memory.as_ref()), &has_no_own_row));
+        rows.extend(data_row("disk", views.map(data_on_disk), &|_| true));
     }
     rows
 }
 
-fn saved(view: &NodeView) -> Option<&ProgramValue> {
+/// Says whether a node runs the built-in Raft or a program, and why the program failed if it did.
+fn describe_software(view: &NodeView) -> String {
+    match (&view.program, &view.failure) {
+        (None, _) => "Kvorum's Raft".to_string(),
+        (Some(_), None) => "a program".to_string(),
+        (Some(_), Some(failure)) => format!("a program that failed: {failure}"),
+    }
+}
+
+/// Says where a node's log ends. The term is left out if the log has no entries in it.
+fn describe_log_end(view: &NodeView) -> String {
+    match view.log.last() {
+        Some(last) => format!("ends at {} (term {})", last.index, last.term),
+        None => format!("ends at {}", view.log_len),
+    }
+}
+
+/// Returns the data that a node's program has saved to disk.
+fn data_on_disk(view: &NodeView) -> Option<&ProgramValue> {
     view.program.as_ref()?.saved.as_ref()
 }
 
-/// The logs from the first index at which they differ.
+/// Lists two programs' logs from the first entry at which they differ, or returns `None` if they
+/// match. If a node is down, its log is read from its disk.
 fn log_row(views: [&NodeView; 2]) -> Option<Row> {
-    // A view does not hold its program's layout.
-    let paper = StateLayout::default();
-    let logs = views.map(|view| {
-        view.memory
-            .as_ref()
-            .or(saved(view))
-            .and_then(|data| log_in(&paper, data))
-            .unwrap_or_default()
+    // A view doesn't include its program's layout, so assume the field names from the paper.
+    let layout = StateLayout::default();
+    let [left, right] = views.map(|view| {
+        let state = view.memory.as_ref().or(data_on_disk(view));
+        state.and_then(|state| log_in(&layout, state)).unwrap_or_default()
     });
-    let same = logs[0].iter().zip(logs[1]).take_while(|(one, other)| one == other).count();
-    let entry = |(place, entry): (usize, &ProgramValue)| {
-        let term = entry.get("term").and_then(ProgramValue::as_whole).unwrap_or_default();
-        format!("{} (term {term}): {}", place + 1, EntryText::Program(entry.clone()))
-    };
-    let [one, other] = logs.map(|log| match log.len() {
-        0 => "empty".to_string(),
-        last if last == same => format!("ends at {last}"),
-        last => list(
-            log.iter().enumerate().skip(same).take(MAX_ROW_ITEMS).map(entry),
-            (last - same) as u64,
-        ),
-    });
-    (logs[0] != logs[1]).then_some(("log", one, other))
+    if left == right {
+        return None;
+    }
+
+    let common_len = left.iter().zip(right).take_while(|(a, b)| a == b).count();
+    Some(("log", list_entries(left, common_len), list_entries(right, common_len)))
 }
 
-/// The wanted fields whose values differ, or the whole data if it has no fields.
+/// Lists the entries in a program's log that follow the first `common_len`. If there are none, says
+/// where the log ends instead.
+fn list_entries(log: &[ProgramValue], common_len: usize) -> String {
+    if log.is_empty() {
+        return "empty".to_string();
+    }
+    if log.len() == common_len {
+        return format!("ends at {common_len}");
+    }
+
+    let lines = log.iter().enumerate().skip(common_len).map(|(offset, entry)| {
+        let index = offset + 1;
+        let term = entry.get("term").and_then(ProgramValue::as_whole).unwrap_or_default();
+        format!("{index} (term {term}): {}", EntryText::Program(entry.clone()))
+    });
+    join_truncated(lines.take(MAX_ROW_ITEMS), (log.len() - common_len) as u64)
+}
+
+/// Compares two programs' memories or disks, and lists the fields that differ among those that
+/// `is_included` accepts. Returns `None` if there's no difference.
 fn data_row(
-    what: &'static str,
-    data: [Option<&ProgramValue>; 2],
-    is_wanted: &dyn Fn(&str) -> bool,
+    label: &'static str,
+    [left, right]: [Option<&ProgramValue>; 2],
+    is_included: &dyn Fn(&str) -> bool,
 ) -> Option<Row> {
-    let all: SortedSet<&str> =
-        data.into_iter().flatten().flat_map(fields).map(|(name, _)| &**name).collect();
-    let differs = |name: &&str| {
-        let [one, other] = data.map(|data| data?.get(name));
-        is_wanted(name) && one != other
-    };
-    let names: Vec<&str> = all.iter().copied().filter(differs).collect();
-    let field = |data: &ProgramValue, name: &str| match data.get(name) {
-        // Long lists often differ only after the part that is shown.
+    let all_fields = [left, right].into_iter().flatten().flat_map(fields);
+    let all_names: SortedSet<&str> = all_fields.map(|(name, _)| &**name).collect();
+
+    let differs =
+        |name: &str| left.and_then(|data| data.get(name)) != right.and_then(|data| data.get(name));
+    let differing_names: Vec<&str> =
+        all_names.iter().copied().filter(|name| is_included(name) && differs(name)).collect();
+
+    // Data without any fields, such as a bare number, is compared as a whole.
+    let is_same = if all_names.is_empty() { left == right } else { differing_names.is_empty() };
+    if is_same {
+        return None;
+    }
+
+    Some((label, list_fields(left, &differing_names), list_fields(right, &differing_names)))
+}
+
+/// Lists the named fields of a program's data, one per line. Data without fields is shown whole.
+fn list_fields(data: Option<&ProgramValue>, names: &[&str]) -> String {
+    let Some(data) = data else { return "nothing".to_string() };
+    if fields(data).is_empty() {
+        return excerpt(data, MAX_EXCERPT_CHARS);
+    }
+
+    let lines = names.iter().map(|name| match data.get(name) {
+        // Long lists often differ only after the part that's shown, so include their length.
         Some(value @ ProgramValue::List(items)) => {
             excerpt(&format_args!("{name}: ({}) {value}", items.len()), MAX_EXCERPT_CHARS)
         }
         Some(value) => excerpt(&format_args!("{name}: {value}"), MAX_EXCERPT_CHARS),
         None => excerpt(&format_args!("{name} not set"), MAX_EXCERPT_CHARS),
-    };
-    let [one, other] = data.map(|data| match data {
-        None => "nothing".to_string(),
-        Some(data) if fields(data).is_empty() => excerpt(data, MAX_EXCERPT_CHARS),
-        Some(data) => list(
-            names.iter().take(MAX_ROW_FIELDS).map(|name| field(data, name)),
-            names.len() as u64,
-        ),
     });
-    (!names.is_empty() || (all.is_empty() && data[0] != data[1])).then_some((what, one, other))
+    join_truncated(lines.take(MAX_ROW_FIELDS), names.len() as u64)
 }

@@ -1,0 +1,236 @@
+//! Builds the view of each node, from which the app draws the node's card.
+
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::store::{Key, Store, Value};
+use kvorum_raft::{Entry, Log, Node, NodeId, Progress, ProgressState, Role, Snapshot, count};
+use kvorum_sim::cluster::{Clock, Cluster, Disk, Offset, Rate, Server};
+
+use crate::director::reaches;
+use crate::projection::{MAX_LOG_ENTRIES, MAX_STORE_KEYS, program, short_digest};
+use crate::view::{
+    EntryText, EntryView, FollowerView, MAX_EXCERPT_CHARS, NodeView, ProgressStateView, RoleView,
+    Safety, StoreHead, cut,
+};
+
+/// Builds the view of every node in the cluster, including those that are down.
+pub(crate) fn node_views(cluster: &Cluster, store_heads: &mut StoreHeadCache) -> Vec<NodeView> {
+    let mut nodes: Vec<NodeView> =
+        cluster.servers().map(|server| node_view(cluster, server, store_heads)).collect();
+
+    for node in &mut nodes {
+        node.is_learner = cluster.members().is_learner(node.id);
+        node.blocked = cluster.blocked(node.id);
+    }
+    mark_old_leaders(cluster, &mut nodes);
+    nodes
+}
+
+/// Marks the nodes that still think they're the leader, but have been replaced in a later term and
+/// can no longer commit anything.
+fn mark_old_leaders(cluster: &Cluster, nodes: &mut [NodeView]) {
+    let is_leader = |node: &NodeView| node.role == Some(RoleView::Leader);
+    let latest_term = nodes.iter().filter(|node| is_leader(node)).map(|node| node.term).max();
+
+    for node in nodes {
+        let is_replaced = is_leader(node) && Some(node.term) < latest_term;
+        if is_replaced && !can_commit(cluster, node.id) {
+            node.role = Some(RoleView::OldLeader);
+        }
+    }
+}
+
+/// Whether a leader can reach a quorum of voters that would accept its term. Once a later term has
+/// a leader, that's only possible if one of Raft's rules is broken.
+fn can_commit(cluster: &Cluster, leader_id: NodeId) -> bool {
+    let raft_node = |id| cluster.server(id).and_then(Server::node);
+    let Some(leader) = raft_node(leader_id) else { return false };
+
+    let accepts_leader = |voter| {
+        reaches(cluster, leader_id, voter)
+            && raft_node(voter).is_some_and(|node| node.current_term() <= leader.current_term())
+    };
+    let missing_votes = leader.agreement_of(accepts_leader).half_that_lacks_most().lacks();
+    missing_votes == 0
+}
+
+/// Builds the view of one node, whether it runs the built-in Raft, runs a program, or is down.
+fn node_view(cluster: &Cluster, server: &Server, store_heads: &mut StoreHeadCache) -> NodeView {
+    if let (Some(node), Some(store)) = (server.node(), server.store()) {
+        NodeView { store: store_heads.get(store), ..view_from_memory(server, node, store) }
+    } else if server.program().is_some() {
+        program::node_view(cluster, server, machine_view(server))
+    } else {
+        view_from_disk(server)
+    }
+}
+
+/// Returns the log of a node that runs the built-in Raft. If the node is down, that's the log on
+/// its disk.
+pub(crate) fn log_of(server: &Server) -> &Log {
+    server.node().map_or(&server.disk().durable().log, Node::log)
+}
+
+/// Builds the view of a running or paused node from its state in memory.
+fn view_from_memory(server: &Server, node: &Node, store: &Store) -> NodeView {
+    let durable_index = count(node.durable_index());
+    let commit_index = count(node.commit_index());
+
+    // An entry can be committed before this node has written it. With a normal disk, that lasts too
+    // briefly to be worth showing.
+    let has_slow_disk = server.disk().fsync() > Disk::FSYNC;
+    let safety_at = |index| match index {
+        _ if index > durable_index && has_slow_disk => Safety::InMemory,
+        _ if index <= commit_index => Safety::Committed,
+        _ if index <= durable_index => Safety::OnDisk,
+        _ => Safety::InMemory,
+    };
+
+    let (votes, followers) = match node.role() {
+        Role::Follower { .. } => (None, Vec::new()),
+        Role::Candidate(_) => (node.tally(), Vec::new()),
+        Role::Leader(leader) => (None, leader.followers().iter().map(follower_view).collect()),
+    };
+
+    let on_disk = server.disk().durable();
+    let are_term_and_vote_durable =
+        on_disk.current_term == node.current_term() && on_disk.voted_for == node.voted_for();
+
+    NodeView {
+        role: Some(role_view(node)),
+        term: node.current_term().0,
+        voted_for: node.voted_for(),
+        votes,
+        settled: are_term_and_vote_durable,
+        leader: node.leader(),
+        log: log_tail(node.log(), safety_at),
+        log_len: count(node.log().last_index()),
+        snapshot: last_included_index(node.snapshot()),
+        incoming: node.incoming_snapshot().map(|(last, bytes)| (last.index.get(), bytes)),
+        config: Some(node.config().clone()),
+        lease_end: server.lease_end(),
+        transfer: node.transfer().map(|transfer| transfer.to),
+        sessions: store.sessions(),
+        commit_index,
+        last_applied: count(node.last_applied()),
+        followers,
+        digest: Some(short_digest(store.digest())),
+        store_len: store.entries().len(),
+        ..machine_view(server)
+    }
+}
+
+/// Builds the view of a node that's down from the state on its disk.
+fn view_from_disk(server: &Server) -> NodeView {
+    let on_disk = server.disk().durable();
+    // Raft doesn't persist the commit index, but the simulator remembers the node's last one.
+    let commit_index = count(server.known_committed());
+    let safety_at = |index| if index <= commit_index { Safety::Committed } else { Safety::OnDisk };
+
+    NodeView {
+        term: on_disk.current_term.0,
+        voted_for: on_disk.voted_for,
+        log: log_tail(&on_disk.log, safety_at),
+        log_len: count(on_disk.log.last_index()),
+        snapshot: last_included_index(on_disk.snapshot.as_ref()),
+        ..machine_view(server)
+    }
+}
+
+/// Builds a view that describes only the node's machine, and leaves its Raft state blank.
+fn machine_view(server: &Server) -> NodeView {
+    NodeView {
+        clock: describe_clock_error(server.clock()),
+        clock_rate: server.clock().rate().millionths(),
+        cpu: server.cpu(),
+        waiting: server.waiting(),
+        fsync: server.disk().fsync(),
+        disk: server.disk().state(),
+        ..NodeView::blank(server.id(), server.status())
+    }
+}
+
+/// Returns the role to show on a node's card, which makes finer distinctions than Raft's three.
+fn role_view(node: &Node) -> RoleView {
+    match node.role() {
+        Role::Leader(_) => RoleView::Leader,
+        Role::Candidate(candidate) if candidate.is_pre_vote() => RoleView::PreCandidate,
+        Role::Candidate(_) => RoleView::Candidate,
+        Role::Follower { .. } if node.config().is_voter(node.id()) => RoleView::Follower,
+        Role::Follower { .. } if node.config().is_learner(node.id()) => RoleView::Learner,
+        Role::Follower { .. } => RoleView::Joining,
+    }
+}
+
+/// Describes a leader's progress in replicating its log to one follower.
+fn follower_view((id, progress): (&NodeId, &Progress)) -> FollowerView {
+    let pace = match progress.state() {
+        ProgressState::Probe { .. } => ProgressStateView::Probing,
+        ProgressState::Pipeline => ProgressStateView::Streaming,
+        ProgressState::Snapshot { offset, .. } => ProgressStateView::Snapshot { bytes: *offset },
+    };
+    FollowerView {
+        id: *id,
+        match_index: count(progress.match_index),
+        next_index: progress.next_index.get(),
+        pace,
+    }
+}
+
+/// Returns the index of the last entry that a snapshot includes, or 0 if there's no snapshot.
+fn last_included_index(snapshot: Option<&Snapshot>) -> u64 {
+    snapshot.map_or(0, |snapshot| snapshot.about.last.index.get())
+}
+
+/// Describes a clock's drift and offset. Returns an empty string if the clock is accurate.
+fn describe_clock_error(clock: &Clock) -> String {
+    let rate = clock.rate();
+    let offset = clock.offset();
+
+    let mut errors = Vec::new();
+    if rate != Rate::TRUE {
+        errors.push(format!("runs at {rate} times the normal speed"));
+    }
+    if offset != Offset::Ahead(Duration::ZERO) {
+        errors.push(format!("is off by {offset}"));
+    }
+    errors.join(", ")
+}
+
+/// Builds the views of a log's last entries. `safety_at` says whether the entry at an index is in
+/// memory, on disk, or committed.
+fn log_tail(log: &Log, safety_at: impl Fn(u64) -> Safety) -> Vec<EntryView> {
+    let first_index = log.first_index().get();
+    let entry_view = |(offset, entry): (usize, &Entry)| {
+        let index = first_index + offset as u64;
+        let what = EntryText::Payload(entry.payload.clone());
+        EntryView { index, term: entry.term.0, safety: safety_at(index), what }
+    };
+
+    let skipped = log.len().saturating_sub(MAX_LOG_ENTRIES);
+    log.entries().iter().enumerate().skip(skipped).map(entry_view).collect()
+}
+
+/// Caches the first entries of each store by its digest while a view is being built. Most nodes
+/// have identical stores, so they can share one copy.
+#[derive(Default)]
+pub(crate) struct StoreHeadCache(Vec<(Digest, StoreHead)>);
+
+impl StoreHeadCache {
+    /// Returns a store's first keys and values, shortened for display.
+    pub(super) fn get(&mut self, store: &Store) -> StoreHead {
+        let digest = store.digest();
+        if let Some((_, head)) = self.0.iter().find(|(cached, _)| *cached == digest) {
+            return StoreHead::clone(head);
+        }
+
+        let shorten = |(key, value): (&Key, &Value)| {
+            // A value can be huge, so copy only enough for `cut` to see that it's too long.
+            let value = value.as_str().chars().take(MAX_EXCERPT_CHARS + 1).collect();
+            (cut(key.to_string()), cut(value))
+        };
+        let head: StoreHead = store.entries().take(MAX_STORE_KEYS).map(shorten).collect();
+        self.0.push((digest, StoreHead::clone(&head)));
+        head
+    }
+}

@@ -1,0 +1,85 @@
+//! Chooses which client requests to show. Only manual requests qualify, because a workload sends
+//! too many to follow.
+
+use std::cmp::Reverse;
+
+use kvorum_raft::{Index, NodeId, Role, count};
+use kvorum_sim::check::{Evidence, Property};
+use kvorum_sim::cluster::{Cluster, RequestTrace};
+
+use crate::history::playback::{Playback, request_filter};
+use crate::projection::request_trace::{
+    ReplicaCounter, mark_if_stale, request_facts, request_trace, start_time,
+};
+use crate::view::{RequestFacts, RequestTraceView};
+
+/// Returns the latest manual requests, both pending and finished, with the newest first.
+fn latest_requests(playback: &Playback) -> Vec<&RequestTrace> {
+    let cluster = playback.run.cluster();
+    let pending = cluster.request_traces().filter(|request| request.client.is_by_hand());
+    let mut requests: Vec<&RequestTrace> = pending.chain(&playback.ended).collect();
+    tiny_sort::stable::sort_by_key(&mut requests, |request| {
+        Reverse((start_time(request), request.id))
+    });
+
+    // The filter counts the requests that it sees, so they have to be sorted first.
+    let mut is_shown = request_filter();
+    requests.retain(|request| is_shown(request));
+    requests
+}
+
+/// Describes the latest manual requests for the clients' boxes, and flags the one that violated
+/// linearizability, if any.
+pub(crate) fn requests(playback: &Playback) -> Vec<RequestFacts> {
+    let violation = playback.run.violation_of(Property::Linearizability);
+    let culprit = match violation.map(|(_, violation)| violation.evidence) {
+        Some(Evidence::NoOrder { request }) => Some(request),
+        _ => None,
+    };
+
+    let describe = |request: &RequestTrace| RequestFacts {
+        breaks_linearizability: culprit == Some(request.id),
+        ..request_facts(request, &playback.operation_history.stale_reads)
+    };
+    latest_requests(playback).into_iter().map(describe).collect()
+}
+
+/// Builds the hop-by-hop views of the latest manual requests.
+pub(super) fn trace_views(playback: &Playback) -> Vec<RequestTraceView> {
+    let cluster = playback.run.cluster();
+
+    // A program may not use a leader or a majority, so we only count replicas for built-in Raft.
+    let count_in_cluster = |leader, index| count_replicas(cluster, leader, index);
+    let replica_counter: Option<ReplicaCounter> =
+        if cluster.has_programs() { None } else { Some(&count_in_cluster) };
+
+    let trace_view = |request| {
+        let mut view = request_trace(request, cluster.now(), replica_counter);
+        mark_if_stale(&mut view, &playback.operation_history.stale_reads);
+        view
+    };
+    latest_requests(playback).into_iter().map(trace_view).collect()
+}
+
+/// Returns how many voters have the leader's entry at `index` on disk, and how many are needed to
+/// commit it. Returns `None` if the node is no longer the leader or the entry is committed.
+fn count_replicas(cluster: &Cluster, leader_id: NodeId, index: u64) -> Option<(usize, usize)> {
+    let node = cluster.server(leader_id)?.node()?;
+    let Role::Leader(leader) = node.role() else { return None };
+    let includes_entry = |last_index: Option<Index>| count(last_index) >= index;
+
+    // A membership change is still pending at this point, because it waits for its later entries.
+    if includes_entry(node.commit_index()) {
+        return None;
+    }
+
+    let has_entry = |voter| {
+        if voter == leader_id {
+            return includes_entry(node.durable_index());
+        }
+        leader.followers().get(&voter).is_some_and(|progress| includes_entry(progress.match_index))
+    };
+    // A joint configuration needs two majorities, so report the one that's further away.
+    let tally = node.agreement_of(has_entry).half_that_lacks_most();
+    Some((tally.agree, tally.needed))
+}
