@@ -1,145 +1,212 @@
-//! The causes of terms, of votes, of leaderships, and of their transfers.
+//! Traces terms, votes, elections, and leadership transfers in the built-in Raft.
 
 use std::rc::Rc;
 
 use kvorum_raft::{Node, Note, Rule, StepDown};
 use kvorum_sim::cluster::{Body, Server};
 
-use super::event::{Event, Trigger};
+use super::event::{ReplayEvent, Trigger};
 use super::graph::{CausalDetail, CauseRef};
-use super::node_causes::NodeCauses;
+use super::node_causes::{Caused, NodeCauses};
 use super::notes::NoteTracer;
 
 impl NoteTracer<'_> {
-    pub(super) fn add_election(&mut self) -> CauseRef {
-        let Self { event, id, note, .. } = *self;
-        let forgotten_vote = self.forgotten_vote();
-        let Some(notes) = &mut self.state else { return self.record(Vec::new()) };
-        // The timer may have expired by itself or by an action.
+    /// Traces a note about a vote or a role change.
+    pub(super) fn trace_election(&mut self) -> CauseRef {
+        if self.node_causes.is_none() {
+            return self.record_note(Vec::new());
+        }
+
+        let mut causes = self.take_election_causes();
+        causes.extend(self.double_vote_causes());
+
+        let note_event = self.record_note(causes);
+        self.update_election_state(&note_event);
+        note_event
+    }
+
+    /// Collects the direct causes of a vote or a role change. This uses up the node's forced
+    /// timeout and, if it has won a pre-vote, its pre-votes.
+    fn take_election_causes(&mut self) -> Vec<CauseRef> {
+        let event = self.event;
+        let Some(node) = &mut self.node_causes else { return Vec::new() };
+
+        // A `timeout` action only explains a timer that expires at the same moment.
         let now = event.position.instant.at;
-        let timeout = notes.forced_timeout.take().filter(|why| why.position.instant.at == now);
-        let mut causes: Vec<CauseRef> = match note {
+        let forced_timeout =
+            node.forced_timeout.take().filter(|action| action.position.instant.at == now);
+
+        match self.note {
+            // An election that wasn't started by a timer or a transfer follows a pre-vote.
             Note::StoodForElection { waited: None, transfer: false, .. } => {
-                std::iter::once(Rc::clone(&notes.role)).chain(notes.grants.drain(..)).collect()
+                let mut causes = vec![Rc::clone(&node.role)];
+                causes.append(&mut node.votes_received);
+                causes
             }
             Note::AskedForPreVotes { .. } | Note::StoodForElection { transfer: false, .. } => {
-                Vec::from_iter(timeout)
+                Vec::from_iter(forced_timeout)
             }
-            Note::Voted { newer, .. } => {
-                let rule = self.rules.get(&Rule::ElectionRestriction).filter(|_| newer.is_some());
-                event.causes().into_iter().chain(rule.cloned()).collect()
+            // A node votes for a candidate with an older log only if the election restriction is
+            // off.
+            Note::Voted { newer: Some(_), .. } => {
+                let mut causes = event.trigger_causes();
+                causes.extend(self.switched_rules.get(&Rule::ElectionRestriction).cloned());
+                causes
             }
-            Note::CountedVote { from, .. } if *from == id => {
-                vec![Rc::clone(notes.durable_cause(&notes.role))]
+            // A candidate counts its own vote once that vote is on disk.
+            Note::CountedVote { from, .. } if *from == self.id => {
+                vec![Rc::clone(node.durable_cause(&node.role))]
             }
-            Note::BecameLeader { .. } if notes.grants.is_empty() => vec![Rc::clone(&notes.role)],
-            Note::BecameLeader { .. } => notes.grants.clone(),
+            Note::BecameLeader { .. } if node.votes_received.is_empty() => {
+                vec![Rc::clone(&node.role)]
+            }
+            Note::BecameLeader { .. } => node.votes_received.clone(),
             Note::SteppedDown { why: StepDown::HigherTerm { .. }, .. } => {
-                event.carried(|sent| &sent.term)
+                event.incoming_causes(|message| &message.term)
             }
             Note::SteppedDown { why: StepDown::LeaderExists(_), .. } => {
-                event.carried(|sent| &sent.leads)
+                event.incoming_causes(|message| &message.leadership)
             }
-            _ => event.causes(),
+            _ => event.trigger_causes(),
+        }
+    }
+
+    /// If the note is the node's second vote in one term, returns what made that possible: the
+    /// first vote, any restart since then, and the disabled rules that would have prevented it.
+    fn double_vote_causes(&self) -> Vec<CauseRef> {
+        let (term, candidate) = match *self.note {
+            Note::Voted { candidate, term, .. } => (term, candidate),
+            Note::StoodForElection { term, .. } => (term, self.id),
+            _ => return Vec::new(),
         };
-        causes.extend(forgotten_vote);
-        let why = self.record(causes);
-        let current = self.node().map(Node::current_term);
-        let Some(notes) = &mut self.state else { return why };
-        match *note {
+        let Some(first_vote) = self.past.conflicting_vote(self.id, term, candidate) else {
+            return Vec::new();
+        };
+
+        let mut causes = vec![Rc::clone(first_vote)];
+        if let Some(node) = &self.node_causes {
+            causes.extend(node.startup_since(first_vote).cloned());
+        }
+        for rule in [Rule::VoteOnDisk, Rule::TermGrows] {
+            causes.extend(self.switched_rules.get(&rule).cloned());
+        }
+        causes
+    }
+
+    /// Makes `note_event` the cause of whichever of the node's term, vote, and role it changed.
+    fn update_election_state(&mut self, note_event: &CauseRef) {
+        let id = self.id;
+        let current_term = self.node().map(Node::current_term);
+        let Some(node) = &mut self.node_causes else { return };
+
+        match *self.note {
+            Note::AskedForPreVotes { .. } => node.set_role(note_event, false),
             Note::StoodForElection { term, .. } => {
-                notes.takes_role(&why, false);
-                if notes.term.0 != term {
-                    notes.enters(term, &why);
+                node.set_role(note_event, false);
+                if node.term.value != term {
+                    node.set_term(term, note_event);
                 }
-                notes.vote = Some((id, Rc::clone(&why)));
-                self.past.voted(id, term, id, &why);
+                node.vote = Some(Caused::new(id, note_event));
+                self.past.record_vote(id, term, id, note_event);
             }
-            Note::AskedForPreVotes { .. } => notes.takes_role(&why, false),
             Note::Voted { candidate, term, .. } => {
-                notes.vote = Some((candidate, Rc::clone(&why)));
-                self.past.voted(id, term, candidate, &why);
+                node.vote = Some(Caused::new(candidate, note_event));
+                self.past.record_vote(id, term, candidate, note_event);
             }
-            Note::CountedVote { .. } => notes.grants.push(Rc::clone(&why)),
+            Note::CountedVote { .. } => node.votes_received.push(Rc::clone(note_event)),
             Note::BecameLeader { term, .. } => {
-                notes.takes_role(&why, true);
-                self.past.led(term, id, &why);
+                node.set_role(note_event, true);
+                self.past.record_leader(term, id, note_event);
             }
             Note::SteppedDown { .. } => {
-                notes.takes_role(&why, false);
-                if let Some(term) = current.filter(|term| *term != notes.term.0) {
-                    notes.enters(term, &why);
-                    notes.vote = None;
+                node.set_role(note_event, false);
+                if let Some(term) = current_term
+                    && term != node.term.value
+                {
+                    node.set_term(term, note_event);
+                    node.vote = None;
                 }
             }
             _ => {}
         }
-        why
     }
 
-    /// The causes of a second vote in one term: the earlier vote, the restart that lost it, and the
-    /// switched-off rules that would have prevented it.
-    fn forgotten_vote(&self) -> Vec<CauseRef> {
-        let id = self.id;
-        let (term, candidate) = match self.note {
-            Note::Voted { candidate, term, .. } => (*term, *candidate),
-            Note::StoodForElection { term, .. } => (*term, id),
-            _ => return Vec::new(),
-        };
-        let Some(earlier) = self.past.other_vote(id, term, candidate) else { return Vec::new() };
-        let began = self.state.as_deref().map(|notes| notes.began.as_slice()).unwrap_or_default();
-        let began = began.iter().filter(|why| why.number > earlier.number);
-        let rules = [Rule::VoteOnDisk, Rule::TermGrows].into_iter();
-        let rules = rules.filter_map(|rule| self.rules.get(&rule));
-        [earlier].into_iter().chain(began).chain(rules).cloned().collect()
-    }
+    /// Traces a leader starting a leadership transfer, sending TimeoutNow, or giving up.
+    pub(super) fn trace_transfer(&mut self) -> CauseRef {
+        let note = self.note;
 
-    pub(super) fn add_transfer(&mut self) -> CauseRef {
-        let Self { event, note, .. } = *self;
-        let began = self.state.as_deref().and_then(|notes| notes.asked_to_stand.clone());
-        let began = began.filter(|_| matches!(note, Note::AskedToStand { .. }));
-        let causes = began.into_iter().chain(event.causes()).collect();
-        let why = self.record(causes);
-        self.update(|notes| match *note {
-            Note::AskedToStand { .. } => notes.asked_to_stand = Some(Rc::clone(&why)),
+        // Sending TimeoutNow continues a transfer that started earlier.
+        let mut causes = Vec::new();
+        if let (Note::AskedToStand { .. }, Some(node)) = (note, &self.node_causes) {
+            causes.extend(node.last_transfer_step.clone());
+        }
+        causes.extend(self.event.trigger_causes());
+        let step = self.record_note(causes);
+
+        self.update_node(|node| match *note {
             Note::TransferBegan { to } => {
-                if notes.transfer.as_ref().is_none_or(|(known, _)| *known != to) {
-                    notes.transfer = Some((to, Rc::clone(&why)));
+                // If a transfer to this target is already in progress, keep its original start.
+                if node.transfer.as_ref().is_none_or(|target| target.value != to) {
+                    node.transfer = Some(Caused::new(to, &step));
                 }
-                notes.asked_to_stand = Some(Rc::clone(&why));
+                node.last_transfer_step = Some(Rc::clone(&step));
             }
-            _ => notes.transfer = None,
+            Note::AskedToStand { .. } => node.last_transfer_step = Some(Rc::clone(&step)),
+            _ => node.transfer = None,
         });
-        why
+        step
     }
 }
 
-/// Adds an event if a node has adopted a term from a message. The cluster reports no fact for that.
-pub(super) fn look_at_term(event: &Event, server: &Server, notes: &mut NodeCauses) {
+/// Records an event if a node has adopted the term of an incoming message. The simulator doesn't
+/// report this as a fact, so we detect it by comparing terms.
+pub(super) fn trace_adopted_term(
+    event: &ReplayEvent,
+    server: &Server,
+    node_causes: &mut NodeCauses,
+) {
     let Some(term) = server.node().map(Node::current_term) else { return };
-    if notes.term.0 == term {
+    if node_causes.term.value == term {
         return;
     }
+
     let node = server.id();
-    let from = match &event.trigger {
-        Trigger::Mail { body: Body::Raft(envelope), .. } => envelope.from,
+    let sender = match &event.trigger {
+        Trigger::Message { body: Body::Raft(envelope), .. } => envelope.from,
         _ => node,
     };
-    let detail = CausalDetail::TookTerm { node, term, from };
-    let why = event.record(detail, event.carried(|sent| &sent.term));
-    // A vote granted in this very event stays.
-    notes.vote = notes.vote.take().filter(|(_, vote)| vote.position == why.position);
-    notes.enters(term, &why);
+    let detail = CausalDetail::TookTerm { node, term, from: sender };
+    let adoption = event.record(detail, event.incoming_causes(|message| &message.term));
+    node_causes.set_term(term, &adoption);
+
+    // A new term clears the vote, unless the node has just voted in response to this message.
+    let has_just_voted =
+        node_causes.vote_cause().is_some_and(|vote| vote.position == event.position);
+    if !has_just_voted {
+        node_causes.vote = None;
+    }
 }
 
-/// Adds an event if a node's fsync made a term or a vote durable. The cluster reports no fact for
-/// that.
-pub(super) fn look_at_fsync(event: &Event, server: &Server, notes: &mut NodeCauses) {
-    if server.program().is_some() || !notes.look_at_disk(server) {
+/// Updates the causes of the state on a node's disk after an fsync. If it saved a new term or vote,
+/// also records an event for that, since the simulator doesn't report one.
+pub(super) fn trace_fsync(event: &ReplayEvent, server: &Server, node_causes: &mut NodeCauses) {
+    // Custom programs store their state in their own format.
+    if server.program().is_some() {
         return;
     }
-    let (term, vote) = (notes.disk.term.0, notes.disk.vote.as_ref().map(|(vote, _)| *vote));
-    let cause = notes.disk.vote.as_ref().map_or(&notes.disk.term.1, |(_, why)| why);
-    let detail = CausalDetail::Durable { node: server.id(), term, vote };
-    notes.persisted = Some(event.record(detail, vec![Rc::clone(cause)]));
+
+    node_causes.sync_entries(&server.disk().durable().log);
+    let saved_new_term_or_vote = node_causes.sync_term_and_vote(server);
+    if !saved_new_term_or_vote {
+        return;
+    }
+
+    let disk = &node_causes.disk;
+    let detail = CausalDetail::Durable {
+        node: server.id(),
+        term: disk.term.value,
+        vote: disk.vote.as_ref().map(|vote| vote.value),
+    };
+    let saved_change = disk.vote.as_ref().map_or(&disk.term.cause, |vote| &vote.cause);
+    node_causes.term_or_vote_fsync = Some(event.record(detail, vec![Rc::clone(saved_change)]));
 }

@@ -1,5 +1,5 @@
-//! One event or action of a replay. It creates and numbers the causal events that are its
-//! consequences.
+//! The simulator event or action that's being replayed. Each one can produce several events in the
+//! causal graph, which are created and numbered here.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -9,75 +9,86 @@ use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Body, Endpoint, FactKind, MessageId};
 
 use super::graph::{CausalDetail, CausalEvent, CauseRef, number};
-use super::node_causes::SentMessageCauses;
+use super::node_causes::MessageCauses;
 
-/// The trigger of an event.
+/// What set off a replayed event.
 #[derive(Debug, Default)]
 pub(crate) enum Trigger {
-    /// A message arrives or is lost; `waits` if its receiver is busy or paused and queues it.
-    Mail {
+    /// A message arrives or is lost.
+    Message {
         id: MessageId,
         to: Endpoint,
         body: Body,
-        waits: bool,
+        /// Whether the receiver is busy or paused, and so will handle the message later.
+        is_queued: bool,
     },
+    /// A node's disk finishes an fsync.
     Fsync(NodeId),
-    Chance,
-    /// An action, and the message it is about, if any.
+    /// The simulator injects a random fault.
+    RandomFault,
+    /// A user or script performs an action.
     Action {
-        why: CauseRef,
+        cause: CauseRef,
+        /// The message that the action applies to, if any.
         message: Option<MessageId>,
     },
-    /// A timer, a client's turn, or queued work without a message.
+    /// A timer fires, a client takes its turn, or a node handles queued work other than a message.
     #[default]
     Other,
 }
 
-/// An event while its consequences are collected.
+/// A simulator event or action, along with the consequences that have been traced so far.
 #[derive(Debug, Default)]
-pub(crate) struct Event {
+pub(crate) struct ReplayEvent {
     pub(crate) trigger: Trigger,
-    /// The position just after it. No other event or action has the same.
+    /// The position just after this event, which no other event or action shares.
     pub(crate) position: RunPosition,
-    /// The causes of the message that has arrived.
-    pub(crate) sent_message: Option<SentMessageCauses>,
-    /// The fsync of entries in this event.
-    pub(crate) persisted: Option<CauseRef>,
-    /// The last fact of this event.
-    pub(crate) last: Option<CauseRef>,
-    /// The number of its node events that were handled.
-    pub(crate) server_events: usize,
-    /// The executions of commands in this event.
-    pub(crate) executed: Vec<CauseRef>,
-    /// The number of causal events that it has created.
-    pub(crate) records: Cell<u64>,
+    /// The causes of the message that's being delivered, if any.
+    pub(crate) incoming: Option<MessageCauses>,
+    /// The fsync of log entries that finished during this event, if any.
+    pub(crate) log_fsync: Option<CauseRef>,
+    /// The fact that was traced most recently.
+    pub(crate) last_fact: Option<CauseRef>,
+    /// How many of the simulator's `ServerEvent`s have been traced.
+    pub(crate) traced_server_events: usize,
+    /// One causal event for each entry that a state machine applied.
+    pub(crate) applied_entries: Vec<CauseRef>,
+    /// How many causal events have been recorded.
+    pub(crate) recorded_count: Cell<u64>,
 }
 
-impl Event {
-    /// The default causes of its consequences: the message, or the action.
-    pub(crate) fn causes(&self) -> Vec<CauseRef> {
+impl ReplayEvent {
+    /// The action or the sending of the message that triggered this event, if there was one. It's
+    /// the default cause for everything that happens during the event.
+    pub(crate) fn trigger_causes(&self) -> Vec<CauseRef> {
         match &self.trigger {
-            Trigger::Action { why, .. } => vec![Rc::clone(why)],
-            _ => self.carried(|sent| &sent.main),
+            Trigger::Action { cause, .. } => vec![Rc::clone(cause)],
+            _ => self.incoming_causes(|message| &message.sending),
         }
     }
 
-    /// The cause of one part of the message that has arrived, if it is known.
-    pub(crate) fn carried(
+    /// The cause of one part of the incoming message, such as its term. The list is empty if
+    /// there's no message or the cause is unknown.
+    pub(crate) fn incoming_causes(
         &self,
-        part: fn(&SentMessageCauses) -> &Option<CauseRef>,
+        select_part: fn(&MessageCauses) -> &Option<CauseRef>,
     ) -> Vec<CauseRef> {
-        self.sent_message.iter().flat_map(part).cloned().collect()
+        self.incoming.iter().flat_map(select_part).cloned().collect()
     }
 
-    /// Creates the next causal event at this position.
+    /// Adds an event to the causal graph, numbered after all that were recorded before it.
     pub(crate) fn record(&self, detail: CausalDetail, causes: Vec<CauseRef>) -> CauseRef {
-        let kind = detail.kind(matches!(self.trigger, Trigger::Chance), causes.is_empty());
-        self.records.set(self.records.get() + 1);
-        let number = number(self.position, self.records.get());
+        let is_random_fault = matches!(self.trigger, Trigger::RandomFault);
+        let kind = detail.kind(is_random_fault, causes.is_empty());
+
+        let sequence = self.recorded_count.get() + 1;
+        self.recorded_count.set(sequence);
+
+        let number = number(self.position, sequence);
         Rc::new(CausalEvent { number, position: self.position, detail, kind, causes })
     }
 
+    /// Adds a fact that the simulator reported to the causal graph.
     pub(crate) fn record_fact(&self, fact: FactKind, causes: Vec<CauseRef>) -> CauseRef {
         self.record(CausalDetail::Told(fact), causes)
     }

@@ -1,5 +1,5 @@
-//! Collects the consequences of an event: passes each of the cluster's facts to the part of the
-//! replay that it concerns.
+//! Traces the consequences of a replayed event by passing each fact that the simulator reported to
+//! the part of the replay that handles it.
 
 use std::rc::Rc;
 
@@ -8,210 +8,280 @@ use kvorum_sim::cluster::{
     Body, Endpoint, FactKind, Flight, MessageId, Server, ServerEvent, TouchedNodes,
 };
 
-use super::elections::{look_at_fsync, look_at_term};
-use super::event::{Event, Trigger};
+use super::elections::{trace_adopted_term, trace_fsync};
+use super::event::{ReplayEvent, Trigger};
 use super::graph::CauseRef;
-use super::messages::causes_of_envelope;
-use super::node_causes::{NodeCauses, SentMessageCauses};
+use super::messages::raft_message_causes;
+use super::node_causes::{MessageCauses, NodeCauses};
 use super::notes::NoteTracer;
-use super::past::AppliedEntry;
+use super::past::{AppliedEntry, AppliedRequest};
 use super::programs::StepTracer;
 use super::replay::CausalReplay;
-use super::replication::{add_execution, look_at_acknowledgment};
+use super::replication::{trace_applied_entry, trace_raft_response};
 use super::violations::ViolationTracer;
 
 impl CausalReplay {
-    /// Collects the consequences of an event or an action. The messages that it has sent have ids
-    /// greater than `sent`; `copied` is the message that an action duplicated.
-    pub(super) fn look(
+    /// Traces everything that happened during an event or action that the simulator just ran.
+    ///
+    /// `sent_before` is the number of messages that had been sent before the event. If the event is
+    /// an action that duplicated a message, `duplicated_message` is the original.
+    pub(super) fn trace_consequences(
         &mut self,
-        event: &mut Event,
+        event: &mut ReplayEvent,
         touched: TouchedNodes,
-        sent: u64,
-        copied: Option<MessageId>,
+        sent_before: u64,
+        duplicated_message: Option<MessageId>,
     ) {
-        self.requests.add_calls(self.run.cluster().calls(), event.position);
-        self.look_at_trigger(event);
+        // The order matters, because each step looks up causes that the earlier ones recorded.
+        self.requests.track_new_requests(self.run.cluster().calls(), event.position);
+        self.trace_trigger(event);
+
         let facts: Vec<_> = self.run.cluster_mut().take_facts().collect();
         for fact in facts {
-            self.add_fact(event, fact.what);
-        }
-        self.look_at_programs(event);
-        let touched: Vec<NodeId> = match touched {
-            TouchedNodes::Nobody => Vec::new(),
-            TouchedNodes::Server(node) => vec![node],
-            TouchedNodes::Anybody => self.servers.keys().copied().collect(),
-        };
-        for id in touched {
-            let Some(server) = self.run.cluster().server(id) else {
-                self.servers.remove(&id);
-                continue;
-            };
-            if let Some(notes) = self.servers.get_mut(&id) {
-                notes.prune(server);
-                look_at_term(event, server, notes);
+            if let Some(traced) = self.trace_fact(event, fact.what) {
+                event.last_fact = Some(traced);
             }
         }
-        self.look_at_server_events(event);
-        self.look_at_messages(event, sent, copied);
+
+        self.trace_program_steps(event);
+        self.refresh_nodes(event, touched);
+        self.trace_server_events(event);
+        self.trace_new_messages(event, sent_before, duplicated_message);
+        self.trace_new_violations(event);
+
+        // We don't need the simulator's list of finished requests, so keep it from growing.
         self.run.cluster_mut().take_finished();
-        while let Some((_, violation)) = self.run.violations().get(self.broken.len()).copied() {
-            self.broken.push(self.violation_tracer().trace(event, violation));
+    }
+
+    /// Traces the fsync or the Raft response that triggered an event. The simulator doesn't report
+    /// these as facts, but they can be the causes of the facts that it does report.
+    fn trace_trigger(&mut self, event: &ReplayEvent) {
+        match &event.trigger {
+            Trigger::Fsync(id) => {
+                if let Some(server) = self.run.cluster().server(*id)
+                    && let Some(node_causes) = self.nodes.get_mut(id)
+                {
+                    trace_fsync(event, server, node_causes);
+                }
+            }
+            Trigger::Message { to: Endpoint::Node(receiver), body, is_queued: false, .. } => {
+                if let Body::Raft(envelope) = body
+                    && let Some(node_causes) = self.nodes.get_mut(receiver)
+                {
+                    trace_raft_response(event, envelope, *receiver, node_causes);
+                }
+            }
+            _ => {}
         }
     }
 
-    fn look_at_trigger(&mut self, event: &Event) {
-        if let Trigger::Fsync(id) = &event.trigger
-            && let Some(server) = self.run.cluster().server(*id)
-            && let Some(notes) = self.servers.get_mut(id)
-        {
-            look_at_fsync(event, server, notes);
-        }
-        if let Trigger::Mail { to: Endpoint::Node(by), body, waits: false, .. } = &event.trigger
-            && let (Body::Raft(envelope), Some(notes)) = (body, self.servers.get_mut(by))
-        {
-            look_at_acknowledgment(event, envelope, *by, notes);
-        }
-    }
-
-    fn add_fact(&mut self, event: &mut Event, fact: FactKind) {
-        let why = match fact {
-            FactKind::Server(node, note) => self.add_note(event, node, &note),
+    /// Adds a fact to the causal graph and updates the causes that it affects. Returns `None` if
+    /// the fact isn't recorded here.
+    fn trace_fact(&mut self, event: &mut ReplayEvent, fact: FactKind) -> Option<CauseRef> {
+        match fact {
+            FactKind::Server(node, note) => Some(self.trace_note(event, node, &note)),
             FactKind::Fault(fault) => {
-                let (cluster, earlier) = (self.run.cluster(), self.earlier.as_ref());
-                self.faults.add_fault(event, &fault, cluster, &mut self.servers, earlier)
+                let cluster = self.run.cluster();
+                let placeholder = self.placeholder.as_ref();
+                Some(self.faults.trace_fault(event, &fault, cluster, &mut self.nodes, placeholder))
             }
-            FactKind::Switched(rule, on) => self.faults.add_switch(event, rule, on),
+            FactKind::Switched(rule, on) => Some(self.faults.trace_rule_switch(event, rule, on)),
             FactKind::Started(node) => {
-                let why = event.record_fact(fact, event.causes());
-                self.servers.insert(node, NodeCauses::new(&why));
-                why
+                let start = event.record_fact(fact, event.trigger_causes());
+                self.nodes.insert(node, NodeCauses::new(&start));
+                Some(start)
             }
-            FactKind::Handled { .. } => {
-                let Trigger::Action { message: Some(id), .. } = event.trigger else { return };
-                let before = self.sent_messages.get(&id).and_then(|sent| sent.main.clone());
-                let why = event.record_fact(fact, Vec::from_iter(before));
-                self.sent_messages.entry(id).and_modify(|sent| sent.main = Some(Rc::clone(&why)));
-                why
+            FactKind::SwitchedOff(_) => Some(event.record_fact(fact, event.trigger_causes())),
+            FactKind::Handled { .. } => self.trace_message_action(event, fact),
+            FactKind::Answered { .. } => {
+                self.requests.trace_outcome(event, fact, self.run.cluster().calls())
             }
-            FactKind::Answered { id, ref operation, ref answer, .. } => {
-                let request = (id, operation.clone(), answer.clone());
-                self.requests.add_answer(event, fact, request, self.run.cluster().calls())
-            }
-            FactKind::SwitchedOff(_) => event.record_fact(fact, event.causes()),
-            // `look_at_programs` adds these with their steps.
-            FactKind::Shifted(..) | FactKind::Failed(..) => return,
+
+            // `trace_program_steps` records these along with the steps that caused them.
+            FactKind::Shifted(..) | FactKind::Failed(..) => None,
+            // These either can't be causes or are recorded when their message is sent.
             FactKind::Said { .. }
             | FactKind::Printed { .. }
             | FactKind::Lost { .. }
             | FactKind::Request { .. }
-            | FactKind::Blocked(_) => return,
-        };
-        event.last = Some(why);
+            | FactKind::Blocked(_) => None,
+        }
     }
 
-    fn add_note(&mut self, event: &mut Event, id: NodeId, note: &Note) -> CauseRef {
-        // A snapshot contains the entries that were executed before it.
-        if matches!(note, Note::TookSnapshot { .. }) {
-            self.look_at_server_events(event);
+    /// Traces a user's action on a message in flight. The action becomes a link in the chain
+    /// between sending the message and whatever the message goes on to cause.
+    fn trace_message_action(&mut self, event: &ReplayEvent, fact: FactKind) -> Option<CauseRef> {
+        let Trigger::Action { message: Some(id), .. } = event.trigger else { return None };
+
+        let sending = self.in_flight.get(&id).and_then(|message| message.sending.clone());
+        let action = event.record_fact(fact, Vec::from_iter(sending));
+        if let Some(message) = self.in_flight.get_mut(&id) {
+            message.sending = Some(Rc::clone(&action));
         }
+        Some(action)
+    }
+
+    /// Traces a note, which is the built-in Raft's report of something that node `id` did.
+    fn trace_note(&mut self, event: &mut ReplayEvent, id: NodeId, note: &Note) -> CauseRef {
+        // A snapshot includes the entries that were applied earlier in this event, so their keys
+        // need causes before we copy them.
+        if matches!(note, Note::TookSnapshot { .. }) {
+            self.trace_server_events(event);
+        }
+
         let tracer = NoteTracer {
             event,
             id,
             note,
             server: self.run.cluster().server(id),
-            state: self.servers.get_mut(&id),
+            node_causes: self.nodes.get_mut(&id),
             past: &mut self.past,
-            rules: &self.faults.rules,
-            earlier: self.earlier.as_ref(),
+            switched_rules: &self.faults.switched_rules,
+            placeholder: self.placeholder.as_ref(),
         };
-        let why = tracer.trace();
+        let traced = tracer.trace();
+
         if matches!(note, Note::Persisted { .. }) {
-            event.persisted = Some(Rc::clone(&why));
+            event.log_fsync = Some(Rc::clone(&traced));
         }
-        why
+        traced
     }
 
-    /// Adds the steps that programs made in this event.
-    fn look_at_programs(&mut self, event: &Event) {
+    /// Traces the steps that custom programs took during this event.
+    fn trace_program_steps(&mut self, event: &ReplayEvent) {
         let cluster = self.run.cluster();
         for step in cluster.program_steps() {
-            let Some(state) = self.servers.get_mut(&step.node()) else { continue };
+            let Some(node_causes) = self.nodes.get_mut(&step.node()) else { continue };
             let memory = cluster.server(step.node()).and_then(Server::memory);
-            let (past, requests) = (&mut self.past, &self.requests);
-            let tracer = StepTracer { event, step, state, past, requests };
+
+            let tracer = StepTracer {
+                event,
+                step,
+                node_causes,
+                past: &mut self.past,
+                requests: &self.requests,
+            };
             tracer.trace(&memory.cloned().unwrap_or_default());
         }
     }
 
-    /// Adds the entries that were applied and the requests that were refused since the last call.
-    fn look_at_server_events(&mut self, event: &mut Event) {
-        let server_events = &self.run.cluster().server_events()[event.server_events..];
-        event.server_events += server_events.len();
-        for server_event in server_events {
+    /// Catches up with the changes that the simulator doesn't report as facts, which are removed
+    /// nodes, compacted entries, and terms that were adopted from a message.
+    fn refresh_nodes(&mut self, event: &ReplayEvent, touched: TouchedNodes) {
+        let touched_ids: Vec<NodeId> = match touched {
+            TouchedNodes::Nobody => Vec::new(),
+            TouchedNodes::Server(id) => vec![id],
+            TouchedNodes::Anybody => self.nodes.keys().copied().collect(),
+        };
+
+        for id in touched_ids {
+            let Some(server) = self.run.cluster().server(id) else {
+                self.nodes.remove(&id);
+                continue;
+            };
+            if let Some(node_causes) = self.nodes.get_mut(&id) {
+                node_causes.prune_compacted(server);
+                trace_adopted_term(event, server, node_causes);
+            }
+        }
+    }
+
+    /// Traces the entries that nodes applied and the requests that they rejected during this event.
+    /// It's safe to call this more than once, because it skips what it has already traced.
+    fn trace_server_events(&mut self, event: &mut ReplayEvent) {
+        let untraced = &self.run.cluster().server_events()[event.traced_server_events..];
+        event.traced_server_events += untraced.len();
+
+        for server_event in untraced {
             match *server_event {
-                ServerEvent::Applied { by, index, request } => {
-                    let Some(notes) = self.servers.get_mut(&by) else { continue };
-                    let why = add_execution(event, (by, notes), index, request);
-                    event.executed.push(Rc::clone(&why));
-                    self.past.add_applied(index, AppliedEntry { by, request, why });
+                ServerEvent::Applied { by: node, index, request } => {
+                    let Some(node_causes) = self.nodes.get_mut(&node) else { continue };
+                    let request = request.map(|(session, seq, was_executed)| AppliedRequest {
+                        client: session.client,
+                        seq,
+                        was_executed,
+                    });
+
+                    let cause = trace_applied_entry(event, node, node_causes, index, request);
+                    event.applied_entries.push(Rc::clone(&cause));
+                    self.past.record_applied(index, AppliedEntry { node, request, cause });
                 }
-                ServerEvent::Refused { by, term, id } => {
-                    self.requests.add_refusal(event, by, term, id)
+                ServerEvent::Refused { by: leader, term, id } => {
+                    self.requests.trace_rejection(event, leader, term, id)
                 }
                 ServerEvent::Accepted { .. } | ServerEvent::Voted { .. } => {}
             }
         }
     }
 
-    /// Collects the causes of the messages sent in this event.
-    fn look_at_messages(&mut self, event: &Event, sent: u64, copied: Option<MessageId>) {
+    /// Stores the causes of each message that was sent during this event, for use when it arrives.
+    /// Messages are numbered consecutively, so the new ones have IDs above `sent_before`. A copy of
+    /// `duplicated_message` has the same causes as the original.
+    fn trace_new_messages(
+        &mut self,
+        event: &ReplayEvent,
+        sent_before: u64,
+        duplicated_message: Option<MessageId>,
+    ) {
         let network = self.run.cluster().network();
-        if network.sent() == sent {
+        if network.sent() == sent_before {
             return;
         }
-        let is_new = |flight: &&Flight| flight.id.0 > sent;
-        let mut fresh: Vec<Flight> = network.flights().filter(is_new).cloned().collect();
-        fresh.sort_unstable_by_key(|flight| flight.id);
-        for Flight { id, from, to, body, .. } in fresh {
-            let sent_message = match copied.and_then(|copied| self.sent_messages.get(&copied)) {
-                Some(original) => original.clone(),
-                None => self.sent_message(event, (from, to), body),
+
+        let mut new_flights: Vec<Flight> =
+            network.flights().filter(|flight| flight.id.0 > sent_before).cloned().collect();
+        new_flights.sort_unstable_by_key(|flight| flight.id);
+
+        for flight in new_flights {
+            let id = flight.id;
+            let original = duplicated_message.and_then(|original| self.in_flight.get(&original));
+            let causes = match original {
+                Some(causes) => causes.clone(),
+                None => self.trace_sent_message(event, flight).unwrap_or_default(),
             };
-            self.sent_messages.insert(id, sent_message);
+            self.in_flight.insert(id, causes);
         }
     }
 
-    /// The causes of a message that was just sent.
-    fn sent_message(
-        &mut self,
-        event: &Event,
-        (from, to): (Endpoint, Endpoint),
-        body: Body,
-    ) -> SentMessageCauses {
+    /// Works out the causes of a message that was just sent, or returns `None` if they're unknown.
+    fn trace_sent_message(&mut self, event: &ReplayEvent, flight: Flight) -> Option<MessageCauses> {
+        let Flight { from, to, body, .. } = flight;
         match body {
             Body::Raft(envelope) => {
-                let notes = self.servers.get(&envelope.from);
-                notes.map(|notes| causes_of_envelope(event, notes, &envelope)).unwrap_or_default()
+                let sender = self.nodes.get(&envelope.from)?;
+                Some(raft_message_causes(event, sender, &envelope))
             }
             Body::Program(message) => {
-                let sent = || self.servers.get(&from.node()?)?.program.sent(to.node()?, &message);
-                sent().unwrap_or_default()
+                let sender = self.nodes.get(&from.node()?)?;
+                sender.program.message_causes(to.node()?, &message)
             }
             Body::Request(request) => {
-                let request = (request.id, request.client, request.attempt);
-                let main = to.node().and_then(|to| self.requests.add_sending(event, request, to));
-                SentMessageCauses { main, ..SentMessageCauses::default() }
+                let sending = self.requests.trace_attempt(
+                    event,
+                    request.id,
+                    request.client,
+                    request.attempt,
+                    to.node()?,
+                );
+                Some(MessageCauses { sending, ..MessageCauses::default() })
             }
-            Body::Answer(answer) => {
-                let main = self.requests.cause_of_reply(event, &mut self.servers, from, answer);
-                SentMessageCauses { main, ..SentMessageCauses::default() }
+            Body::Answer(response) => {
+                let sending = self.requests.trace_response(event, &mut self.nodes, from, response);
+                Some(MessageCauses { sending, ..MessageCauses::default() })
             }
+        }
+    }
+
+    /// Traces the violations that the checkers have found since the last event.
+    fn trace_new_violations(&mut self, event: &ReplayEvent) {
+        for &(_, violation) in self.run.violations().iter().skip(self.violations.len()) {
+            let traced = self.violation_tracer().trace(event, violation);
+            self.violations.push(traced);
         }
     }
 
     pub(super) fn violation_tracer(&self) -> ViolationTracer<'_> {
-        let Self { run, beginning, servers, past, requests, faults, .. } = self;
-        ViolationTracer { cluster: run.cluster(), beginning, servers, past, requests, faults }
+        let Self { run, beginning, nodes, past, requests, faults, .. } = self;
+        ViolationTracer { cluster: run.cluster(), beginning, nodes, past, requests, faults }
     }
 }

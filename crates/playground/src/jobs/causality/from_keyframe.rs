@@ -1,9 +1,10 @@
-//! A replay that begins at a keyframe instead of the beginning of its branch.
+//! Starts a replay from existing state, which is either a keyframe or the checkpoint that a run
+//! continues from.
 //!
-//! The nodes' state and the messages in flight are read from the keyframe's cluster. The events
-//! that caused them are unknown, so each gets a placeholder ([`CausalEvent::earlier`]). An answer
-//! that contains a placeholder is incomplete (`stretch.rs`). If it is uncertain whether an earlier
-//! fact is a cause, it is assumed to be one.
+//! A keyframe tells us the nodes' state and the messages in flight, but not what caused them, so
+//! each cause starts out as a [placeholder](CausalEvent::placeholder). If one ends up in an answer,
+//! `window.rs` looks further back. Whenever an earlier event might be a cause, we assume that it
+//! is, because an extra placeholder only costs time while a missing one changes the answer.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -12,64 +13,68 @@ use kvorum_raft::store::{Command, Store};
 use kvorum_raft::{Index, Log, Message, Node, NodeId, Role, SnapshotData};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{Body, Server, Status};
+use kvorum_sim::cluster::{Body, Cluster, Server, Status};
 
 use crate::history::changes::{NodeChange, NodeChanges};
 use crate::history::playback::Playback;
 use crate::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef, StateField};
 use crate::jobs::causality::node_causes::{
-    DiskCauses, EntryCause, KeyCause, Keys, NodeCauses, SentMessageCauses, indexed,
+    Caused, DiskCauses, EntryCause, KeyCause, KeyCauses, MessageCauses, NodeCauses, SnapshotCauses,
+    indexed_entries,
 };
 use crate::jobs::causality::replay::CausalReplay;
 use crate::jobs::causality::requests::{PendingRequest, RequestCauses};
 use crate::projection::cluster::log_of;
 
 impl CausalReplay {
-    /// A replay at the beginning of a run with a base. All earlier causes are one event.
-    pub(crate) fn inheriting(run: Run) -> Self {
-        let position = RunPosition::default();
-        let detail = CausalDetail::Inherited;
-        let kind = detail.kind(false, true);
-        let beginning =
-            Rc::new(CausalEvent { number: 0, position, detail, kind, causes: Vec::new() });
-        let last = run.cluster().next_node_id();
-        let changes = NodeChanges::default();
-        let servers = run.cluster().servers().map(|server| {
-            (server.id(), NodeCauses::midway(server, last, (position, &changes), &beginning))
-        });
-        Self { servers: servers.collect(), ..Self::empty(run, beginning) }
+    /// Starts a replay at the beginning of a run that continues from a checkpoint. The history
+    /// before the checkpoint is gone, so a single event stands in for all of it.
+    pub(crate) fn from_base(run: Run) -> Self {
+        let beginning = CausalEvent::beginning(CausalDetail::Inherited);
+        let start = ReplayStart {
+            cluster: run.cluster(),
+            position: RunPosition::default(),
+            changes: &NodeChanges::default(),
+            unknown_cause: &beginning,
+        };
+        let nodes = start.all_node_causes();
+        Self { nodes, ..Self::empty(run, beginning) }
     }
 
-    /// A replay that starts at a keyframe. Requires that no rule was switched and no property broke
-    /// before it.
-    pub(crate) fn midway(playback: &Playback, changes: &NodeChanges) -> Self {
-        let (cluster, position) = (playback.run.cluster(), playback.position());
-        let earlier = CausalEvent::earlier(position, None);
-        let last = cluster.next_node_id();
-        let notes = |server: &Server| {
-            let notes = NodeCauses::midway(server, last, (position, changes), &earlier);
-            (server.id(), notes)
-        };
+    /// Starts a replay at a keyframe, with placeholders as the causes of everything that exists
+    /// there. No rule may have been switched and no property violated before the keyframe.
+    pub(crate) fn from_keyframe(keyframe: &Playback, changes: &NodeChanges) -> Self {
+        let cluster = keyframe.run.cluster();
+        let position = keyframe.position();
+        let placeholder = CausalEvent::placeholder(position, None);
+        let start = ReplayStart { cluster, position, changes, unknown_cause: &placeholder };
+
         let flights = cluster.network().flights();
-        let sent =
-            flights.map(|flight| (flight.id, SentMessageCauses::earlier(&flight.body, &earlier)));
-        let requests = cluster.request_traces().map(|request| {
-            let (operation, sent) = (request.operation.clone(), Some(Rc::clone(&earlier)));
-            (request.id, PendingRequest { operation, began: position, sent })
+        let in_flight =
+            flights.map(|flight| (flight.id, MessageCauses::unknown(&flight.body, &placeholder)));
+
+        let pending = cluster.request_traces().map(|request| {
+            let pending_request = PendingRequest {
+                operation: request.operation.clone(),
+                started_at: position,
+                last_attempt: Some(Rc::clone(&placeholder)),
+            };
+            (request.id, pending_request)
         });
+
         Self {
-            earlier: Some(Rc::clone(&earlier)),
-            servers: cluster.servers().map(notes).collect(),
-            sent_messages: sent.collect(),
-            requests: RequestCauses { pending: requests.collect(), ..RequestCauses::default() },
-            ..Self::empty(playback.run.clone(), Rc::clone(&earlier))
+            placeholder: Some(Rc::clone(&placeholder)),
+            nodes: start.all_node_causes(),
+            in_flight: in_flight.collect(),
+            requests: RequestCauses { pending: pending.collect(), ..RequestCauses::default() },
+            ..Self::empty(keyframe.run.clone(), Rc::clone(&placeholder))
         }
     }
 }
 
-impl SentMessageCauses {
-    /// The causes of a message that was sent before the replay.
-    pub(crate) fn earlier(body: &Body, earlier: &CauseRef) -> Self {
+impl MessageCauses {
+    /// Attributes every part of a message that was sent before the replay to `placeholder`.
+    pub(crate) fn unknown(body: &Body, placeholder: &CauseRef) -> Self {
         let entries = match body {
             Body::Raft(envelope) => match &envelope.message {
                 Message::AppendEntries { entries, .. } => entries.as_slice(),
@@ -77,113 +82,187 @@ impl SentMessageCauses {
             },
             Body::Program(_) | Body::Request(_) | Body::Answer(_) => &[],
         };
-        let some = || Some(Rc::clone(earlier));
+
         Self {
-            main: some(),
-            term: some(),
-            leads: some(),
-            entries: entries.iter().map(|entry| EntryCause::new(entry, earlier)).collect(),
-            commit: some(),
-            keys: None,
-            line: None,
+            sending: Some(Rc::clone(placeholder)),
+            term: Some(Rc::clone(placeholder)),
+            leadership: Some(Rc::clone(placeholder)),
+            entries: entries.iter().map(|entry| EntryCause::new(entry, placeholder)).collect(),
+            commit: Some(Rc::clone(placeholder)),
+            snapshot_keys: None,
+            source_line: None,
         }
     }
 }
 
-/// The keys of a store that were written before the replay.
-pub(crate) fn earlier_keys(store: &Store, earlier: &CauseRef) -> Rc<Keys> {
+/// Attributes every key in `store` to `cause`, as if that event had set the key's current value.
+pub(crate) fn attribute_keys(store: &Store, cause: &CauseRef) -> Rc<KeyCauses> {
     let keys = store.entries().map(|(key, value)| {
         let command = Command::Set { key: key.clone(), value: value.clone() };
-        (key.clone(), KeyCause { why: Rc::clone(earlier), command: Rc::new(command) })
+        (key.clone(), KeyCause { cause: Rc::clone(cause), command: Rc::new(command) })
     });
     Rc::new(keys.collect())
 }
 
-fn earlier_entries(log: &Log, earlier: &CauseRef) -> BTreeMap<Index, EntryCause> {
-    indexed(log).map(|(index, entry)| (index, EntryCause::new(entry, earlier))).collect()
+/// Attributes every entry in `log` to `cause`.
+fn attribute_entries(log: &Log, cause: &CauseRef) -> BTreeMap<Index, EntryCause> {
+    indexed_entries(log).map(|(index, entry)| (index, EntryCause::new(entry, cause))).collect()
 }
 
-impl NodeCauses {
-    /// The notes on a node at the beginning of a replay. `last` is the highest id of a node.
-    fn midway(
-        server: &Server,
-        last: NodeId,
-        (position, changes): (RunPosition, &NodeChanges),
-        earlier: &CauseRef,
-    ) -> Self {
-        let (id, durable) = (server.id(), server.disk().durable());
-        let some = || Some(Rc::clone(earlier));
-        let by_itself = |slot: StateField| match (server.node(), &earlier.detail) {
-            (Some(_), CausalDetail::Earlier(_)) => CausalEvent::earlier(position, Some((id, slot))),
-            _ => Rc::clone(earlier),
-        };
+/// The existing state that a replay starts from.
+struct ReplayStart<'a> {
+    cluster: &'a Cluster,
+    position: RunPosition,
+    /// The branch's index of role changes, truncations, and so on.
+    changes: &'a NodeChanges,
+    /// Stands in for the events before the replay.
+    unknown_cause: &'a CauseRef,
+}
+
+impl ReplayStart<'_> {
+    fn all_node_causes(&self) -> BTreeMap<NodeId, NodeCauses> {
+        self.cluster.servers().map(|server| (server.id(), self.node_causes(server))).collect()
+    }
+
+    /// Builds a node's initial causes, attributing all of its state to events before the replay.
+    fn node_causes(&self, server: &Server) -> NodeCauses {
+        let unknown = self.unknown_cause;
+        let mut causes = NodeCauses::new(unknown);
+        self.init_election_causes(server, &mut causes);
+        causes.disk = self.disk_causes(server, &causes);
+
+        // Some entries may not be on disk yet, so the next fsync has to check all of them.
+        causes.entries = attribute_entries(log_of(server), unknown);
+        if !causes.entries.is_empty() {
+            causes.dirty_from = Some(Index::FIRST);
+        }
+
+        if let Some(store) = server.store() {
+            causes.keys = attribute_keys(store, unknown);
+        }
+        causes.snapshot = Some(self.snapshot_causes(server));
+        causes.snapshot_sent = Some(Rc::clone(unknown));
+
+        if server.status() != Status::Running {
+            causes.stopped = Some(Rc::clone(unknown));
+        }
+        if let Some(node) = server.node() {
+            self.init_commit_causes(server, node, &mut causes);
+            self.init_acks(node, &mut causes);
+        }
+        causes
+    }
+
+    /// Attributes a node's term, vote, role, and any election in progress to events before the
+    /// replay.
+    fn init_election_causes(&self, server: &Server, causes: &mut NodeCauses) {
+        let durable = server.disk().durable();
         let term = server.node().map_or(durable.current_term, Node::current_term);
         let vote = server.node().map_or(durable.voted_for, Node::voted_for);
-        let term = (term, by_itself(StateField::Term));
-        let vote = vote.map(|vote| (vote, by_itself(StateField::Vote)));
-        let disk = DiskCauses {
-            term: if durable.current_term == term.0 {
-                term.clone()
-            } else {
-                (durable.current_term, Rc::clone(earlier))
-            },
-            vote: durable.voted_for.map(|node| match &vote {
-                Some(vote) if vote.0 == node => vote.clone(),
-                _ => (node, Rc::clone(earlier)),
-            }),
-            entries: earlier_entries(&durable.log, earlier),
+        causes.term = Caused::new(term, &self.field_cause(server, StateField::Term));
+        causes.vote =
+            vote.map(|vote| Caused::new(vote, &self.field_cause(server, StateField::Vote)));
+        causes.role = self.field_cause(server, StateField::Role);
+        causes.is_leader = server.node().is_some_and(Node::is_leader);
+
+        causes.votes_received = vec![Rc::clone(self.unknown_cause)];
+        causes.term_or_vote_fsync = Some(Rc::clone(self.unknown_cause));
+        causes.forced_timeout = Some(Rc::clone(self.unknown_cause));
+        if self.may_be_transferring(server.id()) {
+            causes.last_transfer_step = Some(Rc::clone(self.unknown_cause));
+        }
+    }
+
+    /// The initial cause of a node's term, vote, or role. Where possible, each of these gets its
+    /// own placeholder, so that we can find the real event without replaying everything since.
+    fn field_cause(&self, server: &Server, field: StateField) -> CauseRef {
+        let starts_at_keyframe = matches!(self.unknown_cause.detail, CausalDetail::Earlier(_));
+        if starts_at_keyframe && server.node().is_some() {
+            CausalEvent::placeholder(self.position, Some((server.id(), field)))
+        } else {
+            Rc::clone(self.unknown_cause)
+        }
+    }
+
+    /// Whether a leadership transfer by this node could still matter. We can rule that out only if
+    /// the node has changed its role since its last transfer.
+    fn may_be_transferring(&self, id: NodeId) -> bool {
+        let mut newest_first = self.changes.of(id, self.position).map(|(_, change)| change);
+        let latest =
+            newest_first.find(|change| *change == NodeChange::Transfer || change.is_role());
+        latest.is_none_or(|change| change == NodeChange::Transfer)
+    }
+
+    /// Builds the initial causes of the state on a node's disk. A term or vote that matches the one
+    /// in memory shares its cause.
+    fn disk_causes(&self, server: &Server, in_memory: &NodeCauses) -> DiskCauses {
+        let durable = server.disk().durable();
+        let term = if in_memory.term.value == durable.current_term {
+            in_memory.term.clone()
+        } else {
+            Caused::new(durable.current_term, self.unknown_cause)
         };
-        let mut notes = Self::new(earlier);
-        (notes.term, notes.vote, notes.disk) = (term, vote, disk);
-        notes.role = by_itself(StateField::Role);
-        notes.leads = server.node().is_some_and(Node::is_leader);
-        notes.grants = vec![Rc::clone(earlier)];
-        notes.entries = earlier_entries(log_of(server), earlier);
-        if !notes.entries.is_empty() {
-            notes.dirty_from = Some(Index::FIRST);
-        }
-        notes.persisted = some();
-        notes.forced_timeout = some();
-        notes.sends_snapshot = some();
-        notes.stopped = some().filter(|_| server.status() != Status::Running);
-        // Only a transfer since the node's last role change can still matter.
-        let since_role = changes.of(id, position).find_map(|(_, change)| match change {
-            NodeChange::Transfer => Some(true),
-            change => change.is_role().then_some(false),
+        let vote = durable.voted_for.map(|candidate| match &in_memory.vote {
+            Some(vote) if vote.value == candidate => vote.clone(),
+            _ => Caused::new(candidate, self.unknown_cause),
         });
-        notes.asked_to_stand = some().filter(|_| since_role.unwrap_or(true));
-        if let Some(store) = server.store() {
-            notes.keys = earlier_keys(store, earlier);
+
+        DiskCauses { term, vote, entries: attribute_entries(&durable.log, self.unknown_cause) }
+    }
+
+    /// Attributes the snapshot on a node's disk, and any keys in it, to events before the replay.
+    fn snapshot_causes(&self, server: &Server) -> SnapshotCauses {
+        let snapshot = server.disk().durable().snapshot.as_ref();
+        let keys = match snapshot.and_then(|snapshot| snapshot.data.to_store().ok()) {
+            Some(store) => attribute_keys(&store, self.unknown_cause),
+            None => Rc::default(),
+        };
+        SnapshotCauses { cause: Rc::clone(self.unknown_cause), keys }
+    }
+
+    /// Attributes a node's commit index, and any fsync that could count toward a future commit, to
+    /// events before the replay.
+    fn init_commit_causes(&self, server: &Server, node: &Node, causes: &mut NodeCauses) {
+        if let Some(commit_index) = node.commit_index() {
+            causes.commits.insert(commit_index, Rc::clone(self.unknown_cause));
         }
-        let snapshot = durable.snapshot.as_ref();
-        let snapshot = snapshot.and_then(|known| known.data.to_store().ok());
-        let keys = snapshot.map(|store| earlier_keys(&store, earlier)).unwrap_or_default();
-        notes.snapshot = Some((Rc::clone(earlier), keys));
-        let Some(node) = server.node() else { return notes };
-        let commit = node.commit_index();
-        notes.commits.extend(commit.map(|index| (index, Rc::clone(earlier))));
-        let is_open = |index: &Index| Some(*index) > commit;
+
         // An fsync can be a cause until its index is committed, even if the entry has since been
-        // deleted.
-        let gone = changes.of(id, position).filter_map(|(_, change)| match change {
-            NodeChange::Truncated(last) => Some(last),
-            _ => None,
-        });
-        let synced = durable.log.last_index().into_iter().chain(gone).max().filter(is_open);
-        notes.synced.extend(synced.map(|index| (index, Rc::clone(earlier))));
-        if let Role::Leader(leader) = node.role() {
-            for follower in (1..=last.0).map(NodeId).filter(|follower| *follower != id) {
-                // For a node that is no longer a follower, assume that it acknowledged the whole
-                // log.
-                let acknowledged = match leader.followers().get(&follower) {
-                    Some(progress) => progress.match_index,
-                    None => node.log().last_index(),
-                };
-                let acknowledged = acknowledged.filter(is_open);
-                let acks = acknowledged.map(|index| (index, Rc::clone(earlier)));
-                notes.acks.insert(follower, acks.into_iter().collect());
+        // truncated from the log.
+        let mut last_synced = server.disk().durable().log.last_index();
+        for (_, change) in self.changes.of(server.id(), self.position) {
+            if let NodeChange::Truncated(last_truncated) = change {
+                last_synced = last_synced.max(Some(last_truncated));
             }
         }
-        notes
+        if last_synced > node.commit_index()
+            && let Some(index) = last_synced
+        {
+            causes.log_fsyncs.push(Caused::new(index, self.unknown_cause));
+        }
+    }
+
+    /// If the node is a leader, attributes its followers' acknowledgments of uncommitted entries to
+    /// events before the replay.
+    fn init_acks(&self, node: &Node, causes: &mut NodeCauses) {
+        let Role::Leader(leader) = node.role() else { return };
+
+        // Former members may have acknowledged entries too, so go through every possible ID.
+        let all_ids = (1..=self.cluster.next_node_id().0).map(NodeId);
+        for follower in all_ids.filter(|id| *id != node.id()) {
+            let match_index = match leader.followers().get(&follower) {
+                Some(progress) => progress.match_index,
+                // The leader doesn't track this node, so assume that it acknowledged everything.
+                None => node.log().last_index(),
+            };
+
+            let mut acks = Vec::new();
+            if match_index > node.commit_index()
+                && let Some(index) = match_index
+            {
+                acks.push(Caused::new(index, self.unknown_cause));
+            }
+            causes.acks.insert(follower, acks);
+        }
     }
 }

@@ -1,4 +1,5 @@
-//! An event of the causal graph, and the slice of the graph that leads to it.
+//! The causal graph, in which each event points to its causes. An explanation is a *slice* of the
+//! graph, consisting of one event and everything that led to it.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -14,13 +15,13 @@ use kvorum_sim::counts::counted;
 
 use crate::view::{CauseKind, CauseView, Spot};
 
-/// A shared reference to an event; many others may have been caused by it.
+/// A shared reference to an event, which can be the cause of many others.
 pub type CauseRef = Rc<CausalEvent>;
 
-/// An event of the causal graph.
+/// An event in the causal graph.
 #[derive(Debug)]
 pub struct CausalEvent {
-    /// Increases from each event to the next, so that causes have lower numbers. See [`number`].
+    /// Orders events so that causes come before their effects. See [`number`].
     pub number: u64,
     pub position: RunPosition,
     pub detail: CausalDetail,
@@ -28,9 +29,9 @@ pub struct CausalEvent {
     pub causes: Vec<CauseRef>,
 }
 
-/// Programs can answer each other forever, and a recursion along such a chain would overflow the
-/// stack.
 impl Drop for CausalEvent {
+    /// Frees the causes in a loop. Programs can respond to each other forever, and dropping such a
+    /// long chain recursively would overflow the stack.
     fn drop(&mut self) {
         while let Some(cause) = self.causes.pop() {
             if let Some(mut cause) = Rc::into_inner(cause) {
@@ -40,35 +41,38 @@ impl Drop for CausalEvent {
     }
 }
 
-/// The maximum number of program steps whose causes an explanation follows, nearest first.
+/// An explanation shows the causes of at most this many program steps, starting with the nearest.
 const MAX_PROGRAM_STEPS: usize = 40;
 
-/// The maximum number of trace events whose causes an explanation follows, nearest first.
+/// An explanation shows the causes of at most this many trace events, starting with the nearest.
 const MAX_TRACE_EVENTS: usize = 100;
 
-/// The maximum number of causes that an explanation lists as missing from the trace.
+/// The maximum length of the list of causes that are missing from a trace.
 const MAX_UNSEEN_CAUSES: usize = 4;
 
-/// The number of low bits in an event's number that count the causal events of one cluster event or
-/// action.
+/// How many low bits of an event's number distinguish the causal events at one position.
 const SEQUENCE_BITS: u32 = 24;
 
-/// The number of the `nth` causal event at a position. It does not depend on where a replay starts,
-/// since each event and each action advances the position by one.
+/// A sequence number that's far higher than the number of causal events at any one position.
+const LATE_SEQUENCE: u64 = 1 << (SEQUENCE_BITS - 1);
+
+/// Numbers the `nth` causal event at a position. Every simulator event and action advances the
+/// position by one, so an event gets the same number no matter where a replay starts.
 pub fn number(position: RunPosition, nth: u64) -> u64 {
-    ((position.instant.events + position.done as u64) << SEQUENCE_BITS) + nth
+    let events_and_actions = position.instant.events + position.done as u64;
+    (events_and_actions << SEQUENCE_BITS) + nth
 }
 
-/// A placeholder for an event that happened before the start of a replay.
+/// Stands in for an event that happened before a replay started.
 #[derive(Debug, Default)]
 pub struct CausePlaceholder {
-    /// The state that the event established, if that is enough to locate the event.
-    pub(crate) fact: Option<(NodeId, StateField)>,
-    /// The event, once it was found.
+    /// The part of a node's state that the event set, if that's enough to locate the event.
+    pub(crate) field: Option<(NodeId, StateField)>,
+    /// The real event, once it has been found.
     pub(crate) resolved: OnceCell<CauseRef>,
 }
 
-/// A part of a node's state whose cause can be searched for separately.
+/// A part of a node's state whose cause can be found with a separate, short replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StateField {
     Term,
@@ -77,134 +81,125 @@ pub(crate) enum StateField {
 }
 
 impl CausalEvent {
-    /// A placeholder for an event before a replay that starts at this position.
-    pub(crate) fn earlier(position: RunPosition, fact: Option<(NodeId, StateField)>) -> CauseRef {
-        let detail = CausalDetail::Earlier(CausePlaceholder { fact, resolved: OnceCell::new() });
-        let (number, kind) = (number(position, 0), CauseKind::Beginning);
-        Rc::new(Self { number, position, detail, kind, causes: Vec::new() })
+    /// Creates the first event of a run, which has no causes.
+    pub(crate) fn beginning(detail: CausalDetail) -> CauseRef {
+        Rc::new(Self {
+            number: 0,
+            position: RunPosition::default(),
+            detail,
+            kind: CauseKind::Beginning,
+            causes: Vec::new(),
+        })
     }
 
-    /// An event that comes after all others of its position, and after its causes.
+    /// Creates a placeholder for an unknown event before a replay that starts at `position`.
+    /// `field` is the part of a node's state that the event set, if we know it.
+    pub(crate) fn placeholder(
+        position: RunPosition,
+        field: Option<(NodeId, StateField)>,
+    ) -> CauseRef {
+        Rc::new(Self {
+            number: number(position, 0),
+            position,
+            detail: CausalDetail::Earlier(CausePlaceholder { field, resolved: OnceCell::new() }),
+            kind: CauseKind::Beginning,
+            causes: Vec::new(),
+        })
+    }
+
+    /// Creates an event that sorts after its causes and after the ordinary events at its position.
     pub fn last(
         position: RunPosition,
         detail: CausalDetail,
         kind: CauseKind,
         causes: Vec<CauseRef>,
     ) -> CauseRef {
-        let after_causes = causes.iter().map(|cause| cause.number + 1);
-        let number = after_causes.fold(number(position, 1 << (SEQUENCE_BITS - 1)), u64::max);
+        let mut number = number(position, LATE_SEQUENCE);
+        for cause in &causes {
+            number = number.max(cause.number + 1);
+        }
         Rc::new(Self { number, position, detail, kind, causes })
     }
 
-    /// Resolves this placeholder to the real event.
-    pub(crate) fn resolve_to(&self, why: &CauseRef) {
-        if let CausalDetail::Earlier(earlier) = &self.detail {
-            // The first resolution wins.
-            let _ = earlier.resolved.set(Rc::clone(why));
+    /// Points this placeholder to the real event. Does nothing if this isn't a placeholder or has
+    /// already been resolved.
+    pub(crate) fn resolve_to(&self, real_event: &CauseRef) {
+        if let CausalDetail::Earlier(placeholder) = &self.detail {
+            let _ = placeholder.resolved.set(Rc::clone(real_event));
         }
     }
 
-    /// Whether this is a node's request for pre-votes.
-    pub(crate) fn asks_for_pre_votes(&self) -> bool {
+    /// Whether this event is a node starting a pre-vote.
+    pub(crate) fn is_pre_vote_request(&self) -> bool {
         matches!(
             self.detail,
             CausalDetail::Told(FactKind::Server(_, Note::AskedForPreVotes { .. }))
         )
     }
 
-    /// Whether this is the execution of this command by a state machine.
-    pub(crate) fn executes(&self, wanted: &Command) -> bool {
+    /// Whether this event is a state machine executing `command`.
+    pub(crate) fn is_execution_of(&self, command: &Command) -> bool {
         match &self.detail {
-            CausalDetail::Executed { command: Some(command), .. } => **command == *wanted,
+            CausalDetail::Executed { command: Some(executed), .. } => **executed == *command,
             _ => false,
         }
     }
 }
 
-/// The content of a causal event. It is formatted only when it is displayed, since most events
-/// never are.
+/// What happened in a causal event. Most events are never displayed, so they're stored as data and
+/// formatted on demand.
 #[derive(Debug)]
 pub enum CausalDetail {
+    /// The cluster starts with this many nodes.
     Founded(u32),
-    /// The run has inherited this from an earlier one.
+    /// Something happened in an earlier run, before the checkpoint that this run starts from.
     Inherited,
-    /// A fact of the cluster.
+    /// The simulator reports a fact.
     Told(FactKind),
-    /// A fault in a cluster with programs.
+    /// A fault occurs in a cluster with custom programs, so its wording can't assume Raft.
     General(FactKind),
-    /// An action of which the cluster reports no fact.
+    /// An action takes effect. This is the cause when the simulator reports no fact for it.
     Action(Action),
-    TookTerm {
-        node: NodeId,
-        term: Term,
-        from: NodeId,
-    },
-    /// A node's term and vote are durable.
-    Durable {
-        node: NodeId,
-        term: Term,
-        vote: Option<NodeId>,
-    },
+    /// A node adopts the term of a message that it received.
+    TookTerm { node: NodeId, term: Term, from: NodeId },
+    /// A node's term and vote reach its disk.
+    Durable { node: NodeId, term: Term, vote: Option<NodeId> },
     /// A leader learns that a follower has entries on its disk.
-    Acknowledged {
-        by: NodeId,
-        from: NodeId,
-        last: Index,
-    },
-    /// A leader sends entries that it has had for a while.
-    Sent {
-        by: NodeId,
-        to: NodeId,
-        first: Index,
-        last: Index,
-    },
-    Executed {
-        node: NodeId,
-        index: Index,
-        command: Option<Rc<Command>>,
-    },
-    /// A node skips an entry, since it repeats a request that was applied.
-    Skipped {
-        node: NodeId,
-        index: Index,
-    },
-    Answers {
-        by: NodeId,
-        operation: Operation,
-        answer: Answer,
-    },
-    /// A leader refuses a client's request.
-    Refuses {
-        by: NodeId,
-        operation: Operation,
-    },
-    /// A step of a program, with its sentence.
-    Step {
-        node: NodeId,
-        is_timer: bool,
-        words: String,
-    },
-    /// A trace event that has no fact in the event log, with its sentence.
-    Observed {
-        node: Option<NodeId>,
-        words: String,
-    },
-    /// A cause that a trace lacks: `the request that led to entry 3`.
+    Acknowledged { by: NodeId, from: NodeId, last: Index },
+    /// A leader sends entries that it appended during an earlier event.
+    Sent { by: NodeId, to: NodeId, first: Index, last: Index },
+    /// A node's state machine applies an entry.
+    Executed { node: NodeId, index: Index, command: Option<Rc<Command>> },
+    /// A node skips an entry because the same request has already been applied.
+    Skipped { node: NodeId, index: Index },
+    /// A node responds to a client's request.
+    Answers { by: NodeId, operation: Operation, answer: Answer },
+    /// A leader rejects a client's request.
+    Refuses { by: NodeId, operation: Operation },
+    /// A custom program takes a step, which `words` describes.
+    Step { node: NodeId, is_timer: bool, words: String },
+    /// A trace contains an event that isn't in the event log, which `words` describes.
+    Observed { node: Option<NodeId>, words: String },
+    /// A cause is missing from a trace, such as `the request that led to entry 3`.
     Unseen(String),
+    /// A checker finds a violation.
     Broken(Violation),
+    /// Something happened before the replay started.
     Earlier(CausePlaceholder),
 }
 
 impl CausalDetail {
-    /// Its kind; `by_chance` for a random fault, `uncaused` if it has no causes.
-    pub fn kind(&self, by_chance: bool, uncaused: bool) -> CauseKind {
+    /// Classifies the event for display. `is_random_fault` says whether a random fault triggered
+    /// it, and `is_root` whether it has no causes.
+    pub fn kind(&self, is_random_fault: bool, is_root: bool) -> CauseKind {
         match self {
+            // A node that changes its role for no other reason is reacting to a timeout.
             Self::Told(FactKind::Server(
                 _,
                 Note::AskedForPreVotes { .. }
                 | Note::StoodForElection { .. }
                 | Note::SteppedDown { .. },
-            )) if uncaused => CauseKind::Timer,
+            )) if is_root => CauseKind::Timer,
             Self::Step { is_timer: true, .. } => CauseKind::Timer,
             Self::Step { .. } | Self::Told(FactKind::Shifted(..) | FactKind::Failed(..)) => {
                 CauseKind::Server
@@ -217,7 +212,8 @@ impl CausalDetail {
             Self::Told(
                 FactKind::Server(..) | FactKind::Answered { .. } | FactKind::SwitchedOff(_),
             ) => CauseKind::Server,
-            Self::Told(_) | Self::General(_) if by_chance => CauseKind::Chance,
+            // The remaining facts come from outside the cluster.
+            Self::Told(_) | Self::General(_) if is_random_fault => CauseKind::Chance,
             Self::Told(_) | Self::General(_) | Self::Action(_) => CauseKind::Action,
             Self::Broken(_) => CauseKind::Broken,
             Self::TookTerm { .. }
@@ -232,10 +228,10 @@ impl CausalDetail {
         }
     }
 
-    /// The node that it happened on.
+    /// The node that the event happened on, if any.
     pub fn node(&self) -> Option<NodeId> {
         match self {
-            Self::Told(what) | Self::General(what) => what.node(),
+            Self::Told(fact) | Self::General(fact) => fact.node(),
             Self::TookTerm { node, .. }
             | Self::Step { node, .. }
             | Self::Durable { node, .. }
@@ -256,8 +252,8 @@ impl CausalDetail {
     }
 }
 
-/// A plain sentence.
 impl fmt::Display for CausalDetail {
+    /// Describes the event as it appears in an explanation.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Founded(1) => write!(f, "The cluster starts with one node in term 0."),
@@ -265,9 +261,9 @@ impl fmt::Display for CausalDetail {
                 let nodes = counted((*nodes).into(), "node", "nodes");
                 write!(f, "The cluster starts with {nodes}, all of them followers in term 0.")
             }
-            Self::Told(what) => what.fmt(f),
-            Self::General(what) => {
-                f.write_str(&what.in_general_words().unwrap_or_else(|| what.to_string()))
+            Self::Told(fact) => fact.fmt(f),
+            Self::General(fact) => {
+                f.write_str(&fact.in_general_words().unwrap_or_else(|| fact.to_string()))
             }
             Self::Action(action) => write!(f, "The action `{}` takes effect.", action.label()),
             Self::Step { words, .. } | Self::Observed { words, .. } | Self::Unseen(words) => {
@@ -323,104 +319,147 @@ impl fmt::Display for CausalDetail {
     }
 }
 
-/// The real event behind a resolved placeholder; any other event is returned as it is.
-fn resolved(why: &CauseRef) -> &CauseRef {
-    match &why.detail {
-        CausalDetail::Earlier(earlier) => earlier.resolved.get().map_or(why, resolved),
-        _ => why,
+/// Follows resolved placeholders to the real event. Any other event is returned unchanged.
+fn resolve(event: &CauseRef) -> &CauseRef {
+    match &event.detail {
+        CausalDetail::Earlier(placeholder) => placeholder.resolved.get().map_or(event, resolve),
+        _ => event,
     }
 }
 
-/// An event and all its transitive causes, each with its number and its sentence, in the order of
-/// time. An event that several replays have found appears several times. Only the `max` nearest
-/// events have their causes followed.
-fn all_causes(end: &CauseRef, max: usize) -> Vec<(u64, String, CauseRef)> {
-    let (mut seen, mut all) = (BTreeSet::new(), Vec::new());
-    let (mut open, mut steps) = (VecDeque::from([Rc::clone(resolved(end))]), 0);
-    while let Some(next) = open.pop_front() {
-        if seen.insert(Rc::as_ptr(&next)) {
-            let mut text = next.detail.to_string();
-            let is_step = matches!(next.detail, CausalDetail::Step { .. });
-            steps += usize::from(is_step);
-            let is_far = is_step && steps > MAX_PROGRAM_STEPS || all.len() >= max;
-            if is_far && !next.causes.is_empty() {
-                text += " Earlier causes aren't shown.";
-            } else {
-                open.extend(next.causes.iter().map(resolved).cloned());
+/// An event and the sentence that describes it.
+struct DescribedEvent {
+    event: CauseRef,
+    text: String,
+}
+
+/// Describes `effect` and everything that led to it, in chronological order. An event that was
+/// recorded by several replays appears once for each.
+///
+/// The search is breadth-first and stops following causes after `max_expanded` events, so it's the
+/// most distant causes that get left out.
+fn describe_with_causes(effect: &CauseRef, max_expanded: usize) -> Vec<DescribedEvent> {
+    let mut queue = VecDeque::from([Rc::clone(resolve(effect))]);
+    let mut visited = BTreeSet::new();
+    let mut described = Vec::new();
+    let mut program_steps = 0;
+
+    while let Some(event) = queue.pop_front() {
+        if !visited.insert(Rc::as_ptr(&event)) {
+            continue;
+        }
+
+        let is_program_step = matches!(event.detail, CausalDetail::Step { .. });
+        if is_program_step {
+            program_steps += 1;
+        }
+        let is_over_limit = described.len() >= max_expanded
+            || (is_program_step && program_steps > MAX_PROGRAM_STEPS);
+
+        let mut text = event.detail.to_string();
+        if is_over_limit && !event.causes.is_empty() {
+            text += " Earlier causes aren't shown.";
+        } else {
+            queue.extend(event.causes.iter().map(resolve).cloned());
+        }
+        described.push(DescribedEvent { event, text });
+    }
+
+    described.sort_by(|a, b| (a.event.number, &a.text).cmp(&(b.event.number, &b.text)));
+    described
+}
+
+/// Finds an unresolved placeholder among `effect` and everything that led to it.
+///
+/// A placeholder that can't be located separately takes priority. It forces us to redo the replay
+/// from further back, which would discard any work spent on resolving the others.
+pub(crate) fn unresolved_placeholder(effect: &CauseRef) -> Option<CauseRef> {
+    let mut stack = vec![Rc::clone(resolve(effect))];
+    let mut visited = BTreeSet::new();
+    let mut locatable = None;
+
+    while let Some(event) = stack.pop() {
+        if let CausalDetail::Earlier(placeholder) = &event.detail {
+            if placeholder.field.is_none() {
+                return Some(event);
             }
-            all.push((next.number, text, next));
+            locatable = Some(event);
+        } else if visited.insert(Rc::as_ptr(&event)) {
+            stack.extend(event.causes.iter().map(resolve).cloned());
         }
     }
-    all.sort_by(|one, other| (one.0, &one.1).cmp(&(other.0, &other.1)));
-    all
+    locatable
 }
 
-/// An unresolved placeholder among the causes of an event, preferring one that can't be located
-/// separately.
-pub(crate) fn missing(end: &CauseRef) -> Option<CauseRef> {
-    let mut open = vec![Rc::clone(resolved(end))];
-    let (mut seen, mut missing) = (BTreeSet::new(), None);
-    while let Some(next) = open.pop() {
-        match &next.detail {
-            CausalDetail::Earlier(CausePlaceholder { fact: None, .. }) => return Some(next),
-            CausalDetail::Earlier(_) => missing = Some(next),
-            _ if seen.insert(Rc::as_ptr(&next)) => {
-                open.extend(next.causes.iter().map(resolved).cloned())
-            }
-            _ => {}
-        }
+/// Lists `effect` and everything that led to it, in chronological order. `to_spot` converts an
+/// event's position into a target that the user can jump to.
+pub(crate) fn causal_slice(
+    effect: &CauseRef,
+    to_spot: impl Fn(RunPosition) -> Spot,
+) -> Vec<CauseView> {
+    to_steps(describe_with_causes(effect, usize::MAX), to_spot)
+}
+
+/// Lists an event from a real cluster's trace and everything that led to it, in chronological
+/// order. If some causes are missing from the trace, also returns a sentence that names them.
+pub fn observed_slice(effect: &CauseRef) -> (Vec<CauseView>, Option<String>) {
+    let (unseen, observed): (Vec<_>, Vec<_>) = describe_with_causes(effect, MAX_TRACE_EVENTS)
+        .into_iter()
+        .partition(|described| matches!(described.event.detail, CausalDetail::Unseen(_)));
+
+    let steps = to_steps(observed, |position| Spot { position, ..Spot::default() });
+    (steps, describe_unseen_causes(unseen))
+}
+
+/// A sentence that lists the causes that are missing from a trace, or `None` if there aren't any.
+fn describe_unseen_causes(unseen: Vec<DescribedEvent>) -> Option<String> {
+    if unseen.is_empty() {
+        return None;
     }
-    missing
-}
 
-/// An event and all its transitive causes, in the order of time. `spot` converts positions into
-/// seek targets.
-pub(crate) fn slice(end: &CauseRef, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
-    merged(all_causes(end, usize::MAX), spot)
-}
-
-/// Like `slice`, for an event of a trace. Also returns a sentence that lists the causes missing
-/// from the trace, if any.
-pub fn observed_slice(end: &CauseRef) -> (Vec<CauseView>, Option<String>) {
-    let is_unseen =
-        |(.., why): &(u64, String, CauseRef)| matches!(why.detail, CausalDetail::Unseen(_));
-    let (unseen, seen): (Vec<_>, _) =
-        all_causes(end, MAX_TRACE_EVENTS).into_iter().partition(is_unseen);
-    let mut unseen: Vec<String> = unseen.into_iter().map(|(_, words, _)| words).collect();
-    unseen.dedup();
-    if unseen.len() > MAX_UNSEEN_CAUSES {
-        let others = unseen.split_off(MAX_UNSEEN_CAUSES - 1).len();
-        unseen.push(format!("{others} more causes"));
+    let mut phrases: Vec<String> = unseen.into_iter().map(|described| described.text).collect();
+    phrases.dedup();
+    if phrases.len() > MAX_UNSEEN_CAUSES {
+        let omitted_count = phrases.split_off(MAX_UNSEEN_CAUSES - 1).len();
+        phrases.push(format!("{omitted_count} more causes"));
     }
-    let sentence = format!("The trace doesn't show {}.", unseen.join(", or "));
-    let steps = merged(seen, |position| Spot { position, ..Spot::default() });
-    (steps, (!unseen.is_empty()).then_some(sentence))
+    Some(format!("The trace doesn't show {}.", phrases.join(", or ")))
 }
 
-/// The events as a list in which those with the same text at the same cluster event are merged.
-fn merged(all: Vec<(u64, String, CauseRef)>, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
+/// Converts chronologically sorted events into the steps of an explanation, which refer to their
+/// causes by index. Events with the same text during the same simulator event share one step.
+fn to_steps(events: Vec<DescribedEvent>, to_spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
     let mut steps: Vec<CauseView> = Vec::new();
-    let mut place_of: BTreeMap<*const CausalEvent, usize> = BTreeMap::new();
-    for (_, text, event) in all {
-        let RunPosition { instant, .. } = event.position;
-        let is_same = |step: &CauseView| step.events == instant.events && step.text == text;
-        let at = steps.iter().rposition(is_same).unwrap_or(steps.len());
-        if at == steps.len() {
+    let mut step_indexes: BTreeMap<*const CausalEvent, usize> = BTreeMap::new();
+
+    for DescribedEvent { event, text } in events {
+        let instant = event.position.instant;
+        let duplicate =
+            steps.iter().rposition(|step| step.events == instant.events && step.text == text);
+        let step_index = duplicate.unwrap_or(steps.len());
+        if duplicate.is_none() {
             steps.push(CauseView {
                 at: instant.at,
                 events: instant.events,
-                spot: spot(event.position),
+                spot: to_spot(event.position),
                 node: event.detail.node(),
                 text,
                 kind: event.kind,
                 causes: Vec::new(),
             });
         }
-        place_of.insert(Rc::as_ptr(&event), at);
-        let causes = event.causes.iter().map(resolved);
-        let causes = causes.filter_map(|cause| place_of.get(&Rc::as_ptr(cause)));
-        steps[at].causes.extend(causes.filter(|cause| **cause != at));
+        step_indexes.insert(Rc::as_ptr(&event), step_index);
+
+        // Skip any cause that was left out of the list or merged into this same step.
+        for cause in &event.causes {
+            if let Some(&cause_index) = step_indexes.get(&Rc::as_ptr(resolve(cause)))
+                && cause_index != step_index
+            {
+                steps[step_index].causes.push(cause_index);
+            }
+        }
     }
+
     for step in &mut steps {
         step.causes.sort_unstable();
         step.causes.dedup();

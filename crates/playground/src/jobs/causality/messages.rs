@@ -1,87 +1,124 @@
-//! The causes of the messages of Kvorum's own Raft, so that their effects can be traced back to
-//! their senders.
+//! Works out the causes of the built-in Raft's messages, so that their effects can be traced back
+//! to the sender.
 
 use std::rc::Rc;
 
-use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, NodeId, Position};
+use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, NodeId};
 
-use super::event::Event;
+use super::event::ReplayEvent;
 use super::graph::{CausalDetail, CauseRef};
-use super::node_causes::{EntryCause, NodeCauses, SentMessageCauses};
+use super::node_causes::{EntryCause, MessageCauses, NodeCauses};
 
-/// The causes of a message that the node with these notes has just sent.
-pub(super) fn causes_of_envelope(
-    event: &Event,
-    notes: &NodeCauses,
+/// Works out the causes of a Raft message that was just sent, given the causes of the sender's
+/// state.
+pub(super) fn raft_message_causes(
+    event: &ReplayEvent,
+    sender: &NodeCauses,
     envelope: &Envelope,
-) -> SentMessageCauses {
+) -> MessageCauses {
     let Envelope { from, to, ref message, .. } = *envelope;
-    let mut sent_message = SentMessageCauses {
-        term: Some(Rc::clone(&notes.term.1)),
-        leads: notes.leads.then(|| Rc::clone(&notes.role)),
-        ..SentMessageCauses::default()
+    let mut causes = MessageCauses {
+        term: Some(Rc::clone(&sender.term.cause)),
+        leadership: sender.is_leader.then(|| Rc::clone(&sender.role)),
+        ..MessageCauses::default()
     };
-    sent_message.main = match *message {
-        Message::PreVote { .. } => Some(Rc::clone(&notes.role)),
-        Message::RequestVote { .. } => Some(Rc::clone(notes.durable_cause(&notes.role))),
-        Message::RequestVoteResponse { vote_granted: true } => {
-            notes.vote.as_ref().map(|(_, why)| Rc::clone(notes.durable_cause(why)))
-        }
+
+    // Some messages carry more of the sender's state, which has causes of its own.
+    match *message {
         Message::AppendEntries { prev, ref entries, leader_commit, .. } => {
-            sent_message.commit = leader_commit.and_then(|index| notes.commit_of(index).cloned());
-            sent_message.entries = entry_notes(notes, prev, entries);
-            let main = Some(Rc::clone(&notes.role));
-            if entries.is_empty() {
-                main
+            let first_index = Index::after(prev.map(|prev| prev.index));
+            causes.entries = entry_causes(sender, first_index, entries).unwrap_or_default();
+            causes.commit = leader_commit.and_then(|index| sender.commit_cause(index).cloned());
+            causes.sending = if entries.is_empty() {
+                Some(Rc::clone(&sender.role))
             } else {
-                record_sending(event, from, to, prev, &sent_message)
-            }
-        }
-        Message::AppendEntriesResponse {
-            result: AppendResult::Matched { match_index: Some(last) },
-            ..
-        } => {
-            let entry = notes.entry(last).or_else(|| notes.commit_of(last));
-            let synced = event.persisted.clone().or_else(|| notes.synced_of(last, entry));
-            synced.or_else(|| entry.cloned())
+                record_sent_entries(event, from, to, first_index, &causes)
+            };
         }
         Message::InstallSnapshot { .. } => {
-            sent_message.keys = notes.snapshot.as_ref().map(|(_, keys)| Rc::clone(keys));
-            notes.sends_snapshot.clone()
+            causes.snapshot_keys =
+                sender.snapshot.as_ref().map(|snapshot| Rc::clone(&snapshot.keys));
+            causes.sending = sender.snapshot_sent.clone();
         }
-        Message::InstallSnapshotResponse { last, .. } => notes.commit_of(last.index).cloned(),
-        Message::TimeoutNow => notes.asked_to_stand.clone(),
+        _ => causes.sending = sending_cause(event, sender, message).cloned(),
+    }
+    causes
+}
+
+/// The event that made a node send a message other than AppendEntries or InstallSnapshot.
+fn sending_cause<'a>(
+    event: &'a ReplayEvent,
+    sender: &'a NodeCauses,
+    message: &Message,
+) -> Option<&'a CauseRef> {
+    match *message {
+        Message::PreVote { .. } => Some(&sender.role),
+
+        // A node requests or grants a vote only after saving its own vote to disk.
+        Message::RequestVote { .. } => Some(sender.durable_cause(&sender.role)),
+        Message::RequestVoteResponse { vote_granted: true } => {
+            Some(sender.durable_cause(sender.vote_cause()?))
+        }
+
+        // Likewise, a follower normally acknowledges entries only after saving them.
+        Message::AppendEntriesResponse {
+            result: AppendResult::Matched { match_index: Some(index) },
+            ..
+        } => {
+            let appended = sender.entry_cause(index).or_else(|| sender.commit_cause(index));
+            let fsync =
+                event.log_fsync.as_ref().or_else(|| sender.log_fsync_cause(index, appended));
+            fsync.or(appended)
+        }
+
+        Message::InstallSnapshotResponse { last, .. } => sender.commit_cause(last.index),
+        Message::TimeoutNow => sender.last_transfer_step.as_ref(),
+
+        // Any other response follows from the decision that the node just reported.
         Message::AppendEntriesResponse { .. }
         | Message::PreVoteResponse { .. }
-        | Message::RequestVoteResponse { .. } => event.last.clone(),
-    };
-    sent_message
+        | Message::RequestVoteResponse { .. } => event.last_fact.as_ref(),
+
+        // `raft_message_causes` handles these itself.
+        Message::AppendEntries { .. } | Message::InstallSnapshot { .. } => None,
+    }
 }
 
-/// The cause of sending entries to a follower: a new event, caused by the leadership. `None` if the
-/// leader appended them in this same event.
-fn record_sending(
-    event: &Event,
-    by: NodeId,
-    to: NodeId,
-    prev: Option<Position>,
-    sent_message: &SentMessageCauses,
+/// Records that a leader is sending entries to a follower, with its leadership as the cause.
+/// Returns `None` if the leader has only just appended them, since that event already mentions
+/// sending them.
+fn record_sent_entries(
+    event: &ReplayEvent,
+    leader: NodeId,
+    follower: NodeId,
+    first: Index,
+    message: &MessageCauses,
 ) -> Option<CauseRef> {
-    let first = Index::after(prev.map(|prev| prev.index));
-    let last = Index::new(first.get() + (sent_message.entries.len() as u64).saturating_sub(1))?;
-    if sent_message.entries.last().is_some_and(|entry| entry.why.position == event.position) {
+    let was_just_appended =
+        message.entries.last().is_some_and(|entry| entry.cause.position == event.position);
+    if was_just_appended {
         return None;
     }
-    let causes = sent_message.leads.iter().cloned().collect();
-    Some(event.record(CausalDetail::Sent { by, to, first, last }, causes))
+
+    let last = Index::new(first.get() + (message.entries.len() as u64).saturating_sub(1))?;
+    let detail = CausalDetail::Sent { by: leader, to: follower, first, last };
+    Some(event.record(detail, Vec::from_iter(message.leadership.clone())))
 }
 
-/// The notes of a message's entries; empty if they are not all known.
-fn entry_notes(notes: &NodeCauses, prev: Option<Position>, entries: &[Entry]) -> Vec<EntryCause> {
-    let first = Index::after(prev.map(|prev| prev.index)).get();
-    let note = |(place, entry): (usize, &Entry)| {
-        let known = notes.entries.get(&Index::new(first + place as u64)?)?;
-        (known.term == entry.term).then(|| known.clone())
-    };
-    entries.iter().enumerate().map(note).collect::<Option<_>>().unwrap_or_default()
+/// Looks up the causes of a message's entries, which start at `first_index` in the sender's log.
+/// Returns `None` unless all of them are known.
+fn entry_causes(
+    sender: &NodeCauses,
+    first_index: Index,
+    entries: &[Entry],
+) -> Option<Vec<EntryCause>> {
+    let mut causes = Vec::new();
+    for (index, entry) in (first_index.get()..).zip(entries) {
+        let known = sender.entries.get(&Index::new(index)?)?;
+        if known.term != entry.term {
+            return None;
+        }
+        causes.push(known.clone());
+    }
+    Some(causes)
 }

@@ -1,20 +1,22 @@
-//! Causality: the chain of events that led to something, back to its roots: an expired timer, an
-//! action, a client's request.
+//! Answers "why?" questions by tracing the chain of events that led to a piece of state, all the
+//! way back to an expired timer, an action, or a client's request.
 //!
-//! No causes are recorded while a branch is played. A question replays stretches of the branch
-//! (`stretch.rs`), in pieces (`replay.rs`), each from a keyframe (`from_keyframe.rs`), and records
-//! the cause of each part of a node's state (`node_causes.rs`). The answer is the subgraph that is
-//! reachable from one event (`graph.rs`).
+//! Nothing is traced while a branch runs normally. To answer a question, we choose a window of the
+//! branch (`window.rs`), start at a keyframe (`from_keyframe.rs`), and replay it (`replay.rs`)
+//! while recording the cause of each part of every node's state (`node_causes.rs`). The answer is
+//! the part of the resulting graph that leads to one event (`graph.rs`).
 //!
-//! After each event (`event.rs`), `facts.rs` passes the cluster's facts on: to `notes.rs` and
-//! `messages.rs` for Kvorum's own Raft, to `programs.rs` for the steps of programs, to
-//! `requests.rs` and to `faults.rs`. `violations.rs` finds the facts that contradict each other
-//! according to a judge, some of which only `past.rs` still has.
+//! After each replayed event (`event.rs`), `facts.rs` dispatches what the simulator reported. The
+//! built-in Raft is traced in `notes.rs` and `messages.rs`, custom programs in `programs.rs`,
+//! clients in `requests.rs`, and faults in `faults.rs`. When a checker reports a violation,
+//! `violations.rs` looks up the facts that contradict each other. Some of those are no longer part
+//! of any node's state, so `past.rs` remembers them.
 //!
-//! Causes follow the protocol's logic: the counted votes cause a leadership, and the counted
-//! replicas cause a commit. The *absence* of an event (a message was lost, a node was down) is not
-//! a cause.
+//! Causes follow the logic of the protocol. For example, an election win is caused by the votes
+//! that were counted, and a commit by the replicas that were counted. Something that *didn't*
+//! happen, such as the delivery of a lost message, is never a cause.
 
+mod client_violations;
 mod elections;
 mod event;
 mod facts;
@@ -30,182 +32,245 @@ mod replay;
 mod replication;
 mod requests;
 mod stable_since;
-mod stretch;
+mod violation_facts;
 mod violations;
+mod window;
 
 use std::rc::Rc;
 
-use kvorum_raft::{Config, Index, Node, NodeId};
+use kvorum_raft::{Index, Node, NodeId};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::cluster::{Cluster, Server, Status};
+use kvorum_sim::cluster::{Cluster, Status};
 
 use crate::history::run::ShownRun;
-use crate::jobs::causality::graph::{CauseRef, missing, slice};
-use crate::jobs::causality::node_causes::configs;
-use crate::jobs::causality::stable_since::{needs_full_replay, stable_since};
-use crate::jobs::causality::stretch::{Stretch, stretch_of};
+use crate::jobs::causality::graph::{CauseRef, causal_slice, unresolved_placeholder};
+use crate::jobs::causality::node_causes::indexed_configs;
+use crate::jobs::causality::stable_since::{answer_stable_since, needs_full_replay};
+use crate::jobs::causality::violations::TracedViolation;
+use crate::jobs::causality::window::ReplayWindow;
 use crate::view::{Contradiction, ContraryFact, Explanation, Spot};
 
-/// The work of one piece of a replay: events played plus causal events recorded.
+/// How much work a replay does before it yields, so that the app stays responsive. See
+/// [`replay::CausalReplay::advance_to`] for the unit.
 const REPLAY_WORK_PER_PIECE: u64 = 2_000;
 
-/// The maximum number of stretches that can finish in one piece.
-const MAX_STRETCHES_PER_PIECE: usize = 4;
+/// How many windows can finish replaying before an inquiry yields.
+const MAX_WINDOWS_PER_PIECE: usize = 4;
 
-/// The replays, the latest explanation and the contradictions that questions have produced so far.
+/// The results of earlier questions, along with the replays that produced them.
 #[derive(Debug, Default)]
 pub(crate) struct CauseCache {
-    /// A stack of replayed stretches: the first finds the answer, and each later one resolves a
-    /// placeholder of the one before it. The first is kept for the next question.
-    stretches: Vec<Stretch>,
-    /// The index of the replayed branch.
-    replayed: usize,
+    /// A stack of windows. The first one looks for the answer and is kept for the next question.
+    /// Each later one resolves a placeholder in the window before it.
+    windows: Vec<ReplayWindow>,
+    /// The index of the branch that `windows` belong to.
+    replayed_branch: usize,
+    /// The answer to the latest question.
     pub(crate) explanation: Option<Rc<Explanation>>,
-    /// Broken properties, with the indexes of their branches.
-    broken: Vec<(usize, Contradiction)>,
+    /// The violations that replays have found, each with the index of its branch.
+    contradictions: Vec<(usize, Contradiction)>,
 }
 
-/// A question that is being answered.
+/// A question that's being answered.
 #[derive(Debug)]
 pub(crate) struct Inquiry {
     pub(crate) question: Question,
-    /// The question that is actually searched for; its answer also answers `question`.
-    sought: Question,
+    /// The question that the replay actually looks up. Its answer also answers `question`.
+    traced_question: Question,
     pub(crate) branch: usize,
+    /// The position that the question is about.
     pub(crate) until: RunPosition,
-    /// Whether the console has asked and gets the answer.
+    /// Whether the question came from the console, which then prints the answer.
     pub(crate) for_console: bool,
 }
 
 impl Inquiry {
-    /// The progress of the stretch that is replayed, in percent.
+    /// How much of the current window has been replayed, as a percentage.
     pub(crate) fn percent(&self, cache: &CauseCache) -> u64 {
-        cache.stretches.last().map_or(0, Stretch::percent)
+        cache.windows.last().map_or(0, ReplayWindow::percent)
     }
 
-    /// Plays the next piece of the replay. Returns whether the answer is there.
+    /// Does a limited amount of work on the question. Returns `true` once the inquiry is finished
+    /// and its explanation is in `cache`.
     pub(crate) fn go_on(&self, cache: &mut CauseCache, run: &ShownRun) -> bool {
         let history = &run.branches[self.branch].history;
-        for _ in 0..MAX_STRETCHES_PER_PIECE {
-            let Some(stretch) = cache.stretches.last_mut() else { return true };
-            if !stretch.replay.approach(&history.recording, stretch.until, REPLAY_WORK_PER_PIECE) {
+        for _ in 0..MAX_WINDOWS_PER_PIECE {
+            let Some(window) = cache.windows.last_mut() else { return true };
+            let reached_end =
+                window.replay.advance_to(&history.recording, window.until, REPLAY_WORK_PER_PIECE);
+            if !reached_end {
                 return false;
             }
-            let found = stretch.find_cause(&self.sought);
-            if let Some(missing) = found.as_ref().ok().and_then(missing) {
-                match stretch_of(history, &missing) {
-                    Some(earlier) => cache.stretches.push(earlier),
-                    None => *stretch = stretch.longer(history),
+
+            // If the result depends on an event from before the window, look further back.
+            let result = window.find_cause(&self.traced_question);
+            if let Ok(cause) = &result
+                && let Some(placeholder) = unresolved_placeholder(cause)
+            {
+                match ReplayWindow::for_placeholder(history, &placeholder) {
+                    Some(earlier_window) => cache.windows.push(earlier_window),
+                    None => *window = window.widened(history),
                 }
                 continue;
             }
-            if let (Ok(why), Some(missing)) = (&found, &stretch.missing) {
-                missing.resolve_to(why);
-                cache.stretches.pop();
+
+            // If this window only had to fill in a placeholder, return to the one that needed it.
+            if let Ok(cause) = &result
+                && let Some(placeholder) = &window.target_placeholder
+            {
+                placeholder.resolve_to(cause);
+                cache.windows.pop();
                 continue;
             }
-            self.answer(cache, run, found);
+
+            self.store_explanation(cache, run, result);
             return true;
         }
         false
     }
 
-    fn answer(&self, cache: &mut CauseCache, run: &ShownRun, found: Result<CauseRef, String>) {
-        let (id, branch) = (run.id, self.branch);
-        let spot = |position: RunPosition| Spot { run: id, branch, position };
-        let answer = found.map(|why| slice(&why, spot));
-        cache.keep(branch, spot);
-        let at = self.until.instant.at;
-        let question = self.question.clone();
-        cache.explanation = Some(Rc::new(Explanation { question, at, answer, unseen: None }));
+    /// Stores the finished explanation in the cache, along with any violations that the replay
+    /// found. An `Err` is a sentence that tells the user why there's nothing to explain.
+    fn store_explanation(
+        &self,
+        cache: &mut CauseCache,
+        run: &ShownRun,
+        result: Result<CauseRef, String>,
+    ) {
+        let run_id = run.id;
+        let branch = self.branch;
+        let to_spot = |position: RunPosition| Spot { run: run_id, branch, position };
+
+        cache.store_contradictions(branch, to_spot);
+        cache.explanation = Some(Rc::new(Explanation {
+            question: self.question.clone(),
+            at: self.until.instant.at,
+            answer: result.map(|cause| causal_slice(&cause, to_spot)),
+            unseen: None,
+        }));
     }
 }
 
 impl CauseCache {
-    /// Starts to answer a question at the instant that is shown.
+    /// Starts answering a question about the run on screen. Call [`Inquiry::go_on`] to do the work.
     pub(crate) fn ask(&mut self, run: &ShownRun, question: Question, for_console: bool) -> Inquiry {
-        let until = self.as_of(run, &question);
-        let (history, branch) = (run.history(), run.current);
-        let (shown, here) = (run.playback.position(), &run.playback.run);
-        let is_broken = here.violation().is_some() || until != shown;
-        let is_whole = needs_full_replay(history, until, is_broken);
-        let sought = sought(&question, here.cluster());
-        let settled =
-            if is_whole { until } else { stable_since(history, &sought, (until, here.cluster())) };
-        let known = std::mem::take(&mut self.stretches).into_iter().next();
-        let known = known.filter(|_| self.replayed == branch);
-        let known = known.and_then(|known| known.go_on_to(history, settled, is_whole));
-        let new = if is_whole { Stretch::whole } else { Stretch::new };
-        self.stretches = vec![known.unwrap_or_else(|| new(history, settled))];
-        self.replayed = branch;
-        Inquiry { question, sought, branch, until, for_console }
+        let history = run.history();
+        let branch = run.current;
+        let cluster = run.playback.run.cluster();
+        let until = self.position_for(run, &question);
+        let traced_question = question_to_trace(&question, cluster);
+
+        // Only a question about a later violation refers to a position that isn't on screen.
+        let has_violation =
+            run.playback.run.violation().is_some() || until != run.playback.position();
+        let full_replay = needs_full_replay(history, until, has_violation);
+        let replay_end = if full_replay {
+            until
+        } else {
+            answer_stable_since(history, &traced_question, until, cluster)
+        };
+
+        // Continue the previous question's replay if we can.
+        let previous_window = std::mem::take(&mut self.windows).into_iter().next();
+        let reused_window = match previous_window {
+            Some(window) if self.replayed_branch == branch => {
+                window.reuse_for(history, replay_end, full_replay)
+            }
+            _ => None,
+        };
+        let window = match reused_window {
+            Some(window) => window,
+            None if full_replay => ReplayWindow::full(history, replay_end),
+            None => ReplayWindow::shortest(history, replay_end),
+        };
+        self.windows = vec![window];
+        self.replayed_branch = branch;
+
+        Inquiry { question, traced_question, branch, until, for_console }
     }
 
-    /// The position as of which a question is answered: the one that is shown or, for a property
-    /// known to break later, the break.
-    fn as_of(&self, run: &ShownRun, question: &Question) -> RunPosition {
-        let shown = run.playback.position();
-        let Question::Broken(property) = question else { return shown };
-        let broken_at = self.break_of(run.current, property);
-        broken_at.filter(|position| position.instant > shown.instant).unwrap_or(shown)
+    /// The position that a question is about. That's the one on screen, unless the question is
+    /// about a property that we already know is violated later.
+    fn position_for(&self, run: &ShownRun, question: &Question) -> RunPosition {
+        let shown_position = run.playback.position();
+        if let Question::Broken(property) = question
+            && let Some(violated_at) = self.break_of(run.current, property)
+            && violated_at.instant > shown_position.instant
+        {
+            return violated_at;
+        }
+        shown_position
     }
 
-    /// Where a property of this branch breaks, if an explanation has found it.
+    /// The position at which `property` is violated in a branch, if a replay has found it.
     pub(crate) fn break_of(&self, branch: usize, property: &str) -> Option<RunPosition> {
-        let mut ours = self.broken_in(branch);
-        let known = ours.find(|broken| broken.property == property)?;
-        Some(known.broken_by.spot.position)
+        let contradiction = self.broken_in(branch).find(|known| known.property == property)?;
+        Some(contradiction.broken_by.spot.position)
     }
 
-    /// The contradictions of this branch, as far as explanations have found them.
+    /// The violations that replays have found in a branch so far.
     pub(crate) fn broken_in(&self, branch: usize) -> impl Iterator<Item = &Contradiction> {
-        let ours = self.broken.iter().filter(move |(of, _)| *of == branch);
-        ours.map(|(_, broken)| broken)
+        self.contradictions
+            .iter()
+            .filter(move |(known_branch, _)| *known_branch == branch)
+            .map(|(_, contradiction)| contradiction)
     }
 
-    /// Stores the contradictions that the replay has found, in place of older ones.
-    fn keep(&mut self, branch: usize, spot: impl Fn(RunPosition) -> Spot) {
-        let Some(Stretch { replay, .. }) = self.stretches.first() else { return };
-        for broken in &replay.broken {
-            let Some(found) = contradiction(broken, &spot) else { continue };
-            self.broken.retain(|(of, known)| (*of, known.property) != (branch, found.property));
-            self.broken.push((branch, found));
+    /// Stores the violations that the main replay found. Each one replaces any older result for
+    /// the same branch and property.
+    fn store_contradictions(&mut self, branch: usize, to_spot: impl Fn(RunPosition) -> Spot) {
+        let Some(main_window) = self.windows.first() else { return };
+        for violation in &main_window.replay.violations {
+            let Some(contradiction) = to_contradiction(violation, &to_spot) else { continue };
+            self.contradictions.retain(|(known_branch, known)| {
+                *known_branch != branch || known.property != contradiction.property
+            });
+            self.contradictions.push((branch, contradiction));
         }
     }
 }
 
-/// Rewrites a question about a learner's role into one about the log entry that made it a learner.
-fn sought(question: &Question, here: &Cluster) -> Question {
-    let Question::Role(node) = *question else { return question.clone() };
-    let server = here.server(NodeId(node)).filter(|server| server.status() == Status::Running);
-    let entry = server.and_then(Server::node).and_then(learns_since);
-    entry.map_or(Question::Role(node), |index| Question::Entry(node, index.get()))
+/// The question to look up in the replay. It's usually the user's own, but a learner gets its role
+/// from a configuration entry, so a question about that role becomes one about the entry.
+fn question_to_trace(question: &Question, cluster: &Cluster) -> Question {
+    if let Question::Role(id) = *question
+        && let Some(server) = cluster.server(NodeId(id))
+        && server.status() == Status::Running
+        && let Some(index) = server.node().and_then(learner_since)
+    {
+        return Question::Entry(id, index.get());
+    }
+    question.clone()
 }
 
-/// The entry that made a node a learner, if its log still has it.
-fn learns_since(node: &Node) -> Option<Index> {
-    let learns = |config: &Config| config.is_learner(node.id());
-    if !learns(node.config()) {
+/// The index of the configuration entry that made a node a learner. Returns `None` if the node
+/// isn't a learner or its log has no such entry.
+fn learner_since(node: &Node) -> Option<Index> {
+    if !node.config().is_learner(node.id()) {
         return None;
     }
-    let configs = configs(node.log()).rev();
-    configs.take_while(|(_, config)| learns(config)).last().map(|(index, _)| index)
+
+    // Walk backward through the configurations for as long as the node is a learner.
+    let newest_first = indexed_configs(node.log()).rev();
+    let (index, _) = newest_first.take_while(|(_, config)| config.is_learner(node.id())).last()?;
+    Some(index)
 }
 
-fn contradiction(
-    broken: &violations::TracedViolation,
-    spot: &impl Fn(RunPosition) -> Spot,
+/// Converts a traced violation into the form that the app displays.
+fn to_contradiction(
+    violation: &TracedViolation,
+    to_spot: &impl Fn(RunPosition) -> Spot,
 ) -> Option<Contradiction> {
-    let fact = |fact: &violations::TracedFact| {
-        let made_by = slice(&fact.why, spot).pop()?;
+    // A slice ends with the event itself.
+    let view_of = |event: &CauseRef| causal_slice(event, to_spot).pop();
+
+    let broken_by = view_of(&violation.event)?;
+    let facts = violation.facts.iter().filter_map(|fact| {
+        let made_by = view_of(&fact.cause)?;
         Some(ContraryFact { title: fact.title.clone(), made_by })
-    };
-    Some(Contradiction {
-        property: broken.property.name(),
-        broken_by: slice(&broken.why, spot).pop()?,
-        facts: broken.facts.iter().filter_map(fact).collect(),
-    })
+    });
+    Some(Contradiction { property: violation.property.name(), broken_by, facts: facts.collect() })
 }
 
 #[cfg(test)]

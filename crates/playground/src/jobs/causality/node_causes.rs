@@ -1,7 +1,8 @@
-//! The causes of a node's state: for each part of it, the event that established it. Its messages
-//! carry some of them.
+//! Tracks the event that caused each part of a node's state. When the node sends a message, the
+//! relevant causes travel along with it.
 //!
-//! The state on its disk has separate notes, since only that survives a crash.
+//! The state on disk is tracked separately from the state in memory, because it's all that survives
+//! a crash.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -15,31 +16,43 @@ use kvorum_sim::program::ProgramValue;
 use crate::jobs::causality::graph::CauseRef;
 use crate::view::fields;
 
+/// A value and the event that produced it.
+#[derive(Clone, Debug)]
+pub(crate) struct Caused<T> {
+    pub(crate) value: T,
+    pub(crate) cause: CauseRef,
+}
+
+impl<T> Caused<T> {
+    pub(crate) fn new(value: T, cause: &CauseRef) -> Self {
+        Self { value, cause: Rc::clone(cause) }
+    }
+}
+
 /// A log entry and its cause.
 #[derive(Clone, Debug)]
 pub(crate) struct EntryCause {
     pub(crate) term: Term,
-    /// The event that appended it to this log.
-    pub(crate) why: CauseRef,
-    /// Its command, if it has one.
+    /// The event that appended the entry to this node's log.
+    pub(crate) cause: CauseRef,
     pub(crate) command: Option<Rc<Command>>,
 }
 
 impl EntryCause {
-    pub(crate) fn new(entry: &Entry, why: &CauseRef) -> Self {
-        Self { term: entry.term, why: Rc::clone(why), command: command_of(entry) }
+    pub(crate) fn new(entry: &Entry, cause: &CauseRef) -> Self {
+        Self { term: entry.term, cause: Rc::clone(cause), command: decode_command(entry) }
     }
 }
 
-/// The last write to a key, which may be a deletion.
+/// The last write to a key, which may have deleted it.
 #[derive(Clone, Debug)]
 pub(crate) struct KeyCause {
-    pub(crate) why: CauseRef,
+    pub(crate) cause: CauseRef,
     pub(crate) command: Rc<Command>,
 }
 
 impl KeyCause {
-    /// The value that the key has; `None` if it was deleted.
+    /// The key's value after this write, or `None` if it was deleted.
     fn value(&self) -> Option<&Value> {
         match &*self.command {
             Command::Set { value, .. } | Command::Cas { new: value, .. } => Some(value),
@@ -48,126 +61,151 @@ impl KeyCause {
     }
 }
 
-/// The keys of a store, each with the write that established its value.
-pub(crate) type Keys = BTreeMap<Key, KeyCause>;
+/// The last write to each key in a store.
+pub(crate) type KeyCauses = BTreeMap<Key, KeyCause>;
 
-/// The causes of a message.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct SentMessageCauses {
-    /// The event that made the sender send it.
-    pub(crate) main: Option<CauseRef>,
-    /// The events that established the sender's term and, if it leads, its leadership.
-    pub(crate) term: Option<CauseRef>,
-    pub(crate) leads: Option<CauseRef>,
-    /// The sender's entries that the message carries.
-    pub(crate) entries: Vec<EntryCause>,
-    /// The event that established the commit index in the message.
-    pub(crate) commit: Option<CauseRef>,
-    /// The keys in the snapshot that the message carries.
-    pub(crate) keys: Option<Rc<Keys>>,
-    /// The line of the program that sent it.
-    pub(crate) line: Option<u32>,
+/// The causes of a snapshot and its contents.
+#[derive(Clone, Debug)]
+pub(crate) struct SnapshotCauses {
+    /// The event in which the node took or installed the snapshot.
+    pub(crate) cause: CauseRef,
+    pub(crate) keys: Rc<KeyCauses>,
 }
 
-/// The additional notes on a node that runs a program.
+/// The causes of a message and its contents.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MessageCauses {
+    /// The event that made the sender send the message.
+    pub(crate) sending: Option<CauseRef>,
+    /// The event that set the sender's term.
+    pub(crate) term: Option<CauseRef>,
+    /// The event that made the sender leader, if it's one.
+    pub(crate) leadership: Option<CauseRef>,
+    /// The causes of the message's entries in the sender's log.
+    pub(crate) entries: Vec<EntryCause>,
+    /// The event that set the commit index in the message.
+    pub(crate) commit: Option<CauseRef>,
+    /// The causes of the keys in the message's snapshot.
+    pub(crate) snapshot_keys: Option<Rc<KeyCauses>>,
+    /// The line of the custom program that sent the message.
+    pub(crate) source_line: Option<u32>,
+}
+
+/// A message that a custom program has sent. It may have to wait for an fsync before it reaches the
+/// network.
+#[derive(Clone, Debug)]
+pub(super) struct ProgramMessage {
+    pub(super) to: NodeId,
+    pub(super) body: ProgramValue,
+    pub(super) causes: MessageCauses,
+}
+
+/// The additional causes that we track for a node that runs a custom program.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ProgramCauses {
-    /// The step that last changed each field of the memory.
+    /// The step that last changed each field of the program's memory.
     pub(super) fields: BTreeMap<Arc<str>, CauseRef>,
-    /// The step that set each timer. A timer that sets itself again keeps its first cause.
+    /// The step that set each timer. A timer that resets itself keeps its original cause.
     pub(super) timers: BTreeMap<Arc<str>, CauseRef>,
-    pub(super) sent: VecDeque<(NodeId, ProgramValue, SentMessageCauses)>,
-    /// The causes of its answers.
+    /// The most recent messages, oldest first.
+    pub(super) sent: VecDeque<ProgramMessage>,
+    /// The causes of the replies to clients that haven't reached the network yet.
     pub(super) replies: BTreeMap<RequestId, Vec<CauseRef>>,
 }
 
 impl ProgramCauses {
-    /// The causes of a message that leaves the node now.
-    pub(super) fn sent(&self, to: NodeId, message: &ProgramValue) -> Option<SentMessageCauses> {
-        let equal = || self.sent.iter().rev().filter(|sent| sent.0 == to && sent.1 == *message);
-        let same = equal().find(|sent| std::ptr::eq(fields(&sent.1), fields(message)));
-        same.or_else(|| equal().next()).map(|sent| sent.2.clone())
+    /// Looks up the causes of a program's message as it reaches the network.
+    pub(super) fn message_causes(&self, to: NodeId, body: &ProgramValue) -> Option<MessageCauses> {
+        let equal_messages =
+            || self.sent.iter().rev().filter(|sent| sent.to == to && sent.body == *body);
+
+        // Several messages may be equal, so prefer the very same object, and then the newest one.
+        let same_object =
+            equal_messages().find(|sent| std::ptr::eq(fields(&sent.body), fields(body)));
+        let message = same_object.or_else(|| equal_messages().next())?;
+        Some(message.causes.clone())
     }
 }
 
-/// The causes of a node's durable state.
+/// The causes of the state on a node's disk.
 #[derive(Clone, Debug)]
 pub(crate) struct DiskCauses {
-    pub(crate) term: (Term, CauseRef),
-    pub(crate) vote: Option<(NodeId, CauseRef)>,
+    pub(crate) term: Caused<Term>,
+    pub(crate) vote: Option<Caused<NodeId>>,
     pub(super) entries: BTreeMap<Index, EntryCause>,
 }
 
 /// The causes of a node's state.
 #[derive(Clone, Debug)]
 pub(crate) struct NodeCauses {
-    pub(crate) term: (Term, CauseRef),
-    /// Its previous term since its last start.
-    pub(crate) left_term: Option<(Term, CauseRef)>,
-    /// The events that began this incarnation: the stop of the previous one, and the start.
-    pub(crate) began: Vec<CauseRef>,
-    /// Its vote in the current term.
-    pub(crate) vote: Option<(NodeId, CauseRef)>,
+    pub(crate) term: Caused<Term>,
+    /// The term before the current one, if the term has changed since the node last started.
+    pub(crate) previous_term: Option<Caused<Term>>,
+    /// The event that last started the node, preceded by the one that stopped it, if any.
+    pub(crate) startup: Vec<CauseRef>,
+    /// The candidate that the node voted for in the current term.
+    pub(crate) vote: Option<Caused<NodeId>>,
+    /// The event that gave the node its current role.
     pub(crate) role: CauseRef,
-    /// Whether `role` is that of a leader.
-    pub(crate) leads: bool,
-    /// The votes or pre-votes that it has counted.
-    pub(crate) grants: Vec<CauseRef>,
-    /// For a leader: the acknowledgments of each follower for entries that were not committed yet.
-    pub(crate) acks: BTreeMap<NodeId, Vec<(Index, CauseRef)>>,
-    /// Its own fsyncs of entries that were not committed yet.
-    pub(crate) synced: Vec<(Index, CauseRef)>,
+    pub(crate) is_leader: bool,
+    /// The votes or pre-votes that the node has counted as a candidate.
+    pub(crate) votes_received: Vec<CauseRef>,
+    /// On a leader, each follower's acknowledgments of uncommitted entries, with their match
+    /// indexes.
+    pub(crate) acks: BTreeMap<NodeId, Vec<Caused<Index>>>,
+    /// The node's fsyncs of uncommitted entries, each with the last index that it covered.
+    pub(crate) log_fsyncs: Vec<Caused<Index>>,
     pub(crate) entries: BTreeMap<Index, EntryCause>,
-    /// The last truncation of its log.
-    pub(crate) truncated: Option<CauseRef>,
-    /// The commit events, by the commit index that each established.
+    pub(crate) last_truncation: Option<CauseRef>,
+    /// The events that advanced the commit index, keyed by its new value.
     pub(crate) commits: BTreeMap<Index, CauseRef>,
-    pub(crate) keys: Rc<Keys>,
-    /// Its latest snapshot, and the keys in it.
-    pub(crate) snapshot: Option<(CauseRef, Rc<Keys>)>,
-    /// Its last sending of a snapshot, and its last request that another node start an election.
-    pub(crate) sends_snapshot: Option<CauseRef>,
-    pub(crate) asked_to_stand: Option<CauseRef>,
-    /// For a leader: its transfer of leadership with the target, and the end of its last membership
-    /// change.
-    pub(crate) transfer: Option<(NodeId, CauseRef)>,
-    pub(crate) change_ended: Option<CauseRef>,
-    /// The last fsync of its term or vote.
-    pub(crate) persisted: Option<CauseRef>,
-    /// The action that let its election timer expire.
+    pub(crate) keys: Rc<KeyCauses>,
+    /// The node's latest snapshot.
+    pub(crate) snapshot: Option<SnapshotCauses>,
+    /// The last time that the node sent a snapshot.
+    pub(crate) snapshot_sent: Option<CauseRef>,
+    /// The last time that the node started a leadership transfer or sent TimeoutNow.
+    pub(crate) last_transfer_step: Option<CauseRef>,
+    /// On a leader, the target of the transfer in progress and the event that started it.
+    pub(crate) transfer: Option<Caused<NodeId>>,
+    /// On a leader, the end of its last membership change.
+    pub(crate) membership_change_ended: Option<CauseRef>,
+    /// The last fsync that saved a new term or vote.
+    pub(crate) term_or_vote_fsync: Option<CauseRef>,
+    /// The action that forced the election timer to expire.
     pub(crate) forced_timeout: Option<CauseRef>,
-    /// Why it is down or paused.
+    /// The event that stopped or paused the node, if it isn't running.
     pub(crate) stopped: Option<CauseRef>,
     pub(crate) disk: DiskCauses,
-    /// The first index whose entry has changed since `disk` was last updated.
+    /// The first index at which `entries` may differ from `disk.entries`.
     pub(super) dirty_from: Option<Index>,
     pub(super) program: ProgramCauses,
 }
 
 impl NodeCauses {
-    /// The notes on a new node.
-    pub(crate) fn new(why: &CauseRef) -> Self {
-        let term = (Term::default(), Rc::clone(why));
+    /// Creates the causes for a node with empty state, all of which is attributed to `start`.
+    pub(crate) fn new(start: &CauseRef) -> Self {
+        let term = Caused::new(Term::default(), start);
         Self {
             term: term.clone(),
-            left_term: None,
-            began: vec![Rc::clone(why)],
+            previous_term: None,
+            startup: vec![Rc::clone(start)],
             vote: None,
-            role: Rc::clone(why),
-            leads: false,
-            grants: Vec::new(),
+            role: Rc::clone(start),
+            is_leader: false,
+            votes_received: Vec::new(),
             acks: BTreeMap::new(),
-            synced: Vec::new(),
+            log_fsyncs: Vec::new(),
             entries: BTreeMap::new(),
-            truncated: None,
+            last_truncation: None,
             commits: BTreeMap::new(),
             keys: Rc::default(),
             snapshot: None,
-            sends_snapshot: None,
-            asked_to_stand: None,
+            snapshot_sent: None,
+            last_transfer_step: None,
             transfer: None,
-            change_ended: None,
-            persisted: None,
+            membership_change_ended: None,
+            term_or_vote_fsync: None,
             forced_timeout: None,
             stopped: None,
             disk: DiskCauses { term, vote: None, entries: BTreeMap::new() },
@@ -176,179 +214,253 @@ impl NodeCauses {
         }
     }
 
-    /// The event that raised the commit index to at least `index`.
-    pub(crate) fn commit_of(&self, index: Index) -> Option<&CauseRef> {
-        self.commits.range(index..).next().map(|(_, why)| why)
+    /// The event in which the node voted in its current term, if it has.
+    pub(crate) fn vote_cause(&self) -> Option<&CauseRef> {
+        self.vote.as_ref().map(|vote| &vote.cause)
     }
 
-    /// The event that appended this entry to the log.
-    pub(crate) fn entry(&self, index: Index) -> Option<&CauseRef> {
-        self.entries.get(&index).map(|entry| &entry.why)
+    /// The first event that advanced the commit index to `index` or beyond.
+    pub(crate) fn commit_cause(&self, index: Index) -> Option<&CauseRef> {
+        self.commits.range(index..).next().map(|(_, cause)| cause)
     }
 
-    pub(crate) fn add(&mut self, index: Index, entry: EntryCause) {
+    /// The event that appended the entry at `index` to the node's log.
+    pub(crate) fn entry_cause(&self, index: Index) -> Option<&CauseRef> {
+        self.entries.get(&index).map(|entry| &entry.cause)
+    }
+
+    /// The event that last wrote or deleted `key`.
+    pub(crate) fn key_cause(&self, key: &Key) -> Option<&CauseRef> {
+        self.keys.get(key).map(|write| &write.cause)
+    }
+
+    /// The events that last stopped and started the node, if they came after `event`.
+    pub(crate) fn startup_since(&self, event: &CauseRef) -> impl Iterator<Item = &CauseRef> {
+        self.startup.iter().filter(|step| step.number > event.number)
+    }
+
+    /// The fsync that saved the log up to `index`, if we still know it. An fsync from before
+    /// `appended` doesn't count, because it saved an entry that has since been replaced.
+    pub(crate) fn log_fsync_cause(
+        &self,
+        index: Index,
+        appended: Option<&CauseRef>,
+    ) -> Option<&CauseRef> {
+        let fsync = first_covering(&self.log_fsyncs, index)?;
+        let is_stale = appended.is_some_and(|appended| fsync.number <= appended.number);
+        if is_stale { None } else { Some(fsync) }
+    }
+
+    /// The fsync that saved a `change` to the node's term or vote, or the change itself if there
+    /// hasn't been an fsync since.
+    pub(crate) fn durable_cause<'a>(&'a self, change: &'a CauseRef) -> &'a CauseRef {
+        match &self.term_or_vote_fsync {
+            // Placeholders have equal numbers and no known order, so a tie goes to the fsync.
+            Some(fsync) if fsync.number >= change.number => fsync,
+            _ => change,
+        }
+    }
+
+    /// Records an entry that the node has appended but not yet saved to disk.
+    pub(crate) fn insert_entry(&mut self, index: Index, entry: EntryCause) {
         self.entries.insert(index, entry);
-        self.changed_from(index);
+        self.mark_dirty(index);
     }
 
-    /// Removes the entries from `first` on.
+    /// Removes the entry at `first` and all entries after it.
     pub(crate) fn truncate(&mut self, first: Index) {
         self.entries.split_off(&first);
-        self.changed_from(first);
+        self.mark_dirty(first);
     }
 
-    fn changed_from(&mut self, index: Index) {
-        self.dirty_from = Some(self.dirty_from.map_or(index, |from| from.min(index)));
+    /// Marks the entries from `index` onward as possibly different from those on disk.
+    fn mark_dirty(&mut self, index: Index) {
+        self.dirty_from = Some(self.dirty_from.map_or(index, |dirty_from| dirty_from.min(index)));
     }
 
-    /// Records that the node moves to another term.
-    pub(crate) fn enters(&mut self, term: Term, why: &CauseRef) {
-        let left = std::mem::replace(&mut self.term, (term, Rc::clone(why)));
-        self.left_term = Some(left);
+    /// Records a new term. The old one is kept so that we can explain a term that went backward.
+    pub(crate) fn set_term(&mut self, term: Term, cause: &CauseRef) {
+        let previous_term = std::mem::replace(&mut self.term, Caused::new(term, cause));
+        self.previous_term = Some(previous_term);
     }
 
-    /// Registers that it became leader, candidate or follower.
-    pub(crate) fn takes_role(&mut self, why: &CauseRef, leads: bool) {
-        (self.role, self.leads) = (Rc::clone(why), leads);
-        self.grants.clear();
+    /// Records a role change, and forgets the causes that only mattered in the previous role.
+    pub(crate) fn set_role(&mut self, cause: &CauseRef, is_leader: bool) {
+        self.role = Rc::clone(cause);
+        self.is_leader = is_leader;
+
+        self.votes_received.clear();
         self.acks.clear();
-        (self.transfer, self.change_ended) = (None, None);
-        if leads {
-            self.asked_to_stand = None;
+        self.transfer = None;
+        self.membership_change_ended = None;
+        if is_leader {
+            self.last_transfer_step = None;
         }
     }
 
-    /// Updates the notes on its disk after an fsync. Returns whether the fsync made a term or a
-    /// vote durable.
-    pub(crate) fn look_at_disk(&mut self, server: &Server) -> bool {
-        let durable = server.disk().durable();
-        if let Some(from) = self.dirty_from.take() {
-            self.disk.entries.split_off(&from);
-            let last = durable.log.last_index();
-            for (index, note) in self.entries.range(from..) {
-                if durable.log.term_at(*index) == Some(note.term) {
-                    self.disk.entries.insert(*index, note.clone());
-                }
-            }
-            if last < self.entries.keys().next_back().copied() {
-                self.dirty_from = Some(Index::after(last).max(from));
-            }
+    /// Records that the commit index has advanced. The acknowledgments and fsyncs up to that index
+    /// can't contribute to a later commit, so they're dropped.
+    pub(crate) fn record_commit(&mut self, commit_index: Index, cause: &CauseRef) {
+        self.commits.insert(commit_index, Rc::clone(cause));
+
+        let is_uncommitted = |index: &Caused<Index>| index.value > commit_index;
+        for acks in self.acks.values_mut() {
+            acks.retain(is_uncommitted);
         }
-        let term_is_new = durable.current_term != self.disk.term.0;
-        if durable.current_term == self.term.0 {
-            self.disk.term = self.term.clone();
-        }
-        let vote_before = self.disk.vote.take().map(|(vote, _)| vote);
-        self.disk.vote = self.vote.clone().filter(|(vote, _)| Some(*vote) == durable.voted_for);
-        term_is_new || durable.voted_for.is_some() && durable.voted_for != vote_before
+        self.log_fsyncs.retain(is_uncommitted);
     }
 
-    /// Registers that its state machine has executed a command.
-    pub(crate) fn executed(&mut self, command: &Rc<Command>, why: &CauseRef) {
+    /// Records an executed command as the last write to its key, unless it was a compare-and-swap
+    /// that failed.
+    pub(crate) fn record_execution(&mut self, command: &Rc<Command>, cause: &CauseRef) {
         let key = command.key();
-        let is_done = match &**command {
+        let succeeded = match &**command {
             Command::Set { .. } | Command::Delete { .. } => true,
             Command::Cas { old, .. } => self.keys.get(key).and_then(KeyCause::value) == Some(old),
         };
-        if is_done {
-            let note = KeyCause { why: Rc::clone(why), command: Rc::clone(command) };
-            Rc::make_mut(&mut self.keys).insert(key.clone(), note);
+
+        if succeeded {
+            let write = KeyCause { cause: Rc::clone(cause), command: Rc::clone(command) };
+            Rc::make_mut(&mut self.keys).insert(key.clone(), write);
         }
     }
 
-    /// Registers that it restarts, caused by `why`, with the state on its disk.
-    pub(crate) fn boot(&mut self, server: &Server, why: &CauseRef) {
+    /// After an fsync, copies the causes of the entries that are now in `durable_log` to `disk`.
+    pub(crate) fn sync_entries(&mut self, durable_log: &Log) {
+        let Some(dirty_from) = self.dirty_from.take() else { return };
+
+        self.disk.entries.split_off(&dirty_from);
+        for (index, entry) in self.entries.range(dirty_from..) {
+            if durable_log.term_at(*index) == Some(entry.term) {
+                self.disk.entries.insert(*index, entry.clone());
+            }
+        }
+
+        // Entries that were appended after the fsync began have to wait for the next one.
+        let last_durable = durable_log.last_index();
+        if last_durable < self.last_index() {
+            self.dirty_from = Some(Index::after(last_durable).max(dirty_from));
+        }
+    }
+
+    /// The index of the last entry whose cause we know.
+    pub(crate) fn last_index(&self) -> Option<Index> {
+        self.entries.keys().next_back().copied()
+    }
+
+    /// After an fsync, copies the causes of the term and vote to `disk` if they were saved. Returns
+    /// whether the disk has a new term or vote.
+    pub(crate) fn sync_term_and_vote(&mut self, server: &Server) -> bool {
         let durable = server.disk().durable();
-        let term = durable.current_term;
-        let mut fresh = Self::new(why);
-        fresh.began = self.stopped.take().into_iter().chain([Rc::clone(why)]).collect();
-        fresh.term = [&self.disk.term, &self.term]
-            .into_iter()
-            .find(|known| known.0 == term)
-            .cloned()
-            .unwrap_or((term, Rc::clone(why)));
-        let known = [self.disk.vote.clone(), self.vote.clone()];
-        let vote = |node| known.into_iter().flatten().find(|(vote, _)| *vote == node);
-        fresh.vote =
-            durable.voted_for.map(|node| vote(node).unwrap_or_else(|| (node, Rc::clone(why))));
-        for (index, entry) in indexed(&durable.log) {
-            let fits = |note: &&EntryCause| note.term == entry.term;
-            let known = self.disk.entries.get(&index).filter(fits);
-            let known = known.or_else(|| self.entries.get(&index).filter(fits)).cloned();
-            fresh.entries.insert(index, known.unwrap_or_else(|| EntryCause::new(entry, why)));
+        let previous_vote = self.disk.vote.as_ref().map(|vote| vote.value);
+        let is_new_term = durable.current_term != self.disk.term.value;
+        let is_new_vote = durable.voted_for.is_some() && durable.voted_for != previous_vote;
+
+        if durable.current_term == self.term.value {
+            self.disk.term = self.term.clone();
         }
-        fresh.disk = DiskCauses {
-            term: fresh.term.clone(),
-            vote: fresh.vote.clone(),
-            entries: fresh.entries.clone(),
-        };
-        if let Some(snapshot) = &durable.snapshot {
-            fresh.commits.insert(snapshot.about.last.index, Rc::clone(why));
-            fresh.keys =
-                self.snapshot.as_ref().map(|(_, keys)| Rc::clone(keys)).unwrap_or_default();
-            fresh.snapshot = self.snapshot.clone();
-        }
-        *self = fresh;
+        self.disk.vote = self.vote.clone().filter(|vote| Some(vote.value) == durable.voted_for);
+
+        is_new_term || is_new_vote
     }
 
-    /// Drops the notes on entries that the node has compacted, and on superseded commits of
-    /// those.
-    pub(crate) fn prune(&mut self, server: &Server) {
+    /// Resets the causes when a node restarts. Whatever it loads from disk keeps its original cause
+    /// if we know it, and everything else is attributed to the `restart` event.
+    pub(crate) fn restart(&mut self, server: &Server, restart: &CauseRef) {
+        let durable = server.disk().durable();
+        let mut restarted = Self::new(restart);
+        restarted.startup = self.stopped.take().into_iter().chain([Rc::clone(restart)]).collect();
+
+        restarted.term = self.recovered_term(durable.current_term, restart);
+        restarted.vote = durable.voted_for.map(|candidate| self.recovered_vote(candidate, restart));
+        for (index, entry) in indexed_entries(&durable.log) {
+            restarted.entries.insert(index, self.recovered_entry(index, entry, restart));
+        }
+        restarted.disk = DiskCauses {
+            term: restarted.term.clone(),
+            vote: restarted.vote.clone(),
+            entries: restarted.entries.clone(),
+        };
+
+        // A snapshot restores the store and part of the commit index.
+        if let Some(snapshot) = &durable.snapshot {
+            restarted.commits.insert(snapshot.about.last.index, Rc::clone(restart));
+            restarted.snapshot = self.snapshot.clone();
+            if let Some(snapshot_causes) = &self.snapshot {
+                restarted.keys = Rc::clone(&snapshot_causes.keys);
+            }
+        }
+
+        *self = restarted;
+    }
+
+    /// The original cause of a term that was loaded from disk, or `restart` if we don't know it.
+    fn recovered_term(&self, term: Term, restart: &CauseRef) -> Caused<Term> {
+        let known_terms = [&self.disk.term, &self.term];
+        let original = known_terms.into_iter().find(|known| known.value == term);
+        original.cloned().unwrap_or_else(|| Caused::new(term, restart))
+    }
+
+    /// The original cause of a vote that was loaded from disk, or `restart` if we don't know it.
+    fn recovered_vote(&self, candidate: NodeId, restart: &CauseRef) -> Caused<NodeId> {
+        let mut known_votes = self.disk.vote.iter().chain(&self.vote);
+        let original = known_votes.find(|known| known.value == candidate);
+        original.cloned().unwrap_or_else(|| Caused::new(candidate, restart))
+    }
+
+    /// The original cause of an entry that was loaded from disk, or `restart` if we don't know it.
+    fn recovered_entry(&self, index: Index, entry: &Entry, restart: &CauseRef) -> EntryCause {
+        for known_entries in [&self.disk.entries, &self.entries] {
+            if let Some(known) = known_entries.get(&index)
+                && known.term == entry.term
+            {
+                return known.clone();
+            }
+        }
+        EntryCause::new(entry, restart)
+    }
+
+    /// Drops the causes of entries that the node has compacted into a snapshot, so that a long
+    /// replay doesn't keep them alive.
+    pub(crate) fn prune_compacted(&mut self, server: &Server) {
         let Some(node) = server.node() else { return };
-        let first = node.log().first_index();
-        if self.entries.keys().next().is_some_and(|known| *known < first) {
-            self.entries = self.entries.split_off(&first);
+        let first_index = node.log().first_index();
+
+        for entries in [&mut self.entries, &mut self.disk.entries] {
+            if entries.keys().next().is_some_and(|oldest| *oldest < first_index) {
+                *entries = entries.split_off(&first_index);
+            }
         }
-        if self.disk.entries.keys().next().is_some_and(|known| *known < first) {
-            self.disk.entries = self.disk.entries.split_off(&first);
-        }
+
+        // Keep the cause of the current commit index, even if its entry has been compacted.
         while let Some(oldest) = self.commits.first_entry()
-            && *oldest.key() < first
+            && *oldest.key() < first_index
             && Some(*oldest.key()) < node.commit_index()
         {
             oldest.remove();
         }
     }
-
-    /// Registers a commit up to `last`, and drops the acknowledgments and fsyncs that led to it.
-    pub(crate) fn committed(&mut self, last: Index, why: &CauseRef) {
-        self.commits.insert(last, Rc::clone(why));
-        let is_open = |known: &(Index, CauseRef)| known.0 > last;
-        for acks in self.acks.values_mut() {
-            acks.retain(is_open);
-        }
-        self.synced.retain(is_open);
-    }
-
-    /// The fsync that made an entry durable, if it is still known and came after the entry.
-    pub(crate) fn synced_of(&self, last: Index, entry: Option<&CauseRef>) -> Option<CauseRef> {
-        let synced = first_covering(&self.synced, last)?;
-        entry.is_none_or(|entry| synced.number > entry.number).then(|| Rc::clone(synced))
-    }
-
-    /// The fsync that made `what` durable, if known, or else `what` itself. Placeholders have equal
-    /// numbers and no known order, so a tie goes to the fsync.
-    pub(crate) fn durable_cause<'a>(&'a self, what: &'a CauseRef) -> &'a CauseRef {
-        self.persisted.as_ref().filter(|fsync| fsync.number >= what.number).unwrap_or(what)
-    }
 }
 
-/// The entries of a log with their indexes.
-pub(crate) fn indexed(log: &Log) -> impl DoubleEndedIterator<Item = (Index, &Entry)> {
-    let (first, entries) = (log.first_index().get(), log.entries().iter().enumerate());
-    entries.filter_map(move |(place, entry)| Some((Index::new(first + place as u64)?, entry)))
+/// Iterates over a log's entries along with their indexes.
+pub(crate) fn indexed_entries(log: &Log) -> impl DoubleEndedIterator<Item = (Index, &Entry)> {
+    let first_index = log.first_index().get();
+    log.entries().iter().enumerate().filter_map(move |(offset, entry)| {
+        let index = Index::new(first_index + offset as u64)?;
+        Some((index, entry))
+    })
 }
 
-/// The configurations in a log with their indexes.
-pub(crate) fn configs(log: &Log) -> impl DoubleEndedIterator<Item = (Index, &Config)> {
-    indexed(log).filter_map(|(index, entry)| match &entry.payload {
+/// Iterates over the configurations in a log along with their indexes.
+pub(crate) fn indexed_configs(log: &Log) -> impl DoubleEndedIterator<Item = (Index, &Config)> {
+    indexed_entries(log).filter_map(|(index, entry)| match &entry.payload {
         Payload::Config(config) => Some((index, config)),
         Payload::Command(_) | Payload::Noop => None,
     })
 }
 
-/// The command of an entry, if it has one.
-pub(crate) fn command_of(entry: &Entry) -> Option<Rc<Command>> {
+/// Decodes the client's command in an entry, if it has one.
+pub(crate) fn decode_command(entry: &Entry) -> Option<Rc<Command>> {
     match &entry.payload {
         Payload::Command(data) => {
             Request::decode(data.as_bytes()).map(|request| Rc::new(request.command))
@@ -357,7 +469,8 @@ pub(crate) fn command_of(entry: &Entry) -> Option<Rc<Command>> {
     }
 }
 
-/// The first item that covers an index.
-pub(crate) fn first_covering(known: &[(Index, CauseRef)], index: Index) -> Option<&CauseRef> {
-    known.iter().find(|(last, _)| *last >= index).map(|(_, why)| why)
+/// Given a list of acknowledgments or fsyncs, finds the first one that reaches at least `index`.
+pub(crate) fn first_covering(progress: &[Caused<Index>], index: Index) -> Option<&CauseRef> {
+    let covering = progress.iter().find(|reached| reached.value >= index)?;
+    Some(&covering.cause)
 }

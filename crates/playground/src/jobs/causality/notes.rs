@@ -1,5 +1,5 @@
-//! Turns the notes of Kvorum's own Raft into causal events. Elections and replication have files of
-//! their own.
+//! Traces *notes*, which are the built-in Raft's reports of what a node did. This file dispatches
+//! them, and `elections.rs` and `replication.rs` do most of the work.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -7,27 +7,31 @@ use std::rc::Rc;
 use kvorum_raft::{Node, NodeId, Note, Rule};
 use kvorum_sim::cluster::{FactKind, Server};
 
-use super::event::Event;
+use super::event::ReplayEvent;
 use super::graph::CauseRef;
 use super::node_causes::NodeCauses;
 use super::past::PastEvents;
 
-/// Finds the causes of one note of one node, and updates the causes of that node's state.
+/// Finds the causes of one note, and updates the causes of its node's state.
 pub(super) struct NoteTracer<'a> {
-    pub(super) event: &'a Event,
+    pub(super) event: &'a ReplayEvent,
+    /// The node that reported the note.
     pub(super) id: NodeId,
     pub(super) note: &'a Note,
-    /// The node and the causes of its state, unless it was removed.
+    /// The node's machine, or `None` if it has been removed.
     pub(super) server: Option<&'a Server>,
-    pub(super) state: Option<&'a mut NodeCauses>,
+    /// The causes of the node's state, or `None` if it has been removed.
+    pub(super) node_causes: Option<&'a mut NodeCauses>,
     pub(super) past: &'a mut PastEvents,
-    pub(super) rules: &'a BTreeMap<Rule, CauseRef>,
-    /// The placeholder for events before the replay.
-    pub(super) earlier: Option<&'a CauseRef>,
+    /// The rules that aren't at their default setting, each with the event that switched it.
+    pub(super) switched_rules: &'a BTreeMap<Rule, CauseRef>,
+    /// Stands in for the events before the replay.
+    pub(super) placeholder: Option<&'a CauseRef>,
 }
 
 impl<'a> NoteTracer<'a> {
-    /// Adds the note, and returns its causal event.
+    /// Adds the note to the causal graph, updates the causes of the node's state, and returns the
+    /// note's event.
     pub(super) fn trace(mut self) -> CauseRef {
         match *self.note {
             Note::AskedForPreVotes { .. }
@@ -36,32 +40,28 @@ impl<'a> NoteTracer<'a> {
             | Note::GaveVote { .. }
             | Note::CountedVote { .. }
             | Note::BecameLeader { .. }
-            | Note::SteppedDown { .. } => self.add_election(),
+            | Note::SteppedDown { .. } => self.trace_election(),
             Note::AskedToStand { .. } | Note::TransferBegan { .. } | Note::TransferEnded { .. } => {
-                self.add_transfer()
+                self.trace_transfer()
             }
+
             Note::Proposed { position, .. } | Note::ProposedConfig { position, .. } => {
-                self.add_proposal(position.index)
+                self.trace_proposal(position.index)
             }
-            Note::Appended { first, last, .. } => self.add_entries(first, last),
-            Note::Truncated { first, .. } => {
-                let why = self.record(self.event.causes());
-                self.update(|notes| {
-                    notes.truncate(first);
-                    notes.truncated = Some(Rc::clone(&why));
-                });
-                why
+            Note::Appended { first, last, .. } => self.trace_append(first, last),
+            Note::Truncated { first, .. } => self.trace_truncation(first),
+            Note::Persisted { last } => self.trace_log_fsync(last),
+            Note::Committed { last, own_term, on_disk, .. } => {
+                self.trace_leader_commit(last, own_term, on_disk)
             }
-            Note::Committed { .. } | Note::LearnedCommit { .. } => self.add_commit(),
-            Note::Persisted { last } => self.add_fsync(last),
-            Note::TookSnapshot { .. }
-            | Note::SendsSnapshot { .. }
-            | Note::InstalledSnapshot { .. } => self.add_snapshot(),
-            Note::ChangeEnded { .. } => {
-                let why = self.record(self.event.causes());
-                self.update(|notes| notes.change_ended = Some(Rc::clone(&why)));
-                why
-            }
+            Note::LearnedCommit { last } => self.trace_follower_commit(last),
+            Note::ChangeEnded { .. } => self.trace_membership_change_end(),
+
+            Note::TookSnapshot { last, .. } => self.trace_snapshot_taken(last.index),
+            Note::SendsSnapshot { .. } => self.trace_snapshot_sent(),
+            Note::InstalledSnapshot { last, .. } => self.trace_snapshot_installed(last.index),
+
+            // These don't change any state whose causes we track.
             Note::ConfirmedRead { .. }
             | Note::GaveUpSnapshot { .. }
             | Note::IgnoredAnswer { .. }
@@ -69,24 +69,31 @@ impl<'a> NoteTracer<'a> {
             | Note::RefusedVote { .. }
             | Note::RefusedSnapshot { .. }
             | Note::Conflicted { .. }
-            | Note::SteppedBack { .. } => self.record(self.event.causes()),
+            | Note::SteppedBack { .. } => self.record_note(self.event.trigger_causes()),
         }
     }
 
-    /// Creates a causal event for the note.
-    pub(super) fn record(&self, causes: Vec<CauseRef>) -> CauseRef {
+    /// Adds the note to the causal graph with the given causes.
+    pub(super) fn record_note(&self, causes: Vec<CauseRef>) -> CauseRef {
         self.event.record_fact(FactKind::Server(self.id, self.note.clone()), causes)
     }
 
-    /// Changes the causes of the node's state, unless the node was removed.
-    pub(super) fn update(&mut self, change: impl FnOnce(&mut NodeCauses)) {
-        if let Some(notes) = &mut self.state {
-            change(notes);
+    /// Updates the causes of the node's state, unless the node has been removed.
+    pub(super) fn update_node(&mut self, update: impl FnOnce(&mut NodeCauses)) {
+        if let Some(node_causes) = &mut self.node_causes {
+            update(node_causes);
         }
     }
 
-    /// The node, if it is up.
+    /// The node's Raft state, or `None` if it's down.
     pub(super) fn node(&self) -> Option<&'a Node> {
         self.server?.node()
+    }
+
+    /// Traces the end of a membership change, which the leader may later have to account for.
+    fn trace_membership_change_end(&mut self) -> CauseRef {
+        let end = self.record_note(self.event.trigger_causes());
+        self.update_node(|node| node.membership_change_ended = Some(Rc::clone(&end)));
+        end
     }
 }

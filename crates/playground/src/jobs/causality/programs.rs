@@ -1,218 +1,360 @@
-//! The causes of the steps of programs.
+//! Traces the steps of custom programs.
 //!
-//! Each step is an event, caused by its message, its request, or the step that set its timer. The
-//! fields that a step reads are unknown. But if a memory uses the Raft paper's names, Raft's logic
-//! applies: votes cause a leadership, and replicas cause a commit.
+//! Each step is an event, caused by its message, its request, or the step that set its timer. We
+//! can't see which fields a step reads. But if a program uses the Raft paper's names for its state,
+//! we assume that it follows Raft's logic, so votes cause an election win and replicas cause a
+//! commit.
 
 use std::rc::Rc;
 use std::sync::Arc;
 
 use kvorum_determinism::bounded::push_bounded;
 use kvorum_raft::store::{Command, Key, Value};
-use kvorum_raft::{Index, MessageKind};
+use kvorum_raft::{Index, MessageKind, NodeId, Term};
 use kvorum_script::Question;
 use kvorum_sim::cluster::{FactKind, ProgramStep, RaftChange, RequestId, RoleKind, Server};
 use kvorum_sim::program;
 use kvorum_sim::program::{ClientOp, EffectKind, ProgramValue};
 
-use super::event::Event;
+use super::event::ReplayEvent;
 use super::graph::{CausalDetail, CauseRef};
-use super::node_causes::{EntryCause, KeyCause, NodeCauses, SentMessageCauses, first_covering};
+use super::node_causes::{
+    Caused, EntryCause, KeyCause, MessageCauses, NodeCauses, ProgramMessage, first_covering,
+};
 use super::past::PastEvents;
-use super::requests::{PendingRequest, RequestCauses};
+use super::requests::RequestCauses;
 use crate::projection::program::{index_for, parts_of, store_in};
 use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
 
-/// How many of a node's latest messages, and of its answers, keep their causes while they may be
-/// waiting for an fsync.
+/// How many messages, and how many replies, we keep causes for on each node. They may have to wait
+/// for an fsync before they reach the network.
 const MAX_PENDING_CAUSES: usize = 512;
 
 /// Finds the causes of one step of a program, and updates the causes of its node's state.
 pub(super) struct StepTracer<'a> {
-    pub(super) event: &'a Event,
+    pub(super) event: &'a ReplayEvent,
     pub(super) step: &'a ProgramStep,
-    pub(super) state: &'a mut NodeCauses,
+    pub(super) node_causes: &'a mut NodeCauses,
     pub(super) past: &'a mut PastEvents,
     pub(super) requests: &'a RequestCauses,
 }
 
 impl StepTracer<'_> {
-    /// Adds the step. `memory` is the node's memory after the whole event.
-    pub(super) fn trace(mut self, memory: &ProgramValue) {
-        let (event, step, notes) = (self.event, self.step, &mut *self.state);
-        let node = step.node();
-        let before = step.memory.clone().unwrap_or_default();
-        let changed = fields(memory).iter().filter(|(name, value)| before.get(name) != Some(value));
-        let changed: Vec<Arc<str>> = changed.map(|(name, _)| Arc::clone(name)).collect();
-        let is_timer = matches!(step.event, program::Event::Timer { .. });
-        let detail = CausalDetail::Step { node, is_timer, words: words(event, step, &changed) };
-        let why = event.record(detail, causes_of(event, step, notes));
-        if step.memory.is_none() {
-            notes.start_program(step, &why);
+    /// Adds the step and its consequences to the causal graph. `new_memory` is the program's memory
+    /// at the end of the whole event.
+    pub(super) fn trace(mut self, new_memory: &ProgramValue) {
+        let step = self.step;
+        let old_memory = step.memory.clone().unwrap_or_default();
+        let changed_fields = changed_fields(&old_memory, new_memory);
+        let step_event = self.record_step(&changed_fields);
+
+        let is_first_step = step.memory.is_none();
+        if is_first_step {
+            self.node_causes.start_program(step, &step_event);
         }
         if let Some(failure) = &step.failed {
-            notes.stopped =
-                Some(event.record_fact(FactKind::Failed(node, failure.clone()), vec![why]));
+            let fact = FactKind::Failed(step.node(), failure.clone());
+            self.node_causes.stopped = Some(self.event.record_fact(fact, vec![step_event]));
             return;
         }
-        notes.program.fields.extend(changed.into_iter().map(|name| (name, Rc::clone(&why))));
-        notes.count(step, (&before, memory), &why);
-        let mut last = Rc::clone(&why);
-        let mut shifts = step.shifts();
-        // A vote counts once it is sent, even if the memory does not have it.
-        for (_, term, candidate) in step.votes() {
-            let vote = RaftChange::Voted { candidate, term };
-            if step.after.voted_for != Some(candidate) && !shifts.contains(&vote) {
-                shifts.push(vote);
+
+        for name in changed_fields {
+            self.node_causes.program.fields.insert(name, Rc::clone(&step_event));
+        }
+        self.update_term_and_vote(&step_event);
+        self.count_vote_or_ack(&old_memory, new_memory, &step_event);
+
+        // The step's output is attributed to its last change to the Raft state, if it made any.
+        let mut output_cause = Rc::clone(&step_event);
+        for change in raft_changes(step) {
+            if let Some(change_event) = self.trace_raft_change(change, &step_event) {
+                output_cause = change_event;
             }
         }
-        for shift in shifts {
-            last = self.add_shift(shift, &why).unwrap_or(last);
-        }
-        self.note_effects(&last);
-        if before.get("store") != memory.get("store") {
-            self.state.note_keys((&before, memory), &last);
+        self.trace_effects(&output_cause);
+        if old_memory.get("store") != new_memory.get("store") {
+            self.node_causes.record_store_changes(&old_memory, new_memory, &output_cause);
         }
     }
 
-    /// Adds a change that the step `by` has made.
-    fn add_shift(&mut self, shift: RaftChange, by: &CauseRef) -> Option<CauseRef> {
-        let (event, step, notes) = (self.event, self.step, &mut *self.state);
-        let (node, sent) = (step.node(), event.sent_message.as_ref());
-        let record = |mut causes: Vec<CauseRef>| {
-            causes.push(Rc::clone(by));
-            event.record_fact(FactKind::Shifted(node, shift), causes)
+    /// Adds the step itself to the causal graph.
+    fn record_step(&mut self, changed_fields: &[Arc<str>]) -> CauseRef {
+        let detail = CausalDetail::Step {
+            node: self.step.node(),
+            is_timer: matches!(self.step.event, program::Event::Timer { .. }),
+            words: describe_step(self.event, self.step, changed_fields),
         };
-        match shift {
-            RaftChange::Became { stance, term } => {
-                let leads = stance == RoleKind::Leader;
-                let why = record(if leads { notes.grants.clone() } else { Vec::new() });
-                notes.takes_role(&why, leads);
-                if leads {
-                    self.past.led(term, node, &why);
+        let causes = self.take_step_causes();
+        self.event.record(detail, causes)
+    }
+
+    /// Collects the direct causes of the step. If those include the node's last stop or a forced
+    /// timeout, that event is used up.
+    fn take_step_causes(&mut self) -> Vec<CauseRef> {
+        let event = self.event;
+        let mut causes = Vec::new();
+
+        match &self.step.event {
+            program::Event::Start { .. } => {
+                let start = event.last_fact.clone().or_else(|| event.trigger_causes().pop());
+                causes.extend(self.node_causes.stopped.take());
+                causes.extend(start);
+            }
+            program::Event::Timer { name } => {
+                // An election starts because no message arrived, so the step that happened to set
+                // the timer doesn't explain it.
+                let is_election = self.step.after.stance == Some(RoleKind::Candidate);
+                if !is_election {
+                    causes.extend(self.node_causes.program.timers.get(name).cloned());
                 }
-                Some(why)
+                causes.extend(self.node_causes.forced_timeout.take());
+            }
+            _ => causes = event.trigger_causes(),
+        }
+        causes
+    }
+
+    /// Updates the node's causes if the step changed its term or cleared its vote.
+    fn update_term_and_vote(&mut self, step_event: &CauseRef) {
+        let term = self.step.after.current_term.unwrap_or_default();
+        if term != self.node_causes.term.value {
+            self.node_causes.set_term(term, step_event);
+        }
+        if self.step.after.voted_for.is_none() {
+            self.node_causes.vote = None;
+        }
+    }
+
+    /// If the step counted a vote or an acknowledgment, remembers it as a cause of a later election
+    /// win or commit.
+    fn count_vote_or_ack(
+        &mut self,
+        old_memory: &ProgramValue,
+        new_memory: &ProgramValue,
+        step_event: &CauseRef,
+    ) {
+        let Some((kind, sender, message)) = self.step.received() else { return };
+
+        // If the memory didn't change, the program ignored the vote.
+        let is_granted_vote = kind == MessageKind::RequestVoteResponse
+            && self.step.layout().messages.consents(message) == Some(true);
+        if is_granted_vote && old_memory != new_memory {
+            self.node_causes.votes_received.push(Rc::clone(step_event));
+        }
+
+        let old_match_index = index_for(old_memory, "matchIndex", sender);
+        let new_match_index = index_for(new_memory, "matchIndex", sender);
+        if new_match_index > old_match_index
+            && let Some(index) = new_match_index.and_then(Index::new)
+        {
+            self.node_causes.acks.entry(sender).or_default().push(Caused::new(index, step_event));
+        }
+    }
+
+    /// Traces a change that the step made to the program's Raft state. Returns the change's event
+    /// if it can explain the messages and replies that the step sends.
+    fn trace_raft_change(&mut self, change: RaftChange, step_event: &CauseRef) -> Option<CauseRef> {
+        let event = self.event;
+        let node = self.step.node();
+        // Every change is caused by the step, in addition to any causes of its own.
+        let record_change = |mut causes: Vec<CauseRef>| {
+            causes.push(Rc::clone(step_event));
+            event.record_fact(FactKind::Shifted(node, change), causes)
+        };
+
+        match change {
+            RaftChange::Became { stance, term } => {
+                Some(self.trace_role_change(stance, term, record_change))
             }
             RaftChange::Voted { candidate, term } => {
-                // A second vote in a term: the first one, and a restart between them.
-                let first = self.past.other_vote(node, term, candidate).cloned();
-                let is_between =
-                    |why: &&CauseRef| first.as_ref().is_some_and(|first| first.number < why.number);
-                let causes = notes.began.iter().filter(is_between).chain(&first).cloned().collect();
-                let why = record(causes);
-                notes.vote = Some((candidate, Rc::clone(&why)));
-                self.past.voted(node, term, candidate, &why);
-                (candidate != node).then_some(why)
+                // A candidate's messages follow from starting the election, not from its own vote.
+                let vote = self.trace_vote(candidate, term, record_change);
+                if candidate == node { None } else { Some(vote) }
             }
             RaftChange::Deleted { first, .. } => {
-                notes.truncate(Index::new(first)?);
-                notes.truncated = Some(record(Vec::new()));
-                notes.truncated.clone()
+                self.node_causes.truncate(Index::new(first)?);
+                let truncation = record_change(Vec::new());
+                self.node_causes.last_truncation = Some(Rc::clone(&truncation));
+                Some(truncation)
             }
             RaftChange::Appended { first, last, .. } => {
-                // The last entry that was sent is the last one that is appended.
-                let mut origins = sent.iter().flat_map(|sent| sent.entries.iter().rev());
-                for (index, entry) in
-                    (first..=last).rev().zip(step.after.comparable_log().iter().rev())
-                {
-                    let origin = origins.next().map(|origin| Rc::clone(&origin.why));
-                    let why = record(Vec::from_iter(origin));
-                    notes.add(Index::new(index)?, EntryCause::new(entry, &why));
-                }
-                notes.entry(Index::new(last)?).cloned()
+                self.trace_append(first, last, record_change)
             }
             RaftChange::Committed { last, .. } => {
-                let last = Index::new(last)?;
-                let copies = notes.acks.values().filter_map(|acks| first_covering(acks, last));
-                let leader_commit = sent.and_then(|sent| sent.commit.as_ref());
-                let causes = copies.chain(leader_commit).chain(notes.entry(last));
-                let why = record(causes.cloned().collect());
-                for (index, _) in notes.entries.range(Index::after(step.before.commit_index)..=last)
-                {
-                    self.past.committed(*index, node, &why);
-                    self.past.committed_entry(*index, &step.after);
-                }
-                notes.committed(last, &why);
-                Some(why)
+                Some(self.trace_commit(Index::new(last)?, record_change))
             }
         }
     }
 
-    /// Keeps the causes of the step's timers, messages and answers.
-    fn note_effects(&mut self, why: &CauseRef) {
-        let (step, notes) = (self.step, &mut *self.state);
+    /// Traces a program changing its role. Becoming leader is caused by the votes that it counted.
+    fn trace_role_change(
+        &mut self,
+        role: RoleKind,
+        term: Term,
+        record_change: impl Fn(Vec<CauseRef>) -> CauseRef,
+    ) -> CauseRef {
+        let is_leader = role == RoleKind::Leader;
+        let causes = if is_leader { self.node_causes.votes_received.clone() } else { Vec::new() };
+        let role_change = record_change(causes);
+
+        self.node_causes.set_role(&role_change, is_leader);
+        if is_leader {
+            self.past.record_leader(term, self.step.node(), &role_change);
+        }
+        role_change
+    }
+
+    /// Traces a program voting for `candidate`. If it has already voted for someone else in this
+    /// term, the causes include that vote and any restart that made the program forget it.
+    fn trace_vote(
+        &mut self,
+        candidate: NodeId,
+        term: Term,
+        record_change: impl Fn(Vec<CauseRef>) -> CauseRef,
+    ) -> CauseRef {
+        let voter = self.step.node();
+        let mut causes = Vec::new();
+        if let Some(first_vote) = self.past.conflicting_vote(voter, term, candidate) {
+            causes.extend(self.node_causes.startup_since(first_vote).cloned());
+            causes.push(Rc::clone(first_vote));
+        }
+        let vote = record_change(causes);
+
+        self.node_causes.vote = Some(Caused::new(candidate, &vote));
+        self.past.record_vote(voter, term, candidate, &vote);
+        vote
+    }
+
+    /// Traces a program appending the entries from `first` through `last`, and returns the event
+    /// for the last one. An entry that came in a message is caused by the sender's copy.
+    fn trace_append(
+        &mut self,
+        first: u64,
+        last: u64,
+        record_change: impl Fn(Vec<CauseRef>) -> CauseRef,
+    ) -> Option<CauseRef> {
+        // Work backward, because the last entry in the message is the last one appended.
+        let mut sent_entries =
+            self.event.incoming.iter().flat_map(|message| message.entries.iter().rev());
+        let log_entries = self.step.after.comparable_log().iter().rev();
+
+        for (index, entry) in (first..=last).rev().zip(log_entries) {
+            let senders_copy = sent_entries.next().map(|sent| Rc::clone(&sent.cause));
+            let append = record_change(Vec::from_iter(senders_copy));
+            self.node_causes.insert_entry(Index::new(index)?, EntryCause::new(entry, &append));
+        }
+        self.node_causes.entry_cause(Index::new(last)?).cloned()
+    }
+
+    /// Traces a program advancing its commit index. This is caused by its own copy of the entry,
+    /// plus the acknowledgments on a leader or the leader's commit on a follower.
+    fn trace_commit(
+        &mut self,
+        commit_index: Index,
+        record_change: impl Fn(Vec<CauseRef>) -> CauseRef,
+    ) -> CauseRef {
+        let mut causes = Vec::new();
+        for acks in self.node_causes.acks.values() {
+            causes.extend(first_covering(acks, commit_index).cloned());
+        }
+        causes.extend(self.event.incoming_causes(|message| &message.commit));
+        causes.extend(self.node_causes.entry_cause(commit_index).cloned());
+        let commit = record_change(causes);
+
+        let newly_committed = Index::after(self.step.before.commit_index)..=commit_index;
+        for (index, _) in self.node_causes.entries.range(newly_committed) {
+            self.past.record_commit(*index, self.step.node(), &commit);
+            self.past.record_program_commit(*index, &self.step.after);
+        }
+        self.node_causes.record_commit(commit_index, &commit);
+        commit
+    }
+
+    /// Stores the causes of the step's timers, messages, and replies until they take effect.
+    fn trace_effects(&mut self, cause: &CauseRef) {
+        let step = self.step;
         for effect in &step.effects {
             match &effect.does {
-                EffectKind::SetTimer { name, .. }
-                    if !matches!(
-                        &step.event,
-                        program::Event::Timer { name: own } if own == name
-                    ) =>
-                {
-                    notes.program.timers.insert(Arc::clone(name), Rc::clone(why));
-                }
-                EffectKind::Send { to, message } => {
-                    let sent = SentMessageCauses {
-                        line: Some(effect.line),
-                        ..notes.causes_of_message(message, why)
+                EffectKind::SetTimer { name, .. } => {
+                    // A periodic timer keeps its original cause, or its chain would grow forever.
+                    let resets_itself = match &step.event {
+                        program::Event::Timer { name: fired } => fired == name,
+                        _ => false,
                     };
-                    let sent = (*to, message.clone(), sent);
-                    push_bounded(&mut notes.program.sent, sent, MAX_PENDING_CAUSES);
-                }
-                EffectKind::Reply { id, .. } => {
-                    let request = self.requests.pending.get(&RequestId(*id));
-                    let Some(PendingRequest { operation, sent, .. }) = request else { continue };
-                    let read =
-                        operation.key().and_then(|key| notes.keys.get(key)).map(|key| &key.why);
-                    // A key can be missing because a restart has lost it.
-                    let lost = notes.began.last().filter(|start| start.position.instant.events > 0);
-                    let causes =
-                        [why].into_iter().chain(sent).chain(read.or(lost)).cloned().collect();
-                    notes.program.replies.insert(RequestId(*id), causes);
-                    if notes.program.replies.len() > MAX_PENDING_CAUSES {
-                        notes.program.replies.pop_first();
+                    if !resets_itself {
+                        self.node_causes.program.timers.insert(Arc::clone(name), Rc::clone(cause));
                     }
                 }
+                EffectKind::Send { to, message } => {
+                    let mut causes = self.node_causes.program_message_causes(message, cause);
+                    causes.source_line = Some(effect.line);
+
+                    let sent = ProgramMessage { to: *to, body: message.clone(), causes };
+                    push_bounded(&mut self.node_causes.program.sent, sent, MAX_PENDING_CAUSES);
+                }
+                EffectKind::Reply { id, .. } => self.trace_reply(RequestId(*id), cause),
                 _ => {}
             }
         }
     }
-}
 
-fn causes_of(event: &Event, step: &ProgramStep, notes: &mut NodeCauses) -> Vec<CauseRef> {
-    match &step.event {
-        program::Event::Start { .. } => {
-            let started = event.last.clone().or_else(|| event.causes().pop());
-            notes.stopped.take().into_iter().chain(started).collect()
+    /// Stores the causes of a reply to a client until the reply reaches the network. Besides
+    /// `cause`, they include the request and the last write to its key.
+    fn trace_reply(&mut self, id: RequestId, cause: &CauseRef) {
+        let Some(request) = self.requests.pending.get(&id) else { return };
+
+        // If the key has no write, that may be because a restart lost it.
+        let last_write = request.operation.key().and_then(|key| self.node_causes.key_cause(key));
+        let restart =
+            self.node_causes.startup.last().filter(|start| start.position.instant.events > 0);
+
+        let mut causes = vec![Rc::clone(cause)];
+        causes.extend(request.last_attempt.clone());
+        causes.extend(last_write.or(restart).cloned());
+
+        let replies = &mut self.node_causes.program.replies;
+        replies.insert(id, causes);
+        if replies.len() > MAX_PENDING_CAUSES {
+            replies.pop_first();
         }
-        // An election starts because nothing has arrived, so the step that set its timer explains
-        // nothing.
-        program::Event::Timer { name } => {
-            let is_election = step.after.stance == Some(RoleKind::Candidate);
-            let set = notes.program.timers.get(name).filter(|_| !is_election);
-            set.cloned().into_iter().chain(notes.forced_timeout.take()).collect()
-        }
-        _ => event.causes(),
     }
 }
 
-/// The sentence of a step.
-fn words(event: &Event, step: &ProgramStep, changed: &[Arc<str>]) -> String {
+/// The names of the fields that were added to a program's memory or changed their value.
+fn changed_fields(old_memory: &ProgramValue, new_memory: &ProgramValue) -> Vec<Arc<str>> {
+    fields(new_memory)
+        .iter()
+        .filter(|(name, value)| old_memory.get(name) != Some(value))
+        .map(|(name, _)| Arc::clone(name))
+        .collect()
+}
+
+/// The changes that a step made to the program's Raft state. A vote counts as soon as it's sent,
+/// even if the program didn't store it.
+fn raft_changes(step: &ProgramStep) -> Vec<RaftChange> {
+    let mut changes = step.shifts();
+    for (_, term, candidate) in step.votes() {
+        let vote = RaftChange::Voted { candidate, term };
+        let is_stored = step.after.voted_for == Some(candidate);
+        if !is_stored && !changes.contains(&vote) {
+            changes.push(vote);
+        }
+    }
+    changes
+}
+
+/// Describes a step in one sentence, which says what it handled and which fields it updated.
+fn describe_step(event: &ReplayEvent, step: &ProgramStep, changed_fields: &[Arc<str>]) -> String {
     let node = step.node();
-    let begin = match &step.event {
+    let handled = match &step.event {
         program::Event::Start { .. } => return format!("{node}'s program starts."),
         program::Event::Timer { name } => {
             format!("{node} handles its `{}` timer", excerpt(name, MAX_EXCERPT_CHARS))
         }
         program::Event::Receive { from, message } => {
             let name = type_of(message).unwrap_or_else(|| excerpt(message, MAX_EXCERPT_CHARS));
-            let line = event.sent_message.as_ref().and_then(|sent| sent.line);
-            let line = match (line.filter(|line| *line > 0), step.source.module()) {
-                (None, _) => String::new(),
-                (Some(line), None) => format!(" (sent on line {line})"),
-                (Some(line), Some(_)) => format!(" (sent in {})", step.source.place(line)),
-            };
-            format!("{node} receives `{name}` from {from}{line}")
+            let origin = describe_message_origin(event, step);
+            format!("{node} receives `{name}` from {from}{origin}")
         }
         program::Event::Request { wanted: ClientOp::Read(key), .. } => {
             format!("{node} receives `get {key}`")
@@ -221,96 +363,110 @@ fn words(event: &Event, step: &ProgramStep, changed: &[Arc<str>]) -> String {
             format!("{node} receives `{command}`")
         }
     };
-    match changed {
-        [] => format!("{begin}."),
-        _ => format!("{begin} and updates `{}`.", excerpt(&changed.join(", "), MAX_EXCERPT_CHARS)),
+
+    if changed_fields.is_empty() {
+        return format!("{handled}.");
+    }
+    let field_list = excerpt(&changed_fields.join(", "), MAX_EXCERPT_CHARS);
+    format!("{handled} and updates `{field_list}`.")
+}
+
+/// A suffix such as ` (sent on line 12)` that says which code sent the incoming message. It's empty
+/// if the line is unknown, which includes line 0.
+fn describe_message_origin(event: &ReplayEvent, step: &ProgramStep) -> String {
+    match event.incoming.as_ref().and_then(|message| message.source_line) {
+        None | Some(0) => String::new(),
+        Some(line) if step.source.module().is_none() => format!(" (sent on line {line})"),
+        Some(line) => format!(" (sent in {})", step.source.place(line)),
     }
 }
 
 impl NodeCauses {
-    /// Registers a start: only the term, the vote and the entries that the program has restored
-    /// keep their causes.
-    fn start_program(&mut self, step: &ProgramStep, why: &CauseRef) {
-        let mut old = std::mem::replace(self, Self::new(why));
-        if !matches!(step.event, program::Event::Start { saved: Some(_) }) {
-            old = Self::new(why);
+    /// Resets the causes when a program starts. A term, vote, or entry that it restored from disk
+    /// keeps its original cause, and everything else is attributed to the `start` step.
+    fn start_program(&mut self, step: &ProgramStep, start: &CauseRef) {
+        let mut previous = std::mem::replace(self, Self::new(start));
+        let has_saved_state = matches!(step.event, program::Event::Start { saved: Some(_) });
+        if !has_saved_state {
+            previous = Self::new(start);
         }
-        let shown = &step.after;
-        self.term.0 = shown.current_term.unwrap_or_default();
-        self.vote = shown.voted_for.map(|vote| (vote, Rc::clone(why)));
-        if old.term.0 == self.term.0 {
-            self.term = old.term;
-            self.vote =
-                old.vote.filter(|(vote, _)| Some(*vote) == shown.voted_for).or(self.vote.take());
+
+        let restored = &step.after;
+        self.term.value = restored.current_term.unwrap_or_default();
+        self.vote = restored.voted_for.map(|candidate| Caused::new(candidate, start));
+        if previous.term.value == self.term.value {
+            self.term = previous.term;
+            if let Some(previous_vote) = previous.vote
+                && Some(previous_vote.value) == restored.voted_for
+            {
+                self.vote = Some(previous_vote);
+            }
         }
-        for (index, entry) in (1..).filter_map(Index::new).zip(shown.comparable_log().iter()) {
-            let known = old.entries.remove(&index).filter(|known| known.term == entry.term);
-            self.add(index, known.unwrap_or_else(|| EntryCause::new(entry, why)));
+
+        for (index, entry) in (1..).filter_map(Index::new).zip(restored.comparable_log()) {
+            let original = previous.entries.remove(&index).filter(|old| old.term == entry.term);
+            self.insert_entry(index, original.unwrap_or_else(|| EntryCause::new(entry, start)));
         }
-        self.commits.extend(shown.commit_index.map(|index| (index, Rc::clone(why))));
+        if let Some(commit_index) = restored.commit_index {
+            self.commits.insert(commit_index, Rc::clone(start));
+        }
     }
 
-    /// Records a new term, and a vote or an acknowledgment that the step received.
-    fn count(
+    /// Compares the program's store before and after a step, and records `cause` as the last write
+    /// to each key that differs.
+    fn record_store_changes(
         &mut self,
-        step: &ProgramStep,
-        (before, after): (&ProgramValue, &ProgramValue),
-        why: &CauseRef,
+        old_memory: &ProgramValue,
+        new_memory: &ProgramValue,
+        cause: &CauseRef,
     ) {
-        let term = step.after.current_term.unwrap_or_default();
-        if term != self.term.0 {
-            self.enters(term, why);
-        }
-        self.vote.take_if(|_| step.after.voted_for.is_none());
-        let Some((kind, from, message)) = step.received() else { return };
-        let is_granted = kind == MessageKind::RequestVoteResponse
-            && step.layout().messages.consents(message) == Some(true);
-        if is_granted && before != after {
-            self.grants.push(Rc::clone(why));
-        }
-        let [had, has] = [before, after].map(|memory| index_for(memory, "matchIndex", from));
-        if let Some(last) = has.filter(|_| has > had).and_then(Index::new) {
-            self.acks.entry(from).or_default().push((last, Rc::clone(why)));
-        }
-    }
+        // Both stores are sorted lists of key-value pairs.
+        let old_store = store_in(old_memory).unwrap_or_default();
+        let new_store = store_in(new_memory).unwrap_or_default();
+        let removed_pairs = old_store.iter().filter(|pair| new_store.binary_search(pair).is_err());
+        let added_pairs = new_store.iter().filter(|pair| old_store.binary_search(pair).is_err());
 
-    /// Registers the keys whose values differ between two memories.
-    fn note_keys(&mut self, (before, after): (&ProgramValue, &ProgramValue), why: &CauseRef) {
-        let [before, after] = [before, after].map(|memory| store_in(memory).unwrap_or_default());
-        let gone = before.iter().filter(|pair| after.binary_search(pair).is_err());
-        let gone = gone.filter_map(|(key, _)| Some(Command::Delete { key: Key::new(*key).ok()? }));
-        let new = after.iter().filter(|pair| before.binary_search(pair).is_err());
-        let new = new.filter_map(|(key, value)| {
+        // An updated key shows up as both a deletion and a write, so the writes must come last.
+        let deletions = removed_pairs
+            .filter_map(|(key, _)| Some(Command::Delete { key: Key::new(*key).ok()? }));
+        let writes = added_pairs.filter_map(|(key, value)| {
             Some(Command::Set { key: Key::new(*key).ok()?, value: Value::new(*value).ok()? })
         });
-        for command in gone.chain(new) {
+        for command in deletions.chain(writes) {
             let key = command.key().clone();
-            Rc::make_mut(&mut self.keys)
-                .insert(key, KeyCause { why: Rc::clone(why), command: Rc::new(command) });
+            let write = KeyCause { cause: Rc::clone(cause), command: Rc::new(command) };
+            Rc::make_mut(&mut self.keys).insert(key, write);
         }
     }
 
-    fn causes_of_message(&self, message: &ProgramValue, why: &CauseRef) -> SentMessageCauses {
-        let index = |name| message.get(name).and_then(ProgramValue::as_whole).and_then(Index::new);
-        let count =
-            message.get("entries").and_then(ProgramValue::as_list).map_or(0, <[ProgramValue]>::len);
-        let entries = self.entries.range(Index::after(index("prevLogIndex"))..).take(count);
-        SentMessageCauses {
-            main: Some(Rc::clone(why)),
-            term: Some(Rc::clone(&self.term.1)),
-            leads: self.leads.then(|| Rc::clone(&self.role)),
+    /// Works out the causes of a message that a program is sending. If the message uses the Raft
+    /// paper's field names, they include the causes of its entries and its commit index.
+    fn program_message_causes(&self, message: &ProgramValue, sending: &CauseRef) -> MessageCauses {
+        let index_field = |name| Index::new(message.get(name)?.as_whole()?);
+
+        let first_index = Index::after(index_field("prevLogIndex"));
+        let entry_list = message.get("entries").and_then(ProgramValue::as_list);
+        let entry_count = entry_list.map_or(0, |entries| entries.len());
+        let entries = self.entries.range(first_index..).take(entry_count);
+
+        MessageCauses {
+            sending: Some(Rc::clone(sending)),
+            term: Some(Rc::clone(&self.term.cause)),
+            leadership: self.is_leader.then(|| Rc::clone(&self.role)),
             entries: entries.map(|(_, entry)| entry.clone()).collect(),
-            commit: index("leaderCommit").and_then(|index| self.commit_of(index)).cloned(),
-            ..SentMessageCauses::default()
+            commit: index_field("leaderCommit").and_then(|index| self.commit_cause(index)).cloned(),
+            ..MessageCauses::default()
         }
     }
 }
 
-/// An error sentence, if the question asks for state that the node's program does not have.
-pub(super) fn refusal(server: &Server, question: &Question) -> Option<String> {
+/// If a node runs a custom program that doesn't have the state that `question` asks about, returns
+/// a sentence that tells the user so.
+pub(super) fn explain_missing_state(server: &Server, question: &Question) -> Option<String> {
+    // The built-in Raft always has every part of the state.
     server.program()?;
-    let node = server.id();
-    let part = match question {
+
+    let required_part = match question {
         Question::Role(_) | Question::Broken(_) => return None,
         Question::Field(..) => None,
         Question::Term(_) => Some(Part::Term),
@@ -319,9 +475,15 @@ pub(super) fn refusal(server: &Server, question: &Question) -> Option<String> {
         Question::Entry(..) => Some(Part::Log),
         Question::Key(..) => Some(Part::Store),
     };
+
+    let node = server.id();
     if server.memory().is_none() {
         return Some(format!("{node} is down, so its program has no state in memory."));
     }
-    let missing = part.filter(|part| !parts_of(server).has(*part))?;
-    Some(format!("{node}'s program has no `{}` field.", missing.field()))
+    if let Some(part) = required_part
+        && !parts_of(server).has(part)
+    {
+        return Some(format!("{node}'s program has no `{}` field.", part.field()));
+    }
+    None
 }

@@ -1,10 +1,10 @@
-//! A replay of a branch, from its beginning or from a keyframe, that records the causes of every
+//! Replays a branch, from its beginning or from a keyframe, while recording the causes of every
 //! event.
 //!
-//! A run is a function of its recording, so the first playback records no causes; only a question
-//! pays for them. The replay holds only events that can still matter: the cause of each part of a
-//! node's state, and of each message in flight. Other events are freed with the last reference to
-//! them.
+//! A run is determined by its recording, so we can skip this work during normal playback and do it
+//! only when someone asks a question. The replay holds on to the events that can still matter, such
+//! as the causes of each node's state and of the messages in flight. Any other event is freed along
+//! with the last reference to it.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -22,250 +22,313 @@ use kvorum_sim::cluster::{
 };
 use kvorum_sim::program::take_time;
 
-use super::event::{Event, Trigger};
+use super::event::{ReplayEvent, Trigger};
 use super::faults::FaultCauses;
 use super::graph::{CausalDetail, CausalEvent, CausePlaceholder, CauseRef, StateField};
-use super::node_causes::{NodeCauses, SentMessageCauses};
+use super::node_causes::{MessageCauses, NodeCauses};
 use super::past::PastEvents;
 use super::programs;
 use super::requests::RequestCauses;
 use super::violations::TracedViolation;
 use crate::history::playback::WORK_PER_PROGRAM_STEP;
 
-/// A branch while it is replayed.
+/// A run that's being replayed, together with the causes of its current state.
 #[derive(Clone, Debug)]
 pub(crate) struct CausalReplay {
     pub(crate) run: Run,
+    /// The cause of the state that the replay started with.
     pub(crate) beginning: CauseRef,
-    /// The placeholder for events before this replay, if it does not start at the beginning of the
-    /// branch.
-    pub(super) earlier: Option<CauseRef>,
-    /// The number of actions that were performed.
-    pub(super) done: usize,
-    pub(crate) servers: BTreeMap<NodeId, NodeCauses>,
-    pub(crate) sent_messages: BTreeMap<MessageId, SentMessageCauses>,
+    /// Stands in for the events before the replay, if it started at a keyframe.
+    pub(super) placeholder: Option<CauseRef>,
+    /// How many of the recording's actions have been performed.
+    pub(super) actions_done: usize,
+    pub(crate) nodes: BTreeMap<NodeId, NodeCauses>,
+    /// The causes of the messages that haven't been handled yet.
+    pub(crate) in_flight: BTreeMap<MessageId, MessageCauses>,
     pub(crate) faults: FaultCauses,
     pub(crate) requests: RequestCauses,
     pub(crate) past: PastEvents,
-    pub(crate) broken: Vec<TracedViolation>,
+    pub(crate) violations: Vec<TracedViolation>,
 }
 
 impl CausalReplay {
-    /// A replay at the beginning of a branch.
+    /// Starts a replay with a brand-new cluster.
     pub(crate) fn new(recording: &Recording, behavior: Behavior) -> Self {
-        let run = Run::with_behavior(recording.cluster_config, behavior);
-        let detail = CausalDetail::Founded(recording.cluster_config.nodes);
-        let (position, kind) = (RunPosition::default(), detail.kind(false, true));
-        let beginning =
-            Rc::new(CausalEvent { number: 0, position, detail, kind, causes: Vec::new() });
-        let servers =
-            run.cluster().servers().map(|server| (server.id(), NodeCauses::new(&beginning)));
-        Self { servers: servers.collect(), ..Self::empty(run, beginning) }
+        let config = recording.cluster_config;
+        let run = Run::with_behavior(config, behavior);
+        let beginning = CausalEvent::beginning(CausalDetail::Founded(config.nodes));
+
+        let servers = run.cluster().servers();
+        let nodes = servers.map(|server| (server.id(), NodeCauses::new(&beginning))).collect();
+        Self { nodes, ..Self::empty(run, beginning) }
     }
 
-    /// A replay at the position of `beginning` that knows no causes yet.
+    /// Creates a replay that's at the position of `beginning` and doesn't know any causes yet.
     pub(super) fn empty(run: Run, beginning: CauseRef) -> Self {
         Self {
             run,
-            earlier: None,
-            done: beginning.position.done,
+            placeholder: None,
+            actions_done: beginning.position.done,
             beginning,
-            servers: BTreeMap::new(),
-            sent_messages: BTreeMap::new(),
+            nodes: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             faults: FaultCauses::default(),
             requests: RequestCauses::default(),
             past: PastEvents::default(),
-            broken: Vec::new(),
+            violations: Vec::new(),
         }
     }
 
-    /// The position of the replay.
+    /// How far into the branch the replay has gotten.
     pub(crate) fn position(&self) -> RunPosition {
         let cluster = self.run.cluster();
         let instant = Instant { events: cluster.events(), at: cluster.now() };
-        RunPosition { instant, done: self.done }
+        RunPosition { instant, done: self.actions_done }
     }
 
-    /// Plays towards a position of the branch, by at most `work`: each event, each action and each
-    /// causal event recorded counts one. Returns whether it has arrived.
-    pub(crate) fn approach(&mut self, recording: &Recording, to: RunPosition, work: u64) -> bool {
-        let mut steps = 0;
-        while steps < work {
-            let Some(event) = self.go_on(recording, to) else { return true };
-            steps += event.records.get();
-            steps += 1 + WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
-            // A slow step counts by its time, as in a playback.
-            steps += take_time().as_micros() as u64;
+    /// Replays toward `end` until `work_budget` is used up, and returns whether it got there. Each
+    /// simulator event, action, and recorded causal event costs one unit of work.
+    pub(crate) fn advance_to(
+        &mut self,
+        recording: &Recording,
+        end: RunPosition,
+        work_budget: u64,
+    ) -> bool {
+        let mut work = 0;
+        while work < work_budget {
+            let Some(event) = self.replay_next(recording, end) else { return true };
+            work += 1 + event.recorded_count.get();
+
+            // Custom programs cost extra, and slow ones are also charged for their running time,
+            // just as they are during normal playback.
+            work += WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
+            work += take_time().as_micros() as u64;
         }
         false
     }
 
-    /// Plays the next event or action before `to`, if there is one.
-    fn go_on(&mut self, recording: &Recording, to: RunPosition) -> Option<Event> {
-        let events = self.run.cluster().events();
-        // An action recorded for an instant that never occurs is never done.
-        let is_due = |timed: &&TimedAction| self.done < to.done && timed.when.events == events;
-        let due = recording.actions.get(self.done).filter(is_due);
-        match (due, next_move(&mut self.run, due.map(|timed| timed.when), Time::END)) {
-            (Some(timed), Some(Move::Action)) => {
-                self.done += 1;
-                Some(self.act(&timed.action))
-            }
-            _ if events < to.instant.events => self.step(),
-            _ => None,
+    /// Replays the next action or simulator event. Returns `None` if none is left before `end`.
+    fn replay_next(&mut self, recording: &Recording, end: RunPosition) -> Option<ReplayEvent> {
+        let event_count = self.run.cluster().events();
+
+        // The event count must match exactly, so an action that was recorded for an instant that
+        // never occurs is never performed.
+        let is_due = |action: &&TimedAction| {
+            self.actions_done < end.done && action.when.events == event_count
+        };
+        let due_action = recording.actions.get(self.actions_done).filter(is_due);
+        let next = next_move(&mut self.run, due_action.map(|action| action.when), Time::END);
+
+        if let (Some(Move::Action), Some(timed_action)) = (next, due_action) {
+            self.actions_done += 1;
+            return Some(self.replay_action(&timed_action.action));
         }
+        if event_count < end.instant.events {
+            return self.replay_simulator_event();
+        }
+        None
     }
 
-    fn act(&mut self, action: &Action) -> Event {
+    /// Performs a recorded action and traces its consequences.
+    fn replay_action(&mut self, action: &Action) -> ReplayEvent {
+        // Look up the message first, because the action may remove it from the network.
         let message = match action {
-            Action::Mail { which, .. } => find(self.run.cluster(), *which),
+            Action::Mail { which, .. } => find_message(self.run.cluster(), *which),
             _ => None,
         };
-        let sent = self.run.cluster().network().sent();
-        // The cluster accepted this action when it was recorded, so it accepts it again.
+        let duplicated_message = match action {
+            Action::Mail { handling: MessageAction::Duplicate, .. } => message,
+            _ => None,
+        };
+
+        // The cluster accepted this action when it was recorded, so it will accept it again.
+        let sent_before = self.run.cluster().network().sent();
         let _request = self.run.apply(action);
-        let mut event = Event { position: self.position(), ..Event::default() };
-        let why = event.record(CausalDetail::Action(action.clone()), Vec::new());
+
+        let mut event = ReplayEvent { position: self.position(), ..ReplayEvent::default() };
+        let cause = event.record(CausalDetail::Action(action.clone()), Vec::new());
         if let Action::Timeout(node) = action
-            && let Some(notes) = self.servers.get_mut(node)
+            && let Some(node_causes) = self.nodes.get_mut(node)
         {
-            notes.forced_timeout = Some(Rc::clone(&why));
+            node_causes.forced_timeout = Some(Rc::clone(&cause));
         }
-        event.trigger = Trigger::Action { why, message };
-        let is_copy = matches!(action, Action::Mail { handling: MessageAction::Duplicate, .. });
-        self.look(&mut event, TouchedNodes::Anybody, sent, message.filter(|_| is_copy));
+        event.trigger = Trigger::Action { cause, message };
+
+        self.trace_consequences(&mut event, TouchedNodes::Anybody, sent_before, duplicated_message);
         event
     }
 
-    /// Handles the next event. Returns `None` if nothing will ever happen again.
-    fn step(&mut self) -> Option<Event> {
-        let trigger = self.trigger()?;
-        let sent_message = match &trigger {
-            Trigger::Mail { id, body, waits: false, .. } => {
-                let earlier = || Some(SentMessageCauses::earlier(body, self.earlier.as_ref()?));
-                self.sent_messages.remove(id).or_else(earlier)
-            }
-            _ => None,
-        };
-        let sent = self.run.cluster().network().sent();
+    /// Runs the simulator's next event and traces its consequences. Returns `None` if the simulator
+    /// has no events left.
+    fn replay_simulator_event(&mut self) -> Option<ReplayEvent> {
+        let trigger = self.next_trigger()?;
+        let incoming = self.take_incoming_causes(&trigger);
+
+        let sent_before = self.run.cluster().network().sent();
         let touched = self.run.step()?;
-        let mut event =
-            Event { trigger, position: self.position(), sent_message, ..Event::default() };
-        self.look(&mut event, touched, sent, None);
+
+        let position = self.position();
+        let mut event = ReplayEvent { trigger, position, incoming, ..ReplayEvent::default() };
+        self.trace_consequences(&mut event, touched, sent_before, None);
         Some(event)
     }
 
-    /// The trigger of the next event.
-    fn trigger(&mut self) -> Option<Trigger> {
+    /// Removes and returns the causes of the message that `trigger` delivers. A message that's only
+    /// being queued keeps its causes until the receiver handles it.
+    fn take_incoming_causes(&mut self, trigger: &Trigger) -> Option<MessageCauses> {
+        let Trigger::Message { id, body, is_queued: false, .. } = trigger else { return None };
+        if let Some(causes) = self.in_flight.remove(id) {
+            return Some(causes);
+        }
+
+        // We didn't see this message being sent, so it must be older than the replay.
+        let placeholder = self.placeholder.as_ref()?;
+        Some(MessageCauses::unknown(body, placeholder))
+    }
+
+    /// Peeks at the simulator's next event to see what triggers it.
+    fn next_trigger(&mut self) -> Option<Trigger> {
+        // A paused or slow node queues incoming messages instead of handling them right away.
         let is_busy =
             |server: &&Server| server.status() == Status::Paused || server.cpu() > Duration::ZERO;
-        let busy: Vec<_> = self.run.cluster().servers().filter(is_busy).map(Server::id).collect();
-        let mail = |flight: &Flight, waits: bool| Trigger::Mail {
-            id: flight.id,
-            to: flight.to,
-            body: flight.body.clone(),
-            waits,
-        };
-        let (_, upcoming) = self.run.cluster_mut().upcoming()?;
-        Some(match upcoming {
+        let busy_nodes: Vec<NodeId> =
+            self.run.cluster().servers().filter(is_busy).map(Server::id).collect();
+
+        let (_, next_event) = self.run.cluster_mut().upcoming()?;
+        let (flight, is_queued) = match next_event {
             NextEvent::Mail(flight) => {
-                mail(flight, flight.to.node().is_some_and(|node| busy.contains(&node)))
+                (flight, flight.to.node().is_some_and(|node| busy_nodes.contains(&node)))
             }
-            NextEvent::Fsync(node) => Trigger::Fsync(node),
-            NextEvent::Inbox { mail: Some(flight), .. } => mail(flight, false),
-            NextEvent::Chaos => Trigger::Chance,
-            _ => Trigger::Other,
-        })
+            NextEvent::Inbox { mail: Some(flight), .. } => (flight, false),
+            NextEvent::Fsync(node) => return Some(Trigger::Fsync(node)),
+            NextEvent::Chaos => return Some(Trigger::RandomFault),
+            _ => return Some(Trigger::Other),
+        };
+        let Flight { id, to, ref body, .. } = *flight;
+        Some(Trigger::Message { id, to, body: body.clone(), is_queued })
     }
 
-    /// The event that answers a question. If there is none, fails with a sentence about the actual
-    /// state.
+    /// Finds the event that answers a question. An `Err` is a sentence that tells the user why
+    /// there's no such event.
     pub(super) fn answer(&self, question: &Question) -> Result<CauseRef, String> {
         if let Question::Broken(property) = question {
-            let broken = Property::named(property)
-                .and_then(|property| self.broken.iter().find(|broken| broken.property == property));
-            let why = broken.map(|broken| Rc::clone(&broken.why));
-            return why.ok_or_else(|| format!("{property} holds at this point."));
+            let violation = self.find_violation(property);
+            return violation.ok_or_else(|| format!("{property} holds at this point."));
         }
-        let Some(node) = question.node() else {
+
+        let Some(id) = question.node().map(NodeId) else {
             return Err("There's nothing to explain.".to_string());
         };
-        let id = NodeId(node);
-        let gone = || format!("{id} doesn't exist at this point.");
-        let notes = self.servers.get(&id).ok_or_else(gone)?;
-        let server = self.run.cluster().server(id).ok_or_else(gone)?;
-        if let Some(refusal) = programs::refusal(server, question) {
-            return Err(refusal);
-        }
-        let is_down = server.status() == Status::Down;
-        let found = match question {
-            Question::Term(_) if is_down => Some(&notes.disk.term.1),
-            Question::Term(_) => Some(&notes.term.1),
-            Question::Vote(_) if is_down => notes.disk.vote.as_ref().map(|(_, why)| why),
-            Question::Vote(_) => notes.vote.as_ref().map(|(_, why)| why),
-            Question::Role(_) => Some(notes.stopped.as_ref().unwrap_or(&notes.role)),
-            Question::Commit(_) => {
-                let index = server.known_committed().filter(|_| !is_down);
-                index.and_then(|index| notes.commit_of(index))
-            }
-            Question::Entry(_, index) => Index::new(*index).and_then(|index| notes.entry(index)),
-            Question::Key(_, key) => {
-                let key = Key::new(key.as_str()).ok();
-                key.and_then(|key| notes.keys.get(&key)).map(|note| &note.why)
-            }
-            Question::Field(_, name) => notes.program.fields.get(name.as_str()),
-            Question::Broken(_) => None,
+        let (Some(server), Some(node_causes)) =
+            (self.run.cluster().server(id), self.nodes.get(&id))
+        else {
+            return Err(format!("{id} doesn't exist at this point."));
         };
-        // An entry or a key may have existed only before this replay, so fall back to the
-        // placeholder.
-        let may_be_earlier = matches!(question, Question::Entry(..) | Question::Key(..));
-        let earlier = self.earlier.as_ref().filter(|_| may_be_earlier);
-        found.or(earlier).cloned().ok_or_else(|| match question {
-            Question::Vote(_) => format!("{id} hasn't voted in term {}.", notes.term.0),
-            Question::Commit(_) => explain_missing_commit(self.run.cluster(), server),
-            Question::Entry(_, index) => format!("{id}'s log doesn't contain entry {index}."),
-            Question::Key(_, key) if server.program().is_some() => {
-                format!("{id} hasn't stored the key {key} since it started.")
-            }
-            Question::Key(_, key) => {
-                format!("{id} hasn't applied any changes to {key} since it started.")
-            }
-            _ => "There's nothing to explain.".to_string(),
-        })
+        if let Some(reason) = programs::explain_missing_state(server, question) {
+            return Err(reason);
+        }
+
+        if let Some(cause) = cause_of_state(question, server, node_causes) {
+            return Ok(Rc::clone(cause));
+        }
+
+        // An entry or a key may have existed only before this replay. Returning the placeholder
+        // makes the caller look further back.
+        if matches!(question, Question::Entry(..) | Question::Key(..))
+            && let Some(placeholder) = &self.placeholder
+        {
+            return Ok(Rc::clone(placeholder));
+        }
+        Err(explain_missing_cause(question, self.run.cluster(), server, node_causes))
     }
 
-    /// The real event behind the placeholder `missing`.
-    pub(super) fn established(&self, missing: &CauseRef) -> CauseRef {
-        let why = match &missing.detail {
-            CausalDetail::Earlier(CausePlaceholder { fact: Some((node, slot)), .. }) => {
-                self.servers.get(node).and_then(|notes| match slot {
-                    StateField::Term => Some(&notes.term.1),
-                    StateField::Vote => notes.vote.as_ref().map(|(_, why)| why),
-                    StateField::Role => Some(&notes.role),
-                })
-            }
-            _ => None,
-        };
-        Rc::clone(why.unwrap_or(&self.beginning))
+    /// The event in which the property with this name was violated, if it has been.
+    fn find_violation(&self, property_name: &str) -> Option<CauseRef> {
+        let property = Property::named(property_name)?;
+        let violation = self.violations.iter().find(|violation| violation.property == property)?;
+        Some(Rc::clone(&violation.event))
+    }
+
+    /// Finds the real event behind a later replay's placeholder for a term, vote, or role. Falls
+    /// back to the beginning of this replay if there's no such event.
+    pub(super) fn event_behind(&self, placeholder: &CauseRef) -> CauseRef {
+        if let CausalDetail::Earlier(CausePlaceholder { field: Some((node, field)), .. }) =
+            &placeholder.detail
+            && let Some(node_causes) = self.nodes.get(node)
+        {
+            let cause = match field {
+                StateField::Term => &node_causes.term.cause,
+                StateField::Vote => node_causes.vote_cause().unwrap_or(&self.beginning),
+                StateField::Role => &node_causes.role,
+            };
+            return Rc::clone(cause);
+        }
+        Rc::clone(&self.beginning)
     }
 }
 
-/// The message that an action is about.
-fn find(cluster: &Cluster, which: MessageRef) -> Option<MessageId> {
-    match which {
+/// Finds the ID of the message that an action refers to.
+fn find_message(cluster: &Cluster, reference: MessageRef) -> Option<MessageId> {
+    match reference {
         MessageRef::Numbered(id) => Some(id),
         MessageRef::Oldest { kind, from, to } => {
-            let is_meant = |flight: &&Flight| {
+            let is_match = |flight: &&Flight| {
                 flight.body.raft_kind() == Some(kind)
                     && flight.from == Endpoint::Node(from)
                     && flight.to == Endpoint::Node(to)
             };
-            cluster.network().flights().filter(is_meant).map(|flight| flight.id).min()
+            cluster.network().flights().filter(is_match).map(|flight| flight.id).min()
         }
     }
 }
 
-/// Says that a node knows of no commit, and why if the leader has only entries from earlier terms.
+/// Looks up the cause of the part of a node's state that `question` asks about.
+fn cause_of_state<'a>(
+    question: &Question,
+    server: &Server,
+    node_causes: &'a NodeCauses,
+) -> Option<&'a CauseRef> {
+    // A node that's down only has the state on its disk, which doesn't include a commit index.
+    let is_down = server.status() == Status::Down;
+    match question {
+        Question::Term(_) if is_down => Some(&node_causes.disk.term.cause),
+        Question::Term(_) => Some(&node_causes.term.cause),
+        Question::Vote(_) if is_down => node_causes.disk.vote.as_ref().map(|vote| &vote.cause),
+        Question::Vote(_) => node_causes.vote_cause(),
+        Question::Commit(_) if is_down => None,
+        Question::Commit(_) => node_causes.commit_cause(server.known_committed()?),
+        Question::Role(_) => Some(node_causes.stopped.as_ref().unwrap_or(&node_causes.role)),
+        Question::Entry(_, index) => node_causes.entry_cause(Index::new(*index)?),
+        Question::Key(_, key) => node_causes.key_cause(&Key::new(key.as_str()).ok()?),
+        Question::Field(_, name) => node_causes.program.fields.get(name.as_str()),
+        Question::Broken(_) => None,
+    }
+}
+
+/// Tells the user that a node doesn't have the state that `question` asks about.
+fn explain_missing_cause(
+    question: &Question,
+    cluster: &Cluster,
+    server: &Server,
+    node_causes: &NodeCauses,
+) -> String {
+    let id = server.id();
+    match question {
+        Question::Vote(_) => format!("{id} hasn't voted in term {}.", node_causes.term.value),
+        Question::Commit(_) => explain_missing_commit(cluster, server),
+        Question::Entry(_, index) => format!("{id}'s log doesn't contain entry {index}."),
+        Question::Key(_, key) if server.program().is_some() => {
+            format!("{id} hasn't stored the key {key} since it started.")
+        }
+        Question::Key(_, key) => {
+            format!("{id} hasn't applied any changes to {key} since it started.")
+        }
+        _ => "There's nothing to explain.".to_string(),
+    }
+}
+
+/// Tells the user that a node doesn't know of any committed entries. If that's because the leader
+/// only has entries from earlier terms, also says how to fix it.
 fn explain_missing_commit(cluster: &Cluster, server: &Server) -> String {
     let statement = format!("{} doesn't know of any committed entries.", server.id());
     let leader = server.node().and_then(Node::leader).and_then(|id| cluster.server(id)?.node());

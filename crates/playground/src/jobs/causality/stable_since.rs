@@ -1,8 +1,9 @@
-//! Finds the earliest position at which a question already has its current answer. A state has
-//! often been stable for long, and then only the stretch in which it arose has to be replayed.
+//! Finds the earliest position at which a question already has its current answer. State often
+//! stays the same for a long time, in which case we only need to replay the part of the branch
+//! where it was set.
 
 use kvorum_raft::store::Key;
-use kvorum_raft::{Index, Node, NodeId};
+use kvorum_raft::{Index, Log, Node, NodeId};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Action, Cluster, Operation, Server};
@@ -11,140 +12,191 @@ use crate::history::branch::BranchHistory;
 use crate::history::changes::NodeChange;
 use crate::history::playback::Playback;
 use crate::jobs::causality::graph::StateField;
-use crate::jobs::causality::node_causes::command_of;
+use crate::jobs::causality::node_causes::decode_command;
 
-/// Whether an answer needs the branch from its beginning: with a rule off, with a program, or after
-/// a broken property, anything may be a cause.
+/// Whether a question about `until` requires replaying the branch from its beginning.
+///
+/// Starting at a keyframe relies on Raft's guarantees. After a violation, a switched rule, or a
+/// custom program, any earlier event might be a cause. A run that continues from a checkpoint is
+/// always replayed in full, too.
 pub(crate) fn needs_full_replay(
     history: &BranchHistory,
     until: RunPosition,
-    is_broken: bool,
+    has_violation: bool,
 ) -> bool {
-    let mut done = history.recording.actions.iter().take(until.done);
-    is_broken
-        || history.beginning.base.is_some()
-        || done.any(|timed| matches!(timed.action, Action::Rule { .. } | Action::Program { .. }))
+    if has_violation || history.beginning.base.is_some() {
+        return true;
+    }
+
+    let mut past_actions = history.recording.actions.iter().take(until.done);
+    past_actions.any(|timed| matches!(timed.action, Action::Rule { .. } | Action::Program { .. }))
 }
 
-/// The earliest known position at which a question has the same answer as at `until`. `here` is the
-/// cluster at `until`.
-pub(crate) fn stable_since(
+/// The earliest position at which `question` is known to have the same answer as at `until`, which
+/// may be `until` itself. `cluster` is the state at `until`.
+pub(crate) fn answer_stable_since(
     history: &BranchHistory,
     question: &Question,
-    (until, here): (RunPosition, &Cluster),
+    until: RunPosition,
+    cluster: &Cluster,
 ) -> RunPosition {
-    let changes = &history.event_index.changes;
     let Some(id) = question.node().map(NodeId) else { return until };
-    let Some(server) = here.server(id) else { return until };
-    // Nothing changes at a node that is down.
-    let status = |change: NodeChange| change.is_role() || change == NodeChange::Status;
-    if server.node().is_none() || matches!(question, Question::Role(_)) {
-        return changes.last(id, until, status).unwrap_or(until);
+    let Some(server) = cluster.server(id) else { return until };
+
+    // Nothing changes while a node is down, so any answer about it is as old as its status.
+    let is_down = server.node().is_none();
+    if is_down || matches!(question, Question::Role(_)) {
+        let is_role_or_status =
+            |change: NodeChange| change.is_role() || change == NodeChange::Status;
+        return history.event_index.changes.last(id, until, is_role_or_status).unwrap_or(until);
     }
-    let since = match question {
-        Question::Term(_) => settled_fact(history, (id, StateField::Term), (until, here)),
-        Question::Vote(_) => settled_fact(history, (id, StateField::Vote), (until, here)),
-        Question::Entry(_, index) => {
-            let index = Index::new(*index);
-            let term = |node: &Node| index.and_then(|index| node.log().term_at(index));
-            let is_log =
-                |change| matches!(change, NodeChange::Truncated(_) | NodeChange::Installed);
-            let since = unchanged_since(history, (until, here), id, term);
-            changes.last(id, until, is_log).filter(|last| *last < since).map(|_| since)
-        }
-        Question::Key(_, key) => settled_key(history, (until, here), id, key),
+
+    let stable_since = match question {
+        Question::Term(_) => field_stable_since(history, id, StateField::Term, until, cluster),
+        Question::Vote(_) => field_stable_since(history, id, StateField::Vote, until, cluster),
+        Question::Entry(_, index) => entry_stable_since(history, id, *index, until, cluster),
+        Question::Key(_, key) => key_stable_since(history, id, key, until, cluster),
         _ => None,
     };
-    since.unwrap_or(until)
+    stable_since.unwrap_or(until)
 }
 
-/// The earliest known position since which a node's term, vote or role has had the same value and
-/// cause as at `until`.
-pub(crate) fn settled_fact(
+/// The earliest position since which a node's term, vote, or role is known to have had the same
+/// value and cause as at `until`. `cluster` is the state at `until`.
+pub(crate) fn field_stable_since(
     history: &BranchHistory,
-    (node, slot): (NodeId, StateField),
-    (until, here): (RunPosition, &Cluster),
+    id: NodeId,
+    field: StateField,
+    until: RunPosition,
+    cluster: &Cluster,
 ) -> Option<RunPosition> {
     let changes = &history.event_index.changes;
-    match slot {
+    match field {
         StateField::Term => {
-            Some(unchanged_since(history, (until, here), node, |node| Some(node.current_term())))
+            Some(unchanged_since(history, id, until, cluster, |node| Some(node.current_term())))
         }
-        StateField::Role => changes.last(node, until, NodeChange::is_role),
+        StateField::Role => changes.last(id, until, NodeChange::is_role),
         StateField::Vote => {
-            here.server(node)?.node()?.voted_for()?;
-            let since = changes.last(node, until, NodeChange::is_vote)?;
-            // After a start, the vote is the one on its disk.
-            let started =
-                changes.of(node, until).any(|change| change == (since, NodeChange::Started));
-            (!started).then_some(since)
+            let has_voted = cluster.server(id)?.node()?.voted_for().is_some();
+            if !has_voted {
+                return None;
+            }
+
+            // A vote that was loaded from disk at startup was cast at some unknown earlier time.
+            let changed_at = changes.last(id, until, NodeChange::is_vote)?;
+            let was_loaded_from_disk =
+                changes.of(id, until).any(|change| change == (changed_at, NodeChange::Started));
+            if was_loaded_from_disk { None } else { Some(changed_at) }
         }
     }
 }
 
-/// The earliest keyframe since which a node has not restarted and `known` has had the same value as
-/// at `until`; `until` if there is none.
+/// The earliest position since which a node's entry at `index` is known to have had the same cause
+/// as at `until`. `cluster` is the state at `until`.
+fn entry_stable_since(
+    history: &BranchHistory,
+    id: NodeId,
+    index: u64,
+    until: RunPosition,
+    cluster: &Cluster,
+) -> Option<RunPosition> {
+    let entry_term = |node: &Node| node.log().term_at(Index::new(index)?);
+    let same_term_since = unchanged_since(history, id, until, cluster, entry_term);
+
+    // Between two keyframes, the entry could have been removed and then appended again.
+    let removes_entries =
+        |change| matches!(change, NodeChange::Truncated(_) | NodeChange::Installed);
+    let last_removal = history.event_index.changes.last(id, until, removes_entries)?;
+    if last_removal < same_term_since { Some(same_term_since) } else { None }
+}
+
+/// The earliest keyframe since which a node hasn't restarted and `read_value` has returned the same
+/// value as it does for `cluster`, the state at `until`. Returns `until` if there's no such
+/// keyframe.
 fn unchanged_since<T: PartialEq>(
     history: &BranchHistory,
-    (until, here): (RunPosition, &Cluster),
     id: NodeId,
-    known: impl Fn(&Node) -> Option<T>,
+    until: RunPosition,
+    cluster: &Cluster,
+    read_value: impl Fn(&Node) -> Option<T>,
 ) -> RunPosition {
-    let state = |server: &Server| Some((server.incarnation(), known(server.node()?)?));
-    let now = here.server(id).and_then(state);
-    let is_same = |keyframe: &&Playback| {
-        now.is_some() && keyframe.run.cluster().server(id).and_then(state) == now
+    let state_in = |cluster: &Cluster| {
+        let server = cluster.server(id)?;
+        Some((server.incarnation(), read_value(server.node()?)?))
     };
-    let same = history.keyframes_until(until).rev().take_while(is_same);
-    same.last().map_or(until, Playback::position)
+    let current_state = state_in(cluster);
+    if current_state.is_none() {
+        return until;
+    }
+
+    let newest_first = history.keyframes_until(until).rev();
+    let unchanged =
+        newest_first.take_while(|keyframe| state_in(keyframe.run.cluster()) == current_state);
+    unchanged.last().map_or(until, Playback::position)
 }
 
-/// A keyframe since which a node's key has had the same value (or none), written by the same
-/// request; `None` if none is known.
+/// The earliest keyframe since which a key on a node is known to have had the same value (or none),
+/// written by the same request. `cluster` is the state at `until`.
 ///
-/// A workload never writes a value twice, so only a manual request could have rewritten the same
-/// value. The keyframe must therefore come after the last manual write, and have no write to the
-/// key in progress.
-fn settled_key(
+/// Comparing values isn't enough, because the same value could have been written again. Generated
+/// workloads never do that, but manual requests can, so the keyframe must come after the last
+/// manual write. It also can't have a write to the key in progress.
+fn key_stable_since(
     history: &BranchHistory,
-    (until, here): (RunPosition, &Cluster),
     id: NodeId,
     key: &str,
+    until: RunPosition,
+    cluster: &Cluster,
 ) -> Option<RunPosition> {
     let key = &Key::new(key).ok()?;
-    let known = |server: &Server| Some((server.incarnation(), server.store()?.get(key).cloned()));
-    let now = known(here.server(id)?)?;
-    let writes = |operation: &Operation| match operation {
-        Operation::Write(command) => command.key() == key,
+    let state_in = |cluster: &Cluster| {
+        let server = cluster.server(id)?;
+        Some((server.incarnation(), server.store()?.get(key).cloned()))
+    };
+    let current_state = state_in(cluster)?;
+
+    let mut past_actions = history.recording.actions.iter().take(until.done);
+    let last_manual_write = past_actions.rposition(|timed| match &timed.action {
+        Action::Request { operation, .. } => is_write_to(operation, key),
         _ => false,
-    };
-    let by_hand = history.recording.actions.iter().take(until.done).rposition(
-        |timed| matches!(&timed.action, Action::Request { operation, .. } if writes(operation)),
-    );
-    let installed = |change| change == NodeChange::Installed;
-    let installed = history.event_index.changes.last(id, until, installed)?;
-    let is_settled = |keyframe: &&Playback| {
-        let (position, cluster) = (keyframe.position(), keyframe.run.cluster());
-        by_hand.is_none_or(|act| act < position.done)
-            && installed <= position
-            && !cluster.request_traces().any(|request| writes(&request.operation))
-            && !is_to_be_written(cluster, id, key)
-    };
-    let same = history.keyframes_until(until).rev();
-    let same = same.take_while(|keyframe| {
-        keyframe.run.cluster().server(id).and_then(known).as_ref() == Some(&now)
     });
-    same.filter(is_settled).last().map(Playback::position)
+    // Installing a snapshot gives every key a new cause.
+    let is_install = |change| change == NodeChange::Installed;
+    let last_install = history.event_index.changes.last(id, until, is_install)?;
+
+    let is_settled = |keyframe: &&Playback| {
+        let position = keyframe.position();
+        last_manual_write.is_none_or(|action_index| action_index < position.done)
+            && last_install <= position
+            && !has_write_in_progress(keyframe.run.cluster(), id, key)
+    };
+    let newest_first = history.keyframes_until(until).rev();
+    let unchanged = newest_first
+        .take_while(|keyframe| state_in(keyframe.run.cluster()).as_ref() == Some(&current_state));
+    unchanged.filter(is_settled).last().map(Playback::position)
 }
 
-/// Whether some log has a write of a key that a node has not executed.
-fn is_to_be_written(cluster: &Cluster, id: NodeId, key: &Key) -> bool {
+fn is_write_to(operation: &Operation, key: &Key) -> bool {
+    matches!(operation, Operation::Write(command) if command.key() == key)
+}
+
+/// Whether node `id` might still apply a write to `key` that has already started, either because a
+/// client is waiting for it or because it's in some node's log.
+fn has_write_in_progress(cluster: &Cluster, id: NodeId, key: &Key) -> bool {
+    if cluster.request_traces().any(|request| is_write_to(&request.operation, key)) {
+        return true;
+    }
+
     let node = cluster.server(id).and_then(Server::node);
-    let next = Index::after(node.and_then(Node::last_applied));
+    let first_unapplied = Index::after(node.and_then(Node::last_applied));
     cluster.servers().any(|server| {
-        let logs = [Some(&server.disk().durable().log), server.node().map(Node::log)];
-        let logs = logs.into_iter().flatten();
-        let mut entries = logs.flat_map(|log| log.from(next.max(log.first_index()), usize::MAX));
-        entries.any(|entry| command_of(entry).is_some_and(|command| command.key() == key))
+        log_has_write(&server.disk().durable().log, first_unapplied, key)
+            || server.node().is_some_and(|node| log_has_write(node.log(), first_unapplied, key))
     })
+}
+
+/// Whether any entry in `log` at or after index `first` writes to `key`.
+fn log_has_write(log: &Log, first: Index, key: &Key) -> bool {
+    let entries = log.from(first.max(log.first_index()), usize::MAX);
+    entries.iter().filter_map(decode_command).any(|command| command.key() == key)
 }

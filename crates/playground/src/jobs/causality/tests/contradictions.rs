@@ -75,11 +75,11 @@ fn facts(script: &str, property: Property, evidence: impl Fn(&CausalReplay) -> E
     let playground = play_script(script);
     let recording = &playground.history().recording;
     let mut replay = CausalReplay::new(recording, Behavior::NEWEST);
-    assert!(replay.approach(recording, playground.shown.run.playback.position(), u64::MAX));
+    assert!(replay.advance_to(recording, playground.shown.run.playback.position(), u64::MAX));
     let evidence = evidence(&replay);
-    let found = replay.violation_tracer().contradiction(Violation { property, evidence });
+    let found = replay.violation_tracer().contradicting_facts(Violation { property, evidence });
     found.iter().fold(format!("{evidence}\n"), |text, fact| {
-        text + &format!("{}: {}\n", fact.title, fact.why.detail)
+        text + &format!("{}: {}\n", fact.title, fact.cause.detail)
     })
 }
 
@@ -195,7 +195,7 @@ fn term_of_n1(replay: &CausalReplay) -> Term {
 #[test]
 fn a_refusal_is_listed_with_what_was_done_all_the_same() {
     let in_part = |replay: &CausalReplay| {
-        let request = replay.requests.refused.front().unwrap().id;
+        let request = replay.requests.rejected.front().unwrap().id;
         Evidence::RefusedInPart { leader: N1, term: term_of_n1(replay), request }
     };
     let unasked = |replay: &CausalReplay| Evidence::Unasked {

@@ -5,7 +5,7 @@ use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
 use test_support::sweep;
 
-use super::super::{REPLAY_WORK_PER_PIECE, Stretch, slice};
+use super::super::{REPLAY_WORK_PER_PIECE, ReplayWindow, causal_slice};
 use super::ask;
 use crate::tests::driver::{act, advance};
 use crate::view::{Speed, Spot};
@@ -29,11 +29,11 @@ fn questions(playground: &Playground) -> Vec<Question> {
 fn check(playground: &mut Playground, seed: u64) {
     let run = &playground.shown.run;
     let (id, branch, until) = (run.id, run.current, run.playback.position());
-    let mut whole = Stretch::whole(run.history(), until);
-    while !whole.replay.approach(&run.history().recording, until, REPLAY_WORK_PER_PIECE) {}
+    let mut whole = ReplayWindow::full(run.history(), until);
+    while !whole.replay.advance_to(&run.history().recording, until, REPLAY_WORK_PER_PIECE) {}
     let spot = |position: RunPosition| Spot { run: id, branch, position };
     for question in questions(playground) {
-        let expected = whole.find_cause(&question).map(|why| slice(&why, spot));
+        let expected = whole.find_cause(&question).map(|why| causal_slice(&why, spot));
         let explanation = ask(playground, question.clone());
         assert_eq!(explanation.answer, expected, "seed {seed}, {until:?}: {question}");
     }
