@@ -1,7 +1,7 @@
 //! The causes that the slice of a wrong step misses. Most lie in an earlier step: an election, a
 //! lost vote, an unsaved entry, a restart, or a sent message.
 
-use kvorum_raft::Index;
+use kvorum_raft::{Index, NodeId};
 use kvorum_sim::check::{Evidence, Misstep, Violation};
 use kvorum_sim::cluster::{ProgramStep, RaftFields};
 use kvorum_sim::program::layout::StateField;
@@ -86,10 +86,10 @@ fn unreset_tally(history: &History, misstep: &Misstep, harm: Option<u32>) -> Opt
     if let Some(change) = evaluations.iter().find(|evaluation| resets(evaluation)) {
         // A reset leaves the same tally each time.
         let [now, then] = [campaign, earlier].map(|past| past.memory.get(tally));
-        let has_peer = |votes: &ProgramValue| {
-            step.context.peers.iter().any(|peer| votes.to_string().contains(&peer.to_string()))
-        };
-        now.filter(|now| Some(*now) != then && has_peer(now))?;
+        if now == then || !has_vote_from(now?, &step.context.peers) {
+            return None;
+        }
+
         let background =
             format!("{node} started this election at {at} with earlier votes still in `{tally}`");
         return Some(Explanation::new(Some(background), [campaign.cause(change)]));
@@ -98,6 +98,28 @@ fn unreset_tally(history: &History, misstep: &Misstep, harm: Option<u32>) -> Opt
     let last = campaign.end_of_change(&name_of(step, StateField::Term)?)?;
     let background = format!("{node} started this election at {at} without resetting `{tally}`");
     Some(Explanation::new(Some(background), [last]))
+}
+
+/// Whether a program's tally of votes names any of these peers, however deeply it's nested.
+fn has_vote_from(tally: &ProgramValue, peers: &[NodeId]) -> bool {
+    // Compare whole words, or the candidate n10's own vote would look like a vote from n1.
+    let names_peer = |text: &str| {
+        text.split(|character: char| !character.is_alphanumeric())
+            .any(|word| peers.iter().any(|peer| peer.to_string() == word))
+    };
+    let has_vote = |value: &ProgramValue| has_vote_from(value, peers);
+
+    match tally {
+        ProgramValue::Null | ProgramValue::Bool(_) | ProgramValue::Number(_) => false,
+        ProgramValue::Text(text) => names_peer(text),
+        ProgramValue::List(items) | ProgramValue::Set(items) => items.iter().any(has_vote),
+        ProgramValue::Record(_) => {
+            tally.visible_fields().iter().any(|(name, value)| names_peer(name) || has_vote(value))
+        }
+        ProgramValue::Map(entries) => {
+            entries.iter().any(|(key, value)| has_vote(key) || has_vote(value))
+        }
+    }
 }
 
 /// The beginning of an election in which the candidate has not noted its own vote.
@@ -277,4 +299,33 @@ fn restart(past: &PastStep) -> Option<Explanation> {
         Cause { part, ..cause }
     };
     Some(Explanation::new(None, own.map(at_restart)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The ways in which a program might record a vote from `voter`.
+    fn tallies(voter: &str) -> [ProgramValue; 5] {
+        let name = || ProgramValue::text(voter);
+        [
+            ProgramValue::List([name()].into()),
+            ProgramValue::Set([name()].into()),
+            ProgramValue::Map([(name(), ProgramValue::Bool(true))].into()),
+            ProgramValue::record([(voter, ProgramValue::Bool(true))]),
+            ProgramValue::record([("voters", ProgramValue::text(&format!("{voter},")))]),
+        ]
+    }
+
+    #[test]
+    fn the_own_vote_of_n10_is_not_a_vote_from_n1() {
+        let peers: Vec<NodeId> = (1..=9).map(NodeId).collect();
+
+        for tally in tallies("n10") {
+            assert!(!has_vote_from(&tally, &peers), "{tally}");
+        }
+        for tally in tallies("n1") {
+            assert!(has_vote_from(&tally, &peers), "{tally}");
+        }
+    }
 }
