@@ -1,6 +1,7 @@
 //! Says why a node has ended, and in which of the student's lines.
 //!
-//! The released type of a failure holds only text, so callers tell its kinds by the constants here.
+//! The released [`Failure`] holds only text, so [`FailureKind::of`] recovers its kind from the
+//! words that are defined here.
 
 use std::sync::Arc;
 
@@ -12,11 +13,11 @@ use crate::module::{MAX_MEMORY_BYTES, Manifest};
 use crate::wasi::Outputs;
 
 /// The failure of a node that is run [strictly](kvorum_program::module::ModuleRef::is_strict).
-pub const BUSY_LOOP: &str = "this loop spins without sleeping or blocking";
+pub(crate) const BUSY_LOOP: &str = "this loop spins without sleeping or blocking";
 
 /// The beginning of the failure of a lab whose form the harness does not know. It is no mistake of
 /// the program.
-pub const NOT_UNDERSTOOD: &str = "Kvorum does not understand this lab";
+pub(crate) const NOT_UNDERSTOOD: &str = "Kvorum does not understand this lab";
 
 /// The most places that a deadlock names, and the most callers of a panic.
 const MAX_PLACES: usize = 4;
@@ -27,6 +28,31 @@ const MAX_WAITING_PLACES: usize = 8;
 /// Parts of Go's errors for a system call that WebAssembly lacks, and for a host name that it can't
 /// look up.
 const SANDBOX_ERRORS: [&str; 2] = ["Not implemented on wasip1", " on [::1]:53"];
+
+/// Why a Go node stopped, as far as that affects what a test should do next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureKind {
+    /// Kvorum can't run this lab, which says nothing about whether its Raft is correct.
+    NotUnderstood,
+    /// A loop spun without sleeping or blocking while the node was running in strict mode.
+    BusyLoop,
+    /// Any other failure, such as a panic or a deadlock.
+    Crash,
+}
+
+impl FailureKind {
+    pub fn of(failure: &Failure) -> Self {
+        // The simulator puts the file and line in front of a failure that has them. A busy loop
+        // does, so only the end of its text is fixed.
+        if failure.why.starts_with(NOT_UNDERSTOOD) {
+            Self::NotUnderstood
+        } else if failure.why.ends_with(BUSY_LOOP) {
+            Self::BusyLoop
+        } else {
+            Self::Crash
+        }
+    }
+}
 
 /// `line` is 0 if it is unknown.
 pub(crate) fn failure(line: u32, why: impl Into<Arc<str>>) -> Failure {

@@ -33,7 +33,7 @@ mod runtime;
 mod trace;
 mod wasi;
 
-pub use crash::{BUSY_LOOP, NOT_UNDERSTOOD};
+pub use crash::FailureKind;
 pub use engine::{Go, load, waiting_places};
 pub use json::integer;
 pub use memory::{field_names, has_snapshot, own_commit_index, predates_snapshots};

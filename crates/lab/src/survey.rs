@@ -5,8 +5,7 @@ use anyhow::{Result, bail};
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_go::{
-    Module, NOT_UNDERSTOOD, field_names, has_snapshot, integer, own_commit_index,
-    predates_snapshots,
+    FailureKind, Module, field_names, has_snapshot, integer, own_commit_index, predates_snapshots,
 };
 use kvorum_raft::MessageKind;
 use kvorum_script::recording::replay::step_to_time;
@@ -55,7 +54,9 @@ impl Survey {
         let (mut numbering, log) = (calm.numbering(), &calm.run);
         let nodes = || log.cluster().servers();
         let mut failures = nodes().filter_map(Server::failure);
-        if let Some(refusal) = failures.find(|failure| failure.why.starts_with(NOT_UNDERSTOOD)) {
+        if let Some(refusal) =
+            failures.find(|failure| FailureKind::of(failure) == FailureKind::NotUnderstood)
+        {
             bail!("{refusal}.");
         }
         if is_misread(log) {

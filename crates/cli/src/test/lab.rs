@@ -5,17 +5,19 @@ use std::path::Path;
 
 use anyhow::{Error, Result, bail};
 use kvorum_determinism::time::Time;
-use kvorum_go::{BUSY_LOOP, NOT_UNDERSTOOD, waiting_places};
+use kvorum_go::{FailureKind, waiting_places};
 use kvorum_process::interrupt;
+use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_search::{Fault, MAX_SWARM_NODES, Search, ShrunkRun, lab};
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{FactKind, Server};
 use kvorum_sim::counts::counted;
+use kvorum_sim::program::Failure as ProgramFailure;
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::module::{ModuleRef, Numbering, Part};
 
-use super::report::{Failure, KeyEvent, TestReport};
+use super::report::{Failure, KeyEvent, LabFinding, TestReport};
 use super::simulated::{self, Budget};
 use super::{TestArgs, earliest_part};
 use crate::lab::{LoadedLab, program_of};
@@ -28,10 +30,6 @@ const MAX_PRINTS: usize = 12;
 /// A part does not pass if its time was over before so many runs. Even a lab without elections
 /// survives the first few dozen.
 const MIN_RUNS: u32 = 60;
-
-/// Marks the report of a search whose finding rests only on a guess about fields. Another search
-/// then replaces it.
-const UNCONFIRMED: &str = "Test without reading the log.";
 
 /// The checks of the course's tests that no judge makes.
 const UNJUDGED: &str = "run the lab's own tests too, because Kvorum doesn't check speed, the \
@@ -113,16 +111,17 @@ fn test_parts(args: &TestArgs, program: &mut ModuleRef, parts: &[Part]) -> Resul
         let tested =
             ModuleRef { part: parts[place], is_strict: busy_loop.is_none(), numbering, ..*program };
         let mut report = test_part(args, tested, (place + 1) as f64 / weights)?;
-        let how = report.failure.as_ref().map_or("", |failure| &failure.how);
-        if let Some(start) = how.find(NOT_UNDERSTOOD) {
-            bail!("{}.", &how[start..]);
+        if let Some(LabFinding::NotUnderstood(reason)) = &report.lab_finding {
+            bail!("{reason}.");
         }
         // Real Go preempts such a loop, so it must not hide the other findings.
-        if how.ends_with(BUSY_LOOP) {
+        if report.lab_finding == Some(LabFinding::BusyLoop) {
             busy_loop = Some(report);
             continue;
         }
-        if let Some(doubt) = report.inconclusive.take_if(|missing| missing.advice == UNCONFIRMED) {
+        if is_unconfirmed(&report)
+            && let Some(doubt) = report.inconclusive.take()
+        {
             let watch =
                 report.open_command().map(|command| format!(". To watch that run, use: {command}"));
             notes.push(doubt.reason + &watch.unwrap_or_default());
@@ -189,7 +188,7 @@ fn too_few_runs(args: &TestArgs, report: &TestReport) -> Option<String> {
 }
 
 pub(super) fn is_unconfirmed(report: &TestReport) -> bool {
-    report.inconclusive.as_ref().is_some_and(|missing| missing.advice == UNCONFIRMED)
+    report.lab_finding == Some(LabFinding::Unconfirmed)
 }
 
 /// Notes the wrong step of a search that another one follows, and keeps the first such report.
@@ -262,7 +261,7 @@ fn fields_in_words(fields: &[(String, String)], program: ModuleRef) -> Option<St
 /// if it rests only on a guess.
 pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
     let Some(failure) = &mut report.failure else { return };
-    let ReplayedRun { run, prints, ended } = replay(small);
+    let ReplayedRun { run, prints, last_failure } = replay(small);
     let reads_log = run.cluster().module().is_some_and(|module| !module.numbering.has_no_log);
     if reads_log && small.violation.rests_on_fields() && run.observed_violation().is_none() {
         let Some(later) = kvorum_lab::confirmation(&run) else {
@@ -281,7 +280,9 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
                      confirmed the violation, so Kvorum stopped reading the log"
                 ),
             };
-            report.inconclusive = Some(MissingEvidence { reason, advice: UNCONFIRMED });
+            let advice = "Test without reading the log.";
+            report.inconclusive = Some(MissingEvidence { reason, advice });
+            report.lab_finding = Some(LabFinding::Unconfirmed);
             report.failure = None;
             return;
         };
@@ -307,10 +308,15 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
         let waits = run.cluster().servers().filter_map(waiting_goroutines);
         failure.events.extend(waits.map(|text| KeyEvent { at: Some(small.shown.at), text }));
     }
-    if let Some(ended) = ended
-        && failure.property == "program"
+    if let Some((node, cause)) = last_failure
+        && small.violation.property == Property::Program
     {
-        failure.how = ended;
+        failure.how = format!("{node} failed: {cause}");
+        report.lab_finding = match FailureKind::of(&cause) {
+            FailureKind::NotUnderstood => Some(LabFinding::NotUnderstood(cause.why.to_string())),
+            FailureKind::BusyLoop => Some(LabFinding::BusyLoop),
+            FailureKind::Crash => None,
+        };
     }
     report.part = earliest_part::of(small, &run);
     report.notes.extend(faults_beyond_the_lab(small));
@@ -329,12 +335,13 @@ pub(super) fn explain(report: &mut TestReport, small: &ShrunkRun) {
 struct ReplayedRun {
     run: Run,
     prints: Vec<(Time, String)>,
-    /// The sentence about the last node that has failed.
-    ended: Option<String>,
+    /// The last node whose program failed, and why.
+    last_failure: Option<(NodeId, ProgramFailure)>,
 }
 
 fn replay(small: &ShrunkRun) -> ReplayedRun {
-    let (mut prints, mut ended) = (Vec::<(Time, String)>::new(), None);
+    let mut prints = Vec::<(Time, String)>::new();
+    let mut last_failure = None;
     let mut run = Run::new(small.recording.cluster_config);
     let mut listen = |run: &mut Run| {
         for fact in run.cluster_mut().take_facts() {
@@ -342,7 +349,7 @@ fn replay(small: &ShrunkRun) -> ReplayedRun {
                 FactKind::Printed { node, words, .. } => {
                     prints.push((fact.at, format!("{node} | {words}")))
                 }
-                FactKind::Failed(node, why) => ended = Some(format!("{node} failed: {why}")),
+                FactKind::Failed(node, why) => last_failure = Some((node, why)),
                 _ => {}
             }
         }
@@ -358,7 +365,7 @@ fn replay(small: &ShrunkRun) -> ReplayedRun {
             listen(&mut run);
         }
     }
-    ReplayedRun { run, prints, ended }
+    ReplayedRun { run, prints, last_failure }
 }
 
 /// Other runs of a search may have broken further properties, but nothing has confirmed those.

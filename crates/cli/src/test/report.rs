@@ -44,6 +44,8 @@ pub(super) struct TestReport {
     pub(super) failure: Option<Failure>,
     /// Why a test without a failure does not pass.
     pub(super) inconclusive: Option<MissingEvidence>,
+    /// Set if a search of a lab found something other than an ordinary failure.
+    pub(super) lab_finding: Option<LabFinding>,
     /// The first step that Raft forbids. Without a failure, it is a warning.
     pub(super) wrong_step: Option<ExplainedStep>,
     /// Whether a wrong step fails the test by itself.
@@ -56,6 +58,18 @@ pub(super) struct TestReport {
     pub(super) recording: Option<PathBuf>,
     /// The command that plays the same faults again.
     pub(super) repeat: String,
+}
+
+/// A result of searching a lab that can't simply be reported as a pass or a failure.
+#[derive(PartialEq, Eq)]
+pub(super) enum LabFinding {
+    /// Kvorum can't run the lab, for the given reason.
+    NotUnderstood(String),
+    /// A loop spins without sleeping. The search is repeated with a sleep added to the loop.
+    BusyLoop,
+    /// The violation rests only on Kvorum's guess about which fields hold the log. The search is
+    /// repeated without reading the log.
+    Unconfirmed,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
