@@ -19,7 +19,7 @@ use kvorum_sim::cluster::{RaftChange, RoleKind, Status};
 
 use super::journal::Journal;
 use super::member::{Log, Member};
-use super::message::{Entry, Kind, NOOP_TEXT, RaftMessage};
+use super::message::{Entry, Kind, RaftMessage};
 use super::requests::Requests;
 use super::trace::{Role, System, SystemInfo};
 
@@ -264,7 +264,7 @@ impl Deduction<'_> {
         let is_new = entry.index > member.log.last() && entry.term == member.term;
         member.log.put(entry);
         let Some(position) = position((entry.term, entry.index)).filter(|_| is_new) else { return };
-        self.journal.note(leader, Note::Proposed { position, noop: entry.what == NOOP_TEXT });
+        self.journal.note(leader, Note::Proposed { position, noop: entry.is_noop() });
         self.requests.mark_appended(leader, position, &entry.what, self.journal);
     }
 

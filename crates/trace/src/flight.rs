@@ -8,7 +8,7 @@ use kvorum_playground::view::{
 use kvorum_raft::{MessageKind, NodeId, Payload};
 use kvorum_sim::cluster::MailKind;
 
-use super::message::{Entry, Kind, NOOP_TEXT, RaftMessage};
+use super::message::{Entry, Kind, RaftMessage};
 use super::trace::Mail;
 
 /// How long a message is held while the user reads its card.
@@ -157,9 +157,13 @@ impl Flight {
 
 fn content(message: &RaftMessage, is_etcd: bool) -> MessageContent {
     let position = LogPosition { index: message.index, term: message.log_term };
-    let describe = |entry: &Entry| match entry.what.as_str() {
-        NOOP_TEXT => (entry.term, EntryText::Payload(Payload::Noop)),
-        what => (entry.term, EntryText::Told(what.into())),
+    let describe = |entry: &Entry| {
+        let text = if entry.is_noop() {
+            EntryText::Payload(Payload::Noop)
+        } else {
+            EntryText::Told(entry.what.as_str().into())
+        };
+        (entry.term, text)
     };
     match message.kind {
         Kind::PreVote | Kind::Vote => MessageContent::VoteRequest { last: position },

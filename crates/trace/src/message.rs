@@ -65,9 +65,14 @@ impl Entry {
         Self { term, index, what: brief(what) }
     }
 
+    /// Whether this is a leader's no-op entry. The trace format records that only in `what`.
+    pub(super) fn is_noop(&self) -> bool {
+        self.what == NOOP_TEXT
+    }
+
     /// The entry's text on the page.
     pub(super) fn words(&self) -> &str {
-        if self.what == NOOP_TEXT { "no-op" } else { &self.what }
+        if self.is_noop() { "no-op" } else { &self.what }
     }
 }
 

@@ -278,6 +278,13 @@ impl ExerciseFailure {
         Self { why, mistake, clue: None, lines: Vec::new(), link: None }
     }
 
+    /// Whether the reason for this failure is just a description of `step`. This type is released
+    /// and stored, so it can't gain a field for that. `FailedTrial::why` writes the text.
+    #[doc(hidden)]
+    pub fn describes(&self, step: &WrongStep) -> bool {
+        self.why.ends_with(&step.what)
+    }
+
     /// The trial that shows the failure.
     pub fn storm(&self) -> Option<Bookmark> {
         Bookmark::parse(self.link.as_ref()?).ok()

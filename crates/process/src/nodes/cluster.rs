@@ -14,7 +14,7 @@ use serde_json::Value;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::names::NODE_COUNT_FLAG;
+use super::names::is_about_missing_n0;
 use super::node::Node;
 use super::protocol::{self, Reply};
 use super::router::MessageRouter;
@@ -163,7 +163,7 @@ impl Cluster {
     /// Fails if a node has written to `n0`, which this cluster lacks. The program may well be
     /// correct with Maelstrom's names.
     pub(crate) fn check_names(&self) -> Result<()> {
-        match self.journal.problems().iter().find(|problem| problem.contains(NODE_COUNT_FLAG)) {
+        match self.journal.problems().iter().find(|problem| is_about_missing_n0(problem)) {
             Some(problem) => bail!("{problem}"),
             None => Ok(()),
         }

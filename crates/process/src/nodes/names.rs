@@ -5,7 +5,13 @@
 //! the same everywhere, also inside messages and logs.
 
 /// The flag that gives a program the node `n0`.
-pub(super) const NODE_COUNT_FLAG: &str = "--node-count";
+const NODE_COUNT_FLAG: &str = "--node-count";
+
+/// Whether a problem is about a message to `n0` in a cluster that has no such node. Problems are
+/// recorded as text, so this looks for the flag that [`NodeNames::advice`] recommends.
+pub(super) fn is_about_missing_n0(problem: &str) -> bool {
+    problem.contains(NODE_COUNT_FLAG)
+}
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NodeNames {

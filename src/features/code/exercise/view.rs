@@ -253,8 +253,9 @@ impl ExerciseState {
     }
 
     fn failure(failed: &ExerciseFailure, wrong: Option<&WrongStep>) -> Html {
-        let is_said = wrong.is_some_and(|step| failed.why.ends_with(&step.what));
-        html! { <p hidden={is_said}><b>{ text_with_marks(&sentence(&failed.why)) }</b></p> }
+        let repeats_wrong_step = wrong.is_some_and(|step| failed.describes(step));
+        let reason = text_with_marks(&sentence(&failed.why));
+        html! { <p hidden={repeats_wrong_step}><b>{ reason }</b></p> }
     }
 
     /// The takeaway, and a button to the next task.
