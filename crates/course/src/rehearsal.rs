@@ -2,8 +2,8 @@
 //! editor of talks and `kvorum run`.
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::Playground;
-use kvorum_playground::view::{Motion, View};
+use kvorum_playground::view::{MessageContent, StageFacts, View, reply_label};
+use kvorum_playground::{Exportable, Playground};
 
 use crate::summary::{News, summary};
 use crate::{Lesson, Player, StepProblem};
@@ -22,12 +22,12 @@ pub struct Rehearsal {
 #[derive(Debug)]
 pub struct PlayedStep {
     /// The cluster while the step's question is asked.
-    pub asked: Option<(View, Motion)>,
+    pub asked: Option<(View, StageFacts)>,
     /// The choice that came true, from 0.
     pub right: Option<usize>,
     /// The cluster at the step's end.
     pub view: View,
-    pub motion: Motion,
+    pub facts: StageFacts,
     /// The time that the step shows.
     pub span: (Time, Time),
     /// The step's events, in a few sentences.
@@ -78,7 +78,7 @@ fn play_step(
     playground: &mut Playground,
     first_line: u64,
 ) -> Result<PlayedStep, String> {
-    let asked = player.asks().then(|| (playground.view(), playground.still_motion()));
+    let asked = player.asks().then(|| (playground.view(), slide_facts(playground)));
     player.answer(None, playground);
     let began = playground.now();
     for _ in 0..MAX_PAUSES {
@@ -91,12 +91,40 @@ fn play_step(
             let news = playground.lines(first_line).filter(|line| line.is_news());
             let news = news.map(News::of).filter(|item| item.sentence.at >= began);
             let summary = summary(&news.collect::<Vec<_>>());
-            let (view, motion) = (playground.view(), playground.still_motion());
+            let view = playground.view();
+            let facts = slide_facts(playground);
             let span = (began, playground.now());
-            return Ok(PlayedStep { asked, right, view, motion, span, summary });
+            return Ok(PlayedStep { asked, right, view, facts, span, summary });
         }
         player.next(playground);
     }
     let missing = playground.what_is_missing().map(|what| format!(" ({what})"));
     Err(format!("what it waits for does not happen{}", missing.unwrap_or_default()))
+}
+
+/// The messages and requests that a slide shows, which are plainer than the app's. A slide doesn't
+/// name the first message of each kind, label acknowledgments or the first timer, or mark the
+/// response that violates linearizability.
+fn slide_facts(playground: &Playground) -> StageFacts {
+    let mut facts = playground.still_facts();
+    facts.traffic.first_timer = None;
+
+    for message in &mut facts.traffic.messages {
+        message.is_first = false;
+        match &message.content {
+            MessageContent::Stored | MessageContent::Outdated => {
+                message.content = MessageContent::Empty;
+            }
+            // Plain text gets more room than a reply before it's shortened.
+            MessageContent::Reply(reply) => {
+                message.content = MessageContent::Text(reply_label(reply));
+            }
+            _ => {}
+        }
+    }
+
+    for request in &mut facts.requests {
+        request.breaks_linearizability = false;
+    }
+    facts
 }

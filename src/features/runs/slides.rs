@@ -5,7 +5,6 @@ use std::rc::Rc;
 
 use kvorum_course::{Feedback, Lesson, PlayedStep, Rehearsal};
 use kvorum_playground::Playground;
-use kvorum_render::data::facts_of_released;
 use kvorum_render::drawing::deck::deck;
 use kvorum_render::drawing::slide::{SLIDE, caption_of, slide};
 use kvorum_render::format::sentences::sentence;
@@ -118,8 +117,7 @@ fn picture_button(props: &Props, place: usize, kind: &'static str) -> Html {
     let file = file_name(&format!("{title} step {}", place + 1), &kind.to_lowercase());
     let save: Export = Box::new(move |lesson, steps| {
         let (played, caption) = (&steps[place], caption_of(&lesson.steps[place], &steps[place]));
-        let facts = facts_of_released(&played.view, &played.motion);
-        let svg = slide(&played.view, &facts, &caption, SLIDE);
+        let svg = slide(&played.view, &played.facts, &caption, SLIDE);
         if kind == "PNG" {
             return spawn_local(save_pixels(svg, file.clone(), status.clone()));
         }

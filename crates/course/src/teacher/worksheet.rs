@@ -49,19 +49,17 @@ impl Worksheet {
             let gives_answer_away = std::mem::replace(&mut tells_outcome, is_written);
             let LessonStep { sentence, choices, because, notes, .. } = step.clone();
             match (choices.zip(played.asked).zip(played.right), questions.last_mut()) {
-                (Some(((choices, (view, motion)), right)), _) => {
-                    questions.push(WorksheetQuestion {
-                        before: std::mem::take(&mut before),
-                        view,
-                        motion,
-                        text: sentence,
-                        choices: choices.into_iter().map(|choice| choice.label).collect(),
-                        right,
-                        because,
-                        after: None,
-                        notes,
-                    })
-                }
+                (Some(((choices, (view, facts)), right)), _) => questions.push(WorksheetQuestion {
+                    before: std::mem::take(&mut before),
+                    view,
+                    motion: facts.traffic.into(),
+                    text: sentence,
+                    choices: choices.into_iter().map(|choice| choice.label).collect(),
+                    right,
+                    because,
+                    after: None,
+                    notes,
+                }),
                 (None, Some(last)) if gives_answer_away => {
                     last.after = step.inputs.iter().all(is_passive).then_some(sentence)
                 }

@@ -45,8 +45,8 @@ fn figure_8_shows_the_denied_votes_that_explain_its_answers() {
     let steps = Rehearsal::of(&lesson).whole().unwrap();
 
     let denials_after = |step: usize| {
-        let messages = &steps[step - 1].motion.messages;
-        messages.iter().filter(|message| message.shape == Shape::VoteRefused).count()
+        let messages = &steps[step - 1].facts.traffic.messages;
+        messages.iter().filter(|message| message.view.shape == Shape::VoteRefused).count()
     };
     assert_eq!(denials_after(3), 1);
     assert_eq!(denials_after(10), 3);

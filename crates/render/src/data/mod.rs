@@ -23,7 +23,7 @@ use kvorum_playground::view::{EntryText, NodeView};
 use kvorum_raft::Payload;
 pub use labels::label_messages;
 pub use notes::{CardNote, card_notes};
-pub use released::facts_of_released;
+pub(crate) use released::facts_of_released;
 pub use rows::{
     Absence, KeyRow, Staleness, StoreRows, empty_store_words, keys_of_requests, row_count, rows_in,
     store_rows, term_digits,

@@ -18,7 +18,7 @@ use kvorum_sim::cluster::Answer;
 use super::labels::{describe_read, describe_write};
 use super::write::{Write, word};
 
-pub fn facts_of_released(view: &View, motion: &Motion) -> StageFacts {
+pub(crate) fn facts_of_released(view: &View, motion: &Motion) -> StageFacts {
     let messages = motion.messages.iter().map(|it| message(it, view)).collect();
     StageFacts {
         traffic: Traffic { messages, timers: motion.timers.clone(), first_timer: None },

@@ -5,7 +5,7 @@ use kvorum_course::{Feedback, Lesson, LessonStep, PlayedStep};
 
 use super::html_file;
 use super::sheet::marked;
-use super::stage::stage;
+use super::stage::stage_of_facts;
 use super::svg::escaped;
 
 /// The size of each picture in pixels.
@@ -73,8 +73,8 @@ pub fn deck(lesson: &Lesson, feedback: &Feedback, played: &[PlayedStep]) -> Stri
 /// The content of each slide of a step.
 fn contents(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
     let caption = format!("<p class=\"caption\" dir=\"auto\">{}</p>", marked(&step.sentence));
-    let after = stage(&played.view, &played.motion, SIZE, "The cluster after this step");
-    let Some((choices, (view, motion))) = step.choices.as_ref().zip(played.asked.as_ref()) else {
+    let after = stage_of_facts(&played.view, &played.facts, SIZE, "The cluster after this step");
+    let Some((choices, (view, facts))) = step.choices.as_ref().zip(played.asked.as_ref()) else {
         return vec![after + &caption];
     };
     let list = |right: Option<usize>| {
@@ -87,7 +87,7 @@ fn contents(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
         });
         format!("<ol>{}</ol>", items.collect::<String>())
     };
-    let before = stage(view, motion, SIZE, "The cluster before this step");
+    let before = stage_of_facts(view, facts, SIZE, "The cluster before this step");
     let because = step
         .because
         .iter()
