@@ -1,7 +1,9 @@
 //! The rules that a board can break in plain sight.
 
+use kvorum_determinism::lists::and_list_without_serial_comma;
+
 use crate::model::{Log, Term, branch_ends, common_length, majority, rank, through};
-use crate::words::{form, list, terms};
+use crate::words::{form, terms};
 use crate::{Naming, Square};
 
 /// Why Raft can't reach a board.
@@ -126,7 +128,7 @@ pub(crate) fn lost_election(
         "The leader of term {term} couldn't have been elected. It had {own}, and no node votes for \
          a candidate whose log is less up to date than its own. However, entries with the terms {} \
          {why}. That leaves only {left} {}, and a majority requires {} (§5.4.1).",
-        list(&newer.iter().map(held).collect::<Vec<_>>()),
+        and_list_without_serial_comma(newer.iter().map(held)),
         form(left, "vote", "votes"),
         majority(logs.len())
     );

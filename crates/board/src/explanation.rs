@@ -2,12 +2,14 @@
 
 use std::cmp::Reverse;
 
+use kvorum_determinism::lists::and_list_without_serial_comma;
+
 use crate::contradiction::{self, Contradiction};
 use crate::history::{self, Possibility};
 use crate::model::{Log, Reign, Term, can_win, majority, voters};
 use crate::safety::{self, Future};
 use crate::story::{Ending, Story};
-use crate::words::{form, list, name, terms};
+use crate::words::{form, name, terms};
 use crate::{Board, MAX_NODES, Naming, Square};
 
 const DOOMED: &str = "It can never be committed, because no node can win an election while it has \
@@ -372,7 +374,7 @@ fn describe(reigns: &[Reign], naming: &Naming) -> String {
     let mut text = format!(
         "In one possible history, the {} {}.",
         form(reigns.len(), "leader is", "leaders are"),
-        list(&leaders.collect::<Vec<_>>())
+        and_list_without_serial_comma(leaders)
     );
     let silent = reigns.iter().filter(|reign| reign.logs[reign.leader].last() != Some(&reign.term));
     let silent: Vec<String> = silent.map(|reign| reign.term.to_string()).collect();
@@ -380,7 +382,7 @@ fn describe(reigns: &[Reign], naming: &Naming) -> String {
         let which = form(silent.len(), "term", "terms");
         text += &format!(
             " In {which} {}, the leader replicates older entries without adding any of its own.",
-            list(&silent)
+            and_list_without_serial_comma(&silent)
         );
     }
     text

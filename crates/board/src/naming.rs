@@ -1,6 +1,8 @@
 //! The teacher's names of the nodes, and numbers of the entries.
 
-use crate::words::{list, name};
+use kvorum_determinism::lists::and_list_without_serial_comma;
+
+use crate::words::name;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Naming {
@@ -35,7 +37,7 @@ impl Naming {
 
     /// `S1`, `S1 and S2`, `S1, S2 and S3`.
     pub(crate) fn nodes(&self, nodes: &[usize]) -> String {
-        list(&nodes.iter().map(|node| self.names[*node].clone()).collect::<Vec<_>>())
+        and_list_without_serial_comma(nodes.iter().map(|node| &self.names[*node]))
     }
 
     /// The number of the entry at a position, which counts from 0.

@@ -7,14 +7,6 @@ pub(crate) fn name(node: usize) -> String {
     format!("n{}", node + 1)
 }
 
-pub(crate) fn list(items: &[String]) -> String {
-    match items {
-        [] => String::new(),
-        [only] => only.clone(),
-        [first @ .., last] => format!("{} and {last}", first.join(", ")),
-    }
-}
-
 /// `1 1 2`, or `-` for an empty log.
 pub(crate) fn terms(log: &[Term]) -> String {
     match log {

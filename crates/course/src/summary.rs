@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kvorum_determinism::lists::and_list_without_serial_comma;
 use kvorum_playground::LogLine;
 use kvorum_playground::view::Sentence;
 use kvorum_raft::{Config, NodeId, Note, StepDown};
@@ -72,26 +73,19 @@ pub(crate) fn summary(news: &[News]) -> String {
     sentences.into_values().collect::<Vec<_>>().join(" ")
 }
 
-/// `n1, n2 and n3`.
-fn names<'n>(nodes: impl IntoIterator<Item = &'n NodeId>) -> String {
-    let mut names: Vec<String> = nodes.into_iter().map(ToString::to_string).collect();
-    let last = names.pop().unwrap_or_default();
-    if names.is_empty() { last } else { format!("{} and {last}", names.join(", ")) }
-}
-
 /// `n1 follows`, or `n1 and n2 follow`.
 fn subject(nodes: &BTreeSet<NodeId>, one: &'static str, many: &'static str) -> String {
-    format!("{} {}", names(nodes), noun(nodes.len() as u64, one, many))
+    format!("{} {}", and_list_without_serial_comma(nodes), noun(nodes.len() as u64, one, many))
 }
 
 fn split(sides: &[Vec<NodeId>]) -> String {
     let [one, other] = sides else {
-        let sides: Vec<String> = sides.iter().map(names).collect();
+        let sides: Vec<String> = sides.iter().map(and_list_without_serial_comma).collect();
         return format!("The network is split into {} sides: {}.", sides.len(), sides.join("; "));
     };
     let (few, many) = if one.len() <= other.len() { (one, other) } else { (other, one) };
     let few = subject(&few.iter().copied().collect(), "is", "are");
-    format!("The network is split: {few} cut off from {}.", names(many))
+    format!("The network is split: {few} cut off from {}.", and_list_without_serial_comma(many))
 }
 
 /// The effect of a partition or its heal on a node. A sentence names all nodes with the same

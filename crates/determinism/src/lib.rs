@@ -11,9 +11,13 @@
 //! * [`digest`] hashes a state down to a single number so that two runs can be compared.
 //! * [`bounded`] limits how much memory a long run uses. The limits are item counts, so every
 //!   machine discards the same items.
+//!
+//! [`lists`] joins words into an English list. It lives here because this is the only crate that
+//! all of its users share.
 
 pub mod bounded;
 pub mod digest;
+pub mod lists;
 pub mod rng;
 pub mod sorted;
 pub mod time;

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use kvorum_determinism::lists::and_list;
+
 use crate::{Kind, MAX_COUNT, MAX_HOMEWORK_COUNT, VERSION};
 
 /// Why a link, a set, a response, or saved progress can't be used. It prints as full sentences.
@@ -39,7 +41,7 @@ impl fmt::Display for Error {
             Self::UnknownKind => write!(
                 f,
                 "Kvorum doesn't have that kind of practice problem. The kinds are {}.",
-                crate::words::list(Kind::ALL.map(Kind::id))
+                and_list(Kind::ALL.map(Kind::id))
             ),
             Self::InvalidCount => {
                 write!(f, "A practice set must have between 1 and {MAX_COUNT} problems.")

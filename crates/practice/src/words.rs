@@ -1,19 +1,8 @@
 //! Small pieces of English that the problems and the feedback share.
 
-use std::fmt::Display;
+use kvorum_determinism::lists::and_list;
 
 use crate::{EntryId, Index, NodeId};
-
-/// Joins items as in "n1, n2, and n3".
-pub(crate) fn list<T: Display>(items: impl IntoIterator<Item = T>) -> String {
-    let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-    match &items[..] {
-        [] => String::new(),
-        [only] => only.clone(),
-        [first, second] => format!("{first} and {second}"),
-        [most @ .., last] => format!("{}, and {last}", most.join(", ")),
-    }
-}
 
 /// Chooses between the singular and the plural.
 pub(crate) fn form(count: usize, one: &'static str, many: &'static str) -> &'static str {
@@ -36,7 +25,7 @@ pub(crate) fn entry(EntryId { index, term }: EntryId) -> String {
 
 /// For example, "n4 and n5 are down".
 pub(crate) fn are_down(nodes: &[NodeId]) -> String {
-    format!("{} {} down", list(nodes), form(nodes.len(), "is", "are"))
+    format!("{} {} down", and_list(nodes), form(nodes.len(), "is", "are"))
 }
 
 /// Says that a variable keeps its value or gets a new one.

@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use anyhow::{Error, Result, bail};
+use kvorum_determinism::lists::and_list;
 use kvorum_determinism::time::Time;
 use kvorum_go::{FailureKind, waiting_places};
 use kvorum_process::interrupt;
@@ -249,11 +250,7 @@ fn fields_in_words(fields: &[(String, String)], program: ModuleRef) -> Option<St
             format!("can't find the {field} (expected an integer named `{}`)", field.paper_name())
         }
     });
-    let words = match words.collect::<Vec<_>>().as_slice() {
-        [vote, log, commit] => format!("{vote}, {log}, and {commit}"),
-        others => others.join(", "),
-    };
-    Some(format!("Kvorum {words}"))
+    Some(format!("Kvorum {}", and_list(words)))
 }
 
 /// Adds to the report of a module's failure: the program's prints, its waiting goroutines, an

@@ -2,9 +2,11 @@
 
 use std::cmp::Ordering;
 
+use kvorum_determinism::lists::and_list;
+
 use super::{Rule, Walkthrough};
 use crate::analysis::majority;
-use crate::words::{change, list, should_change};
+use crate::words::{change, should_change};
 use crate::{Index, LeaderQuestion, LeaderResponse};
 
 pub(super) fn walk_through(
@@ -153,7 +155,7 @@ fn add_commit_rules(
     };
     let count = |index: Index| {
         let holders = holders(index);
-        format!("{} of {size} nodes ({})", holders.len(), list(holders))
+        format!("{} of {size} nodes ({})", holders.len(), and_list(holders))
     };
     let reason = why_a_majority(question);
     let is_right = given.commit_index == key.commit_index;

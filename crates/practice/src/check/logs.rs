@@ -1,7 +1,9 @@
 //! Walks through the three questions about whole logs.
 
+use kvorum_determinism::lists::and_list;
+
 use super::{Rule, Walkthrough};
-use crate::words::{self, are_down, capitalize, form, list};
+use crate::words::{self, are_down, capitalize, form};
 use crate::{EntryId, LogRow, Logs, NodeId, Violation};
 
 const VOTING_RULE: &str = "A node votes for any candidate whose log is at least as up to date as \
@@ -27,7 +29,7 @@ pub(super) fn winners(logs: &Logs, key: &[NodeId], given: &[NodeId]) -> Walkthro
         let voters = logs.voters(row);
         let votes = match voters.len() {
             1 => "its own vote".to_string(),
-            count => format!("{count} votes ({})", list(&voters)),
+            count => format!("{count} votes ({})", and_list(&voters)),
         };
         let text = match (row.is_down, wins) {
             (true, _) => format!("{id} is down, so it can't run for election or vote."),
@@ -42,13 +44,13 @@ pub(super) fn winners(logs: &Logs, key: &[NodeId], given: &[NodeId]) -> Walkthro
     walk.answer = match key {
         [] => "No node can win.".to_string(),
         [only] => format!("Only {only} can win."),
-        _ => format!("{} can win.", list(key)),
+        _ => format!("{} can win.", and_list(key)),
     };
     walk
 }
 
 pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrough {
-    let electable = list(logs.nodes_where(|row| logs.is_electable(row)));
+    let electable = and_list(logs.nodes_where(|row| logs.is_electable(row)));
     let unsafe_entries = logs.entries_where(|entry| !key.contains(&entry));
     let (on_majority, on_minority): (Vec<_>, Vec<_>) =
         unsafe_entries.into_iter().partition(|entry| logs.copies(*entry) >= logs.majority());
@@ -58,7 +60,8 @@ pub(super) fn safe(logs: &Logs, key: &[EntryId], given: &[EntryId]) -> Walkthrou
     if let Some(last) = key.last() {
         let entries = words::entries(1, last.index);
         let verb = form(key.len(), "is", "are");
-        walk.answer = format!("Only {} {verb} safe.", list(key.iter().copied().map(words::entry)));
+        walk.answer =
+            format!("Only {} {verb} safe.", and_list(key.iter().copied().map(words::entry)));
         let missed = key.iter().find(|entry| !given.contains(entry));
         let rule = Rule::new(format!(
             "Every node that could win an election ({electable}) has {entries}."
@@ -114,7 +117,7 @@ fn unsafe_rule(logs: &Logs, text: String, entry: EntryId, given: &[EntryId]) -> 
          become the leader{when} and then overwrite every copy.{moral}",
         capitalize(&name),
         logs.rows.len(),
-        list(voters),
+        and_list(voters),
         id = rival.id,
     ))
 }

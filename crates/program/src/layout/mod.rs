@@ -14,6 +14,8 @@ mod state;
 
 use std::fmt;
 
+use kvorum_determinism::lists::{and_list, or_list};
+
 pub(super) use self::discovery::discover;
 pub use self::messages::{MessageField, MessageLayout};
 pub use self::state::{RoleKind, StateField, StateLayout};
@@ -66,14 +68,6 @@ impl Layout {
     }
 }
 
-/// Formats a list as `a`, `a and b`, or `a, b, and c`.
-fn join_list(items: &[String], conjunction: &str) -> String {
-    match items {
-        [rest @ .., last] if rest.len() > 1 => format!("{}, {conjunction} {last}", rest.join(", ")),
-        _ => items.join(&format!(" {conjunction} ")),
-    }
-}
-
 /// Says what each field was taken for, and which ones are missing.
 impl fmt::Display for Layout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -92,7 +86,7 @@ impl fmt::Display for Layout {
                 "Kvorum found none of Raft's fields. You can identify them with `{STATEMENT}`."
             );
         }
-        write!(f, "Kvorum uses {}.", join_list(&found, "and"))?;
+        write!(f, "Kvorum uses {}.", and_list(&found))?;
         if self.has_lost_log {
             f.write_str(
                 " It can't follow a log whose first entries have been deleted unless the program \
@@ -104,7 +98,7 @@ impl fmt::Display for Layout {
             write!(
                 f,
                 " It found no {}. You can identify missing fields with `{STATEMENT}`.",
-                join_list(&missing, "or")
+                or_list(&missing)
             )
         }
     }
