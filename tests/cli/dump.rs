@@ -1,21 +1,19 @@
 //! `kvorum dump` and `kvorum load`.
 
 use std::fs::{self, File};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use serde_json::json;
 use tempfile::tempdir;
 use test_server::Server;
 
+use crate::binary;
+
 /// The output of a command that succeeds, or else its error.
 fn kvorum(arguments: &[&str], input: impl Into<Stdio>) -> Result<String, String> {
-    let output = Command::new(env!("CARGO_BIN_EXE_kvorum"))
-        .args(arguments)
-        .stdin(input)
-        .output()
-        .expect("it runs");
-    let text = |bytes| String::from_utf8(bytes).expect("a text");
-    if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+    let output = binary::output_of(binary::command(arguments).stdin(input));
+    let (status, stdout, stderr) = binary::status_and_streams(output);
+    if status == Some(0) { Ok(stdout) } else { Err(stderr) }
 }
 
 fn dump(source: &str) -> Result<String, String> {
@@ -34,7 +32,7 @@ fn unescaped(dump: String) -> String {
 #[test]
 fn loaded_lines_come_out_of_the_server_and_its_folder() {
     let (folder, files) = (tempdir().unwrap(), tempdir().unwrap());
-    let mut serve = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    let mut serve = binary::command(&[]);
     // The repository's `index.html` is enough of a page.
     serve.args([
         "--with-parent",
@@ -92,7 +90,7 @@ fn the_intact_keys_of_a_damaged_folder_are_salvaged() {
 
     fs::write(&file, journal.replace('❤', "❥")).unwrap();
     assert!(dump(name).unwrap_err().contains("kvorum dump --salvage"));
-    let output = Command::new(env!("CARGO_BIN_EXE_kvorum")).args(salvage).output().unwrap();
+    let output = binary::run(&salvage);
     let intact: String =
         whole.split_inclusive('\n').filter(|line| !line.contains("love")).collect();
     let salvaged = unescaped(String::from_utf8(output.stdout).unwrap());

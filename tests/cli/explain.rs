@@ -2,17 +2,13 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output};
 
 use serde_json::{Value, json};
 
+use crate::binary;
+
 fn kvorum(arguments: &[&str]) -> (Option<i32>, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_kvorum")).args(arguments).output();
-    let Output { status, stdout, stderr } = output.expect("it starts");
-    (
-        status.code(),
-        (String::from_utf8_lossy(&stdout) + String::from_utf8_lossy(&stderr)).into_owned(),
-    )
+    binary::status_and_text(&binary::run(arguments))
 }
 
 fn answers(logs: &str) -> Value {

@@ -6,6 +6,8 @@ use std::process::{Command, Output, Stdio};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::binary;
+
 /// A user's folder, in which the commands run.
 pub(crate) struct Folder(pub(crate) TempDir);
 
@@ -42,7 +44,7 @@ impl Folder {
 
     /// The command with these arguments, which are separated by single spaces.
     pub(crate) fn command(&self, arguments: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+        let mut command = binary::command(&[]);
         command.args(arguments.split(' ')).current_dir(self.0.path()).stdin(Stdio::null());
         command.env("KVORUM_STEP_SECONDS", "60").env("PYTHONDONTWRITEBYTECODE", "1");
         command
@@ -50,7 +52,7 @@ impl Folder {
 
     /// Runs a command that must end with this status, and returns its stdout and stderr.
     pub(crate) fn output(&self, arguments: &str, status: i32) -> (String, String) {
-        expect_status(self.command(arguments).output().expect("it starts"), status)
+        expect_status(binary::output_of(&mut self.command(arguments)), status)
     }
 
     pub(crate) fn text(&self, arguments: &str, status: i32) -> String {
@@ -64,9 +66,8 @@ impl Folder {
 }
 
 pub(crate) fn expect_status(output: Output, status: i32) -> (String, String) {
-    let [stdout, stderr] =
-        [output.stdout, output.stderr].map(|it| String::from_utf8(it).expect("text"));
-    assert_eq!(output.status.code(), Some(status), "{stdout}{stderr}");
+    let (code, stdout, stderr) = binary::status_and_streams(output);
+    assert_eq!(code, Some(status), "{stdout}{stderr}");
     (stdout, stderr)
 }
 

@@ -6,7 +6,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Output, Stdio};
 use std::rc::Rc;
 
 use expect_test::expect_file;
@@ -19,6 +19,8 @@ use kvorum_script::{Command as Line, parse_command};
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 use test_support::sweep;
+
+use crate::binary;
 
 /// A challenge of a teacher's own.
 const OWN: &str = "# Down\n# Somebody must go.\n#id own-down\n#chapter own\n#challenge\n\
@@ -127,11 +129,9 @@ fn folder(name: &str, links: &[String]) -> PathBuf {
 }
 
 fn grade(folder: &Path, arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
     let place = folder.parent().expect("it stands in another folder");
     let name = folder.file_name().expect("a name");
-    command.current_dir(place).arg("grade").arg(name).args(arguments);
-    command.output().expect("kvorum can be started")
+    binary::output_of(binary::command(&["grade"]).current_dir(place).arg(name).args(arguments))
 }
 
 #[test]
@@ -251,8 +251,8 @@ fn the_table_of_a_class_is_graded_and_a_pipe_that_closes_is_no_problem() {
     let csv = String::from_utf8(grade(&folder, &["--csv"]).stdout).expect("text");
     assert!(csv.starts_with("\u{feff}Name;Points;from;"), "{csv}");
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    let command = command.args(["grade", "--json"]).arg(&folder);
+    let mut command = binary::command(&["grade", "--json"]);
+    command.arg(&folder);
     let mut child =
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
     drop(child.stdout.take());
@@ -268,10 +268,7 @@ fn a_script_is_linked_saved_exported_and_replayed() {
     let text = "cluster 3 seed 7\r\nwait leader\r\nset color “dark blue”\r\n\
         expect value color red on all\r\n";
     fs::write(&script, text).expect("the folder for tests can be written to");
-    let kvorum = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-        command.current_dir(&folder).args(arguments).output().expect("kvorum can be started")
-    };
+    let kvorum = |arguments: &[&str]| binary::run_in(&folder, arguments);
     let run = kvorum(&["run", "a.kvorum", "--link", "--save", "run.kvorum"]);
     assert_eq!(run.status.code(), Some(1));
     let told = String::from_utf8(run.stdout).expect("text");
@@ -292,11 +289,8 @@ fn a_script_is_linked_saved_exported_and_replayed() {
 #[test]
 fn answers_of_an_earlier_release_get_the_grades_that_it_gave() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/ea33b4f0");
-    let output = Command::new(env!("CARGO_BIN_EXE_kvorum"))
-        .current_dir(&folder)
-        .args(["grade", "--csv", "answer-passed.txt", "answer-failed.txt"])
-        .output()
-        .expect("kvorum can be started");
+    let output =
+        binary::run_in(&folder, &["grade", "--csv", "answer-passed.txt", "answer-failed.txt"]);
     let table = String::from_utf8(output.stdout).expect("text");
     let recorded = fs::read_to_string(folder.join("grades.csv")).expect("the recorded table");
     // Git checks the file out with LF.
@@ -305,11 +299,10 @@ fn answers_of_an_earlier_release_get_the_grades_that_it_gave() {
 
 #[test]
 fn a_submission_from_c54103bf_gets_the_same_grade_for_its_assignment() {
-    let output = Command::new(env!("CARGO_BIN_EXE_kvorum"))
-        .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/c54103bf"))
-        .args(["grade", "--json", "--assignment", "assignment.link.txt", "answer.txt"])
-        .output()
-        .expect("kvorum can be started");
+    let output = binary::run_in(
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/c54103bf"),
+        &["grade", "--json", "--assignment", "assignment.link.txt", "answer.txt"],
+    );
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let rows: Vec<Value> = serde_json::from_slice(&output.stdout).expect("JSON");
     let fields = ["name", "challenge", "passed", "why", "actions", "hints"];

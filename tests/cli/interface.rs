@@ -4,10 +4,11 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 
 use kvorum_course::{Answer, CHALLENGES, Challenge, Entry, try_solution};
 use serde_json::Value;
+
+use crate::binary;
 
 /// The commands with all their flags.
 const COMMANDS: &str = include_str!("../recorded/commands.txt");
@@ -32,11 +33,6 @@ fn link() -> &'static str {
     first.and_then(|line| line.split(' ').nth(1)).expect("a name and a link")
 }
 
-fn kvorum(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.args(arguments).output().expect("kvorum can be started")
-}
-
 fn file(name: &str, text: &str) -> PathBuf {
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     std::fs::write(&path, text).expect("the folder for tests can be written to");
@@ -47,7 +43,7 @@ fn file(name: &str, text: &str) -> PathBuf {
 /// else.
 fn is_understood(words: &str) -> bool {
     let words: Vec<&str> = words.split_whitespace().chain(["--help"]).collect();
-    kvorum(&words).status.success()
+    binary::run(&words).status.success()
 }
 
 #[test]
@@ -61,11 +57,11 @@ fn every_flag_is_understood() {
 #[test]
 fn every_format_is_exported() {
     for format in FORMATS {
-        let output = kvorum(&["export", format, link()]);
+        let output = binary::run(&["export", format, link()]);
         let said = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success() && !output.stdout.is_empty(), "{format}: {said}");
     }
-    assert_eq!(kvorum(&["export", "nonsense", link()]).status.code(), Some(2));
+    assert_eq!(binary::run(&["export", "nonsense", link()]).status.code(), Some(2));
 }
 
 /// A script is parsed completely before it runs, so a failing first line checks the syntax of the
@@ -74,7 +70,7 @@ fn every_format_is_exported() {
 fn every_line_of_a_script_is_read() {
     let lines = include_str!("../recorded/lines.txt");
     let script = file("lines.kvorum", &format!("expect leader n1\n{lines}"));
-    let output = kvorum(&["run", &script.to_string_lossy()]);
+    let output = binary::run(&["run", &script.to_string_lossy()]);
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(said.contains("FAILED") && said.contains("line 1: "), "{said}");
     assert!(!said.contains("column"), "a line can't be read: {said}");
@@ -101,7 +97,7 @@ fn fields(value: &Value, path: &str, found: &mut BTreeSet<String>) {
 /// Runs a command, and looks for the fields in the JSON that it prints: one object, or one in each
 /// line.
 fn assert_fields(arguments: &[&str], expected: &str) {
-    let output = kvorum(arguments);
+    let output = binary::run(arguments);
     let text = String::from_utf8(output.stdout).expect("text");
     let mut found = BTreeSet::new();
     match serde_json::from_str::<Value>(&text) {
@@ -162,7 +158,7 @@ fn answer() -> String {
 
 #[test]
 fn exit_statuses_say_how_it_ended() {
-    let status = |arguments: &[&str]| kvorum(arguments).status.code();
+    let status = |arguments: &[&str]| binary::run(arguments).status.code();
     let script = |name: &str, text: &str| file(name, text).to_string_lossy().into_owned();
     let (good, bad) =
         (script("good.kvorum", "wait leader"), script("bad.kvorum", "expect agree on n9"));

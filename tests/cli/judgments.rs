@@ -3,20 +3,19 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::{Value, json};
+
+use crate::binary;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const FOLDER: &str = env!("CARGO_TARGET_TMPDIR");
 
 /// Runs a command that must end with this status, and returns what it has printed.
 pub(super) fn kvorum(words: &[&str], status: i32) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    let output = command.args(words).current_dir(FOLDER).output().expect("it starts");
-    let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(status), "{words:?}: {said}");
-    said.into_owned()
+    let (code, said) = binary::status_and_text(&binary::run_in(FOLDER, words));
+    assert_eq!(code, Some(status), "{words:?}: {said}");
+    said
 }
 
 pub(super) fn kvorum_json(words: &[&str], status: i32) -> Value {

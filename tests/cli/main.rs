@@ -4,6 +4,7 @@
 // `wasm-pack test` builds every test target for WebAssembly.
 #![cfg(any(unix, windows))]
 
+mod binary;
 mod desk;
 mod documents;
 mod dump;

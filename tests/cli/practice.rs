@@ -2,23 +2,17 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::Stdio;
 
 use kvorum_course::{AssignedSet, Assignment, PracticeSubmission};
 use kvorum_practice::{Kind, Kinds, Problem, ProblemSet};
 use serde_json::{Value, json};
 
-fn command(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.args(arguments);
-    command
-}
+use crate::binary;
 
 /// The exit status, the standard output, and the standard error.
 fn kvorum(arguments: &[&str]) -> (Option<i32>, String, String) {
-    let Output { status, stdout, stderr } = command(arguments).output().expect("kvorum starts");
-    let text = |bytes| String::from_utf8(bytes).expect("the output is text");
-    (status.code(), text(stdout), text(stderr))
+    binary::status_and_streams(binary::run(arguments))
 }
 
 #[test]
@@ -72,7 +66,7 @@ fn an_absurd_count_or_an_unknown_kind_is_an_error() {
 
 #[test]
 fn a_closed_pipe_ends_the_command_quietly() {
-    let mut command = command(&["practice", "--seed", "1", "--count", "10000", "--json"]);
+    let mut command = binary::command(&["practice", "--seed", "1", "--count", "10000", "--json"]);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     drop(child.stdout.take());
     let output = child.wait_with_output().unwrap();

@@ -2,7 +2,7 @@
 //! reason.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 
 use kvorum_course::COUNTEREXAMPLES;
 use kvorum_determinism::time::{RealTime, Time};
@@ -11,9 +11,10 @@ use kvorum_raft::Behavior;
 use kvorum_trace::Observation;
 use serde_json::{Value, json};
 
+use crate::binary;
+
 fn replay(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.arg("replay").args(arguments).output().expect("kvorum can be started")
+    binary::run(&[&["replay"], arguments].concat())
 }
 
 /// Half a second, a killed node, a write, and half a second more.
@@ -81,8 +82,7 @@ fn a_broken_run_is_told_with_the_microsecond_at_which_it_broke() {
 #[test]
 fn a_saved_run_can_be_run_as_a_script() {
     let kept = file("script.kvorum", &a_run().archive().to_string());
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    let output = command.arg("run").arg(kept).output().expect("kvorum can be started");
+    let output = binary::output_of(binary::command(&["run"]).arg(kept));
     assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stdout));
 }
 
@@ -130,8 +130,7 @@ fn a_run_that_plays_differently_now_is_played_by_its_times_and_says_so() {
     assert!(text.contains("replays the run differently starting at event"), "{text}");
     assert!(text.contains("shape = round"), "the last action was done, too: {text}");
 
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    let output = command.args(["export", "text", run]).output().expect("kvorum can be started");
+    let output = binary::run(&["export", "text", run]);
     assert!(output.status.success() && !output.stdout.is_empty());
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(said.contains("replays the run differently starting at event"), "{said}");
@@ -197,10 +196,7 @@ fn a_link_to_a_trace_is_judged_up_to_its_instant() {
 
 #[test]
 fn a_trace_is_exported_unless_the_format_compares() {
-    let export = |format| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-        printed(command.args(["export", format, KILLED]).output().expect("kvorum can be started"))
-    };
+    let export = |format| printed(binary::run(&["export", format, KILLED]));
     let cases = [
         ("text", 0, "Saved: `color = green`."),
         ("storyboard", 0, "n2 is killed"),

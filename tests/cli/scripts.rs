@@ -16,6 +16,8 @@ use kvorum_sim::cluster::Server;
 use serde_json::Value;
 use test_support::folder::entries;
 
+use crate::binary;
+
 /// The files of a folder, all of which must have this extension.
 fn files(folder: &str, extension: &str) -> Vec<PathBuf> {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
@@ -312,11 +314,7 @@ fn run_exits_by_what_the_scripts_expect() {
     let run = |text: &str| {
         let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{}.kvorum", text.len()));
         fs::write(&file, text).expect("a script can be written");
-        let kvorum = std::process::Command::new(env!("CARGO_BIN_EXE_kvorum"))
-            .arg("run")
-            .arg(&file)
-            .output()
-            .expect("kvorum can be started");
+        let kvorum = binary::output_of(binary::command(&["run"]).arg(&file));
         (kvorum.status.code(), String::from_utf8_lossy(&kvorum.stdout).into_owned())
     };
     assert_eq!(run("cluster 3\nwait leader\nexpect term 1\n").0, Some(0));

@@ -8,17 +8,17 @@ use std::process::{Command, Output, Stdio};
 
 use test_server::{Client, Server};
 
+use crate::binary;
+
 fn kvorum(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.args(arguments).current_dir(env!("CARGO_TARGET_TMPDIR")).stdin(Stdio::null());
+    let mut command = binary::command(arguments);
+    command.current_dir(env!("CARGO_TARGET_TMPDIR")).stdin(Stdio::null());
     command.env("ETCD", "/nowhere/etcd");
     command
 }
 
 fn done(arguments: &[&str]) -> (Option<i32>, String) {
-    let Output { status, stdout, stderr } = kvorum(arguments).output().expect("it starts");
-    let said = String::from_utf8_lossy(&stdout) + String::from_utf8_lossy(&stderr);
-    (status.code(), said.into_owned())
+    binary::status_and_text(&binary::output_of(&mut kvorum(arguments)))
 }
 
 /// The answer to a request, as `curl` would print it.

@@ -11,6 +11,7 @@
 //! Everything else, including the web server, runs inside the test process.
 
 mod anything;
+mod binary;
 mod cluster;
 mod code;
 mod course;

@@ -3,7 +3,6 @@
 mod pictures;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Command;
 
 use clojure_reader::edn::{self, Edn};
 use kvorum_determinism::time::RealTime;
@@ -12,6 +11,8 @@ use kvorum_playground::{Format, Input, Playground, Speed};
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::storyboard::storyboard;
 use regex::Regex;
+
+use crate::binary;
 
 /// An election, requests with all kinds of answers, a partition without a majority, and a kill.
 const STORY: &str = r#"wait leader
@@ -286,10 +287,7 @@ fn a_file_that_is_too_long_is_refused() {
 fn the_program_prints_the_same() {
     let playground = a_run();
     let link = format!("http://localhost:8080/#{}", playground.bookmark().to_fragment());
-    let kvorum = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-        command.arg("export").args(arguments).output().expect("kvorum can be started")
-    };
+    let kvorum = |arguments: &[&str]| binary::run(&[&["export"], arguments].concat());
     for format in Format::ALL {
         let output = kvorum(&[format.name(), &link]);
         assert!(output.status.success());

@@ -11,6 +11,8 @@ use kvorum_process::worker;
 use kvorum_sim::program::Source;
 use serde_json::Value;
 
+use crate::binary;
+
 /// No guard of the engine notices these three. A built-in iterates without end, and runs no
 /// instruction.
 const HANGS: &str = "({ start() { new Set({ [Symbol.iterator]: () => ({ next: Object }) }) } })";
@@ -29,12 +31,10 @@ const LOW_MEMORY_LIMIT: (&str, &str) = ("KVORUM_MEMORY_MB", "200");
 
 /// Returns the exit status, stdout and stderr.
 fn kvorum(arguments: &[&str], limits: &[(&str, &str)]) -> (Option<i32>, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    let mut command = binary::command(arguments);
     // On a busy machine, filling the memory can take longer than a step may.
-    command.args(arguments).env("KVORUM_STEP_SECONDS", "60").envs(limits.iter().copied());
-    let output = command.output().expect("kvorum can be started");
-    let text = |bytes| String::from_utf8(bytes).expect("text");
-    (output.status.code(), text(output.stdout), text(output.stderr))
+    command.env("KVORUM_STEP_SECONDS", "60").envs(limits.iter().copied());
+    binary::status_and_streams(binary::output_of(&mut command))
 }
 
 fn file(name: &str, text: &str) -> String {
@@ -140,8 +140,8 @@ fn a_wrong_limit_fails_no_student() {
 fn a_program_that_hangs_ends_with_a_killed_kvorum() {
     let first = file("first.kvorum", "cluster 1\n");
     let second = file("hangs.kvorum", &format!("cluster 1\nprogram \"{HANGS}\"\nwait 1s\n"));
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.args(["run", "--json", &first, &second]).env("KVORUM_STEP_SECONDS", "60");
+    let mut command = binary::command(&["run", "--json", &first, &second]);
+    command.env("KVORUM_STEP_SECONDS", "60");
     let mut kvorum =
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
     let mut lines = BufReader::new(kvorum.stdout.take().expect("its output")).lines();

@@ -6,11 +6,12 @@
 mod week_3;
 
 use std::path::Path;
-use std::process::Command;
 
 use kvorum_course::{Assignment, Part, Slug};
 use kvorum_render::format::columns::columns;
 use serde_json::{Value, json};
+
+use crate::binary;
 
 /// The exit status, stdout and stderr.
 fn grade(arguments: &[&str]) -> (Option<i32>, String, String) {
@@ -19,11 +20,7 @@ fn grade(arguments: &[&str]) -> (Option<i32>, String, String) {
 }
 
 fn grade_in(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.current_dir(folder);
-    let output = command.arg("grade").args(arguments).output().expect("kvorum can be started");
-    let text = |bytes| String::from_utf8(bytes).expect("text");
-    (output.status.code(), text(output.stdout), text(output.stderr))
+    binary::status_and_streams(binary::run_in(folder, &[&["grade"], arguments].concat()))
 }
 
 /// These fields of each row of `--json`.

@@ -2,7 +2,6 @@
 //! and it is graded.
 
 use std::path::Path;
-use std::process::Command;
 use std::rc::Rc;
 
 use driver::{Outcome, Page, Site, Window};
@@ -14,6 +13,7 @@ use test_support::sweep;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
+use crate::binary;
 use crate::looks::axe::Axe;
 
 /// Opens a dialog of homework from the contents of the course.
@@ -267,9 +267,7 @@ async fn untidy_downloads_are_graded_as_in_the_terminal_whether_dropped_or_chose
             for (place, names) in DOWNLOADS.into_iter().enumerate() {
                 let files: Vec<_> =
                     names.iter().map(|it| folder.join(it).display().to_string()).collect();
-                let mut kvorum = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-                let output = kvorum
-                    .args(["grade", "--json", "--students"])
+                let output = binary::command(&["grade", "--json", "--students"])
                     .args(names)
                     .current_dir(&folder)
                     .output()?;
@@ -308,8 +306,7 @@ fn grade(link: &str) -> Value {
 }
 
 pub(super) fn grades(of: &str) -> Vec<Value> {
-    let mut kvorum = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    let output = kvorum.args(["grade", "--json", of]).output().expect("kvorum runs");
+    let output = binary::command(&["grade", "--json", of]).output().expect("kvorum runs");
     serde_json::from_slice(&output.stdout).expect("it prints JSON")
 }
 

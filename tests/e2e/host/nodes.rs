@@ -1,21 +1,20 @@
 //! Foreign programs on the stage, through `kvorum nodes`: Raft in three languages, and a program
 //! that is no Raft.
 
-use std::process::Command;
-
 use driver::{Hub, Outcome, Page, Window, files};
 use serde_json::{Value, json};
 use test_support::sweep;
 
+use crate::binary;
 use crate::looks::axe::Axe;
 
 /// Starts three nodes of a program. Returns the address of their page.
 async fn nodes(program: &[&str], latency: &str) -> (Hub, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.current_dir(env!("CARGO_MANIFEST_DIR")).arg("nodes").args(program);
-    command.args(["--nodes", "3", "--latency", latency, "--no-open", "--port", "0"]);
-    let (hub, addresses) = Hub::spawn(command.arg("--page").arg(files::page()), 1).await;
-    (hub, format!("{}/?mode=study", addresses[0].trim_end_matches('/')))
+    let mut command = binary::command(&["nodes"]);
+    command.current_dir(env!("CARGO_MANIFEST_DIR")).args(program);
+    command.args(["--nodes", "3", "--latency", latency]);
+    let (hub, address) = binary::serve(&mut command).await;
+    (hub, format!("{}/?mode=study", address.trim_end_matches('/')))
 }
 
 /// The page treats all languages alike, and `crates/cli/tests/hub/nodes/storms.rs` runs each.

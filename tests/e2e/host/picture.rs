@@ -2,16 +2,17 @@
 //! without a jump.
 
 use std::iter::repeat_with;
-use std::process::Command;
 
 use driver::stories::{self, MODULE_SUFFIX};
-use driver::{HoldMode, Hub, Outcome, Page, Site, Window, files};
+use driver::{HoldMode, Outcome, Page, Site, Window};
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::{Layout, readable_layout};
 use kvorum_render::geometry::log_panel::LogPanel;
 use serde_json::{Value, json};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
+
+use crate::binary;
 
 /// Each part of the page with its place and its text. The buttons at the bottom change with a
 /// pause.
@@ -71,9 +72,7 @@ async fn a_key_that_is_typed_on_the_picture_is_set() -> Outcome {
 
 #[tokio::test]
 async fn early_input_reaches_the_cluster_of_the_hub() -> Outcome {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    program.arg("--page").arg(files::page());
-    let (_hub, addresses) = Hub::spawn(program.args(["--no-open", "--port", "0"]), 1).await;
+    let (_hub, address) = binary::serve(&mut binary::command(&[])).await;
     let script = "{
         const arrived = new Promise(done => window.arrive = done),
             start = WebAssembly.instantiateStreaming;
@@ -81,7 +80,7 @@ async fn early_input_reaches_the_cluster_of_the_hub() -> Outcome {
     }";
     Window { script, ..Window::LAPTOP }
         .on_site(async |page| {
-            page.load(&addresses[0]).await?;
+            page.load(&address).await?;
             page.in_picture(".card").await?;
             page.press(" 2k").await?;
             page.script("arrive()").await?;

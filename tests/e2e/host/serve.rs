@@ -9,8 +9,10 @@ use std::time::Duration;
 use std::{env, fs};
 
 use driver::serve::{DevServer, GET, SET, SUCCESS, VALUE, typed};
-use driver::{Hub, Outcome, Page, Window, files};
+use driver::{Outcome, Page, Window, files};
 use tokio::time::{sleep, timeout};
+
+use crate::binary;
 
 const END: Duration = Duration::from_secs(30);
 
@@ -143,11 +145,8 @@ const SLOW_STORAGE: &str = "
 /// A development server reloads the page after every change, whatever a terminal is doing.
 #[tokio::test]
 async fn a_write_during_a_reload_outlives_the_run_that_the_browser_has_kept() -> Outcome {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.args(["--no-open", "--port", "0", "--page"]).arg(files::page());
-    let (_hub, addresses) = Hub::spawn(&mut command, 1).await;
-    let curl =
-        async |line: &str| typed(&line.replace("http://localhost:8080", &addresses[0])).await;
+    let (_hub, address) = binary::serve(&mut binary::command(&[])).await;
+    let curl = async |line: &str| typed(&line.replace("http://localhost:8080", &address)).await;
     let story = async |page: &Page| {
         page.leader(&[]).await?;
         let other_run =
@@ -166,5 +165,5 @@ async fn a_write_during_a_reload_outlives_the_run_that_the_browser_has_kept() ->
         assert_eq!(curl(GET).await, VALUE);
         Ok(())
     };
-    Window::LAPTOP.visit(&format!("{}/?speed=1000", addresses[0]), story).await
+    Window::LAPTOP.visit(&format!("{address}/?speed=1000"), story).await
 }

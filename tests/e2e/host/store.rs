@@ -5,13 +5,12 @@ mod judged_clients;
 
 use std::cell::{Cell, RefCell};
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use driver::monkey::executor::StepExecutor;
 use driver::monkey::step::{Step, StepGenerator};
 use driver::serve::{GET, SET, SUCCESS, VALUE, typed};
-use driver::{Hub, Outcome, Page, Window, files, stories};
+use driver::{Hub, Outcome, Page, Window, stories};
 use judged_clients::Clients;
 use kvorum_determinism::rng::Rng;
 use test_server::Client;
@@ -19,6 +18,7 @@ use test_support::sweep;
 use tokio::time::sleep;
 
 use super::class::Network;
+use crate::binary;
 
 /// The keys of a workload are among those of the judged clients.
 const KEYS: u64 = 6;
@@ -31,10 +31,8 @@ fn is_write(name: &str) -> bool {
 }
 
 async fn start(folder: &Path) -> (Hub, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.args(["--no-open", "--port", "0", "--page"]).arg(files::page());
-    let (hub, addresses) = Hub::spawn(command.arg("--data").arg(folder.join("shop")), 1).await;
-    (hub, addresses[0].replace("localhost", "127.0.0.1"))
+    let (hub, address) = binary::serve(binary::command(&["--data"]).arg(folder.join("shop"))).await;
+    (hub, address.replace("localhost", "127.0.0.1"))
 }
 
 #[tokio::test]

@@ -1,19 +1,17 @@
 //! Several tabs and reloads with one hub.
 
-use std::process::Command;
 use std::time::Duration;
 
 use driver::serve::{GET, SET, SUCCESS, VALUE, typed};
-use driver::{Hub, Outcome, Page, Window, files, stories};
+use driver::{Hub, Outcome, Page, Window, stories};
 use tokio::time::sleep;
+
+use crate::binary;
 
 const ELSEWHERE: &str = "HTTP clients are using a different cluster";
 
 pub(super) async fn hub() -> (Hub, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
-    command.args(["--no-open", "--port", "0", "--page"]).arg(files::page());
-    let (hub, mut addresses) = Hub::spawn(&mut command, 1).await;
-    (hub, addresses.remove(0))
+    binary::serve(&mut binary::command(&[])).await
 }
 
 #[tokio::test]

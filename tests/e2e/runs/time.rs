@@ -10,6 +10,8 @@ use serde_json::{Value, json};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
+use crate::binary;
+
 #[tokio::test]
 async fn a_user_seeks_back_forks_compares_and_shares() -> Outcome {
     let site = Site::open().await;
@@ -38,9 +40,7 @@ async fn opens_elsewhere(link: &str, digest: &str, time: &str) -> Outcome {
             Ok(())
         })
         .await?;
-    let kvorum = std::process::Command::new(env!("CARGO_BIN_EXE_kvorum"))
-        .args(["replay", link, "--json"])
-        .output()?;
+    let kvorum = binary::command(&["replay", link, "--json"]).output()?;
     let object: Value = serde_json::from_slice(&kvorum.stdout)?;
     assert_eq!(object["digest"], json!(digest), "natively it comes to the same");
     Ok(())

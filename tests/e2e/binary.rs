@@ -1,0 +1,19 @@
+//! Starts the `kvorum` binary.
+
+use std::process::Command;
+
+use driver::{Hub, files};
+
+/// Returns a command that hasn't been started yet, so that a test can adjust it first.
+pub(crate) fn command(arguments: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    command.args(arguments);
+    command
+}
+
+/// Starts a command that serves the app on a free port, and returns the server and its address.
+pub(crate) async fn serve(command: &mut Command) -> (Hub, String) {
+    command.args(["--no-open", "--port", "0", "--page"]).arg(files::page());
+    let (hub, mut addresses) = Hub::spawn(command, 1).await;
+    (hub, addresses.remove(0))
+}
