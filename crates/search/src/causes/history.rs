@@ -24,8 +24,7 @@ impl History {
         wrong: &WrongStep,
     ) -> Option<(Self, Misstep)> {
         let (Self { mut steps }, run) = Self::replay(recording, events)?;
-        let (misstep, step) =
-            run.misstep().filter(|(misstep, _)| misstep.to_string() == wrong.what)?;
+        let (misstep, step) = run.misstep().filter(|(misstep, _)| wrong.describes(misstep))?;
         let is_it = |past: &PastStep| {
             (&past.step.context, &past.step.event) == (&step.context, &step.event)
         };

@@ -71,6 +71,15 @@ pub struct WrongStep {
     pub handled: String,
 }
 
+impl WrongStep {
+    /// Whether this report is about `misstep`. This type is released and can't gain a field, so it
+    /// keeps the mistake only as text.
+    #[doc(hidden)]
+    pub fn describes(&self, misstep: &Misstep) -> bool {
+        self.what == misstep.to_string()
+    }
+}
+
 impl std::fmt::Display for WrongStep {
     /// Writes a sentence such as
     /// `n2 votes for n3 in term 4, but has already voted for n1 (paper 5.2, Figure 2)`.
