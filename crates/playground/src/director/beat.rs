@@ -1,5 +1,6 @@
 //! A beat: one sentence of a story.
 
+use kvorum_determinism::lists::and_list;
 use kvorum_raft::{NodeId, Position};
 use kvorum_script::Question;
 use kvorum_sim::cluster::RequestId;
@@ -287,13 +288,9 @@ impl Beat {
 /// `n1`, `n1 and n2`, `n1, n2, and n3`, `12 nodes`.
 pub(super) fn names(nodes: &[NodeId]) -> String {
     const MAX_NAMES: usize = 5;
-    match nodes {
-        [node] => node.to_string(),
-        [first, last] => format!("{first} and {last}"),
-        [first @ .., last] if nodes.len() <= MAX_NAMES => {
-            let first: String = first.iter().map(|node| format!("{node}, ")).collect();
-            format!("{first}and {last}")
-        }
-        _ => format!("{} nodes", nodes.len()),
+    if (1..=MAX_NAMES).contains(&nodes.len()) {
+        and_list(nodes)
+    } else {
+        format!("{} nodes", nodes.len())
     }
 }

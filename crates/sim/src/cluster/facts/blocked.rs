@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use kvorum_determinism::lists::and_list_without_serial_comma;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Agreement, ByNode, Index, Message, Node, NodeId, Role, Rule, Settings};
 
@@ -487,12 +488,9 @@ fn write_obstacle(f: &mut fmt::Formatter<'_>, node: NodeId, obstacle: &Obstacle)
 /// `n1`, `n1 and n2`, `n1, n2 and n3`, `12 nodes`.
 fn write_nodes(f: &mut fmt::Formatter<'_>, nodes: &[NodeId]) -> fmt::Result {
     const NAMED: usize = 5;
-    match nodes {
-        [first @ .., before, last] if nodes.len() <= NAMED => {
-            first.iter().try_for_each(|node| write!(f, "{node}, "))?;
-            write!(f, "{before} and {last}")
-        }
-        [node] => write!(f, "{node}"),
-        nodes => f.write_str(&counted(nodes.len() as u64, "node", "nodes")),
+    if (1..=NAMED).contains(&nodes.len()) {
+        f.write_str(&and_list_without_serial_comma(nodes))
+    } else {
+        f.write_str(&counted(nodes.len() as u64, "node", "nodes"))
     }
 }
