@@ -18,7 +18,7 @@ mod played;
 mod protocols;
 mod questions;
 mod readme;
-#[path = "../../incidents/mod.rs"]
+#[path = "../../support/incidents/mod.rs"]
 mod scripts;
 mod source;
 mod words;
