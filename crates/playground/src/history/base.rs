@@ -16,12 +16,12 @@ use kvorum_sim::cluster::{Checkpoint, ClusterConfig};
 pub struct Base {
     /// The number of earlier runs.
     pub runs: u64,
-    /// The writes that they have acknowledged to named clients, such as terminals.
+    /// The number of writes that the earlier runs acknowledged to named clients, such as `curl`.
     pub writes: u64,
-    /// The properties that broke in them.
+    /// The properties that were violated in the earlier runs.
     pub broken: Vec<Property>,
     pub(crate) checkpoint: Checkpoint,
-    /// The checkpoint as a cluster with its judges, of which each playback takes a copy.
+    /// The cluster and checkers restored from the checkpoint. Each playback starts from a clone.
     pub(crate) run: Run,
 }
 
@@ -34,29 +34,32 @@ impl PartialEq for Base {
 impl Eq for Base {}
 
 impl Base {
-    /// The size of its snapshots.
+    /// The total size of the checkpoint's snapshots.
     pub fn bytes(&self) -> usize {
         self.checkpoint.snapshots().map(Data::size).sum()
     }
 
-    /// The stores in its distinct snapshots.
+    /// Decodes each distinct snapshot in the checkpoint into a key-value store.
     pub fn stores(&self) -> impl Iterator<Item = Store> {
-        // Can't fail: a node takes only the snapshot of a store.
+        // Decoding can't fail, because nodes only ever take snapshots of a store.
         self.checkpoint.snapshots().map(|data| data.to_store().unwrap_or_default())
     }
 
-    /// The place among [`Self::stores`] of the one that has applied the most entries.
+    /// The index in [`Self::stores`] of the store that has applied the most entries.
     pub fn latest_store(&self) -> Option<usize> {
         self.checkpoint.latest_snapshot()
     }
 
+    /// Returns the cluster and its checkers as they are at the start of the run. This isn't inlined
+    /// so that the code for cloning them stays out of the app's first download.
     #[inline(never)]
     pub(crate) fn first_instant(&self) -> Run {
         self.run.clone()
     }
 }
 
-/// The parts of a run's beginning that its recording lacks.
+/// What's needed to start a run, in addition to its recording: the simulation version, and the
+/// checkpoint if the run continues an earlier one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Beginning {
     pub(crate) behavior: Behavior,
@@ -70,6 +73,7 @@ impl From<Behavior> for Beginning {
 }
 
 impl Beginning {
+    /// Creates the initial cluster and its checkers, starting from the checkpoint if there is one.
     pub(crate) fn to_run(&self, cluster_config: ClusterConfig) -> Run {
         match &self.base {
             Some(base) => base.first_instant(),

@@ -1,5 +1,5 @@
-//! An index of when each node changed its role, vote or status. Searches for causes start from
-//! these positions.
+//! An index of when each node changed its role, vote, or status. When the user asks why a node is
+//! in some state, the search for causes starts from these positions.
 
 use std::collections::VecDeque;
 
@@ -8,46 +8,36 @@ use kvorum_raft::{Index, NodeId, Note};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{FactKind, Fault};
 
-/// The maximum number of changes that are kept; enough for more than an hour of a quiet cluster.
+/// Enough for more than an hour of a quiet cluster.
 const MAX_CHANGES: usize = 10_000;
 
-/// A kind of change at a node.
+/// A kind of change to a node's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NodeChange {
-    /// It was created or restarted.
+    /// The node was created or restarted.
     Started,
     Role,
-    /// It started an election, which changes both its role and its vote.
+    /// The node started an election, which changes both its role and its vote.
     Stands,
     Vote,
-    /// It stopped, paused or resumed.
+    /// The node stopped, paused, or resumed.
     Status,
+    /// The node took part in a leadership transfer.
     Transfer,
-    /// Its log was truncated; this was the last deleted entry.
+    /// The node's log was truncated. Holds the index of the last entry that was deleted.
     Truncated(Index),
+    /// The node installed a snapshot.
     Installed,
 }
 
 impl NodeChange {
-    fn of(what: &FactKind) -> Option<(NodeId, Self)> {
-        Some(match what {
-            FactKind::Server(node, note) => {
-                let change = match note {
-                    Note::AskedForPreVotes { .. }
-                    | Note::BecameLeader { .. }
-                    | Note::SteppedDown { .. } => Self::Role,
-                    Note::StoodForElection { .. } => Self::Stands,
-                    Note::Voted { .. } => Self::Vote,
-                    Note::AskedToStand { .. } | Note::TransferBegan { .. } => Self::Transfer,
-                    Note::Truncated { last, .. } => Self::Truncated(*last),
-                    Note::InstalledSnapshot { .. } => Self::Installed,
-                    _ => return None,
-                };
-                (*node, change)
-            }
+    /// Returns the node that a fact affects and how it changed, if the index tracks such facts.
+    fn from_fact(fact: &FactKind) -> Option<(NodeId, Self)> {
+        match fact {
+            FactKind::Server(node, note) => Some((*node, Self::from_note(note)?)),
             FactKind::Started(node)
             | FactKind::Fault(Fault::Restarted { node, .. } | Fault::Relaunched { node, .. }) => {
-                (*node, Self::Started)
+                Some((*node, Self::Started))
             }
             FactKind::SwitchedOff(node)
             | FactKind::Fault(
@@ -57,9 +47,24 @@ impl NodeChange {
                 | Fault::Ended { node, .. }
                 | Fault::Paused(node)
                 | Fault::Resumed(node),
-            ) => (*node, Self::Status),
-            _ => return None,
-        })
+            ) => Some((*node, Self::Status)),
+            _ => None,
+        }
+    }
+
+    /// Classifies a note from the built-in Raft, or returns `None` if the index doesn't track it.
+    fn from_note(note: &Note) -> Option<Self> {
+        match note {
+            Note::AskedForPreVotes { .. }
+            | Note::BecameLeader { .. }
+            | Note::SteppedDown { .. } => Some(Self::Role),
+            Note::StoodForElection { .. } => Some(Self::Stands),
+            Note::Voted { .. } => Some(Self::Vote),
+            Note::AskedToStand { .. } | Note::TransferBegan { .. } => Some(Self::Transfer),
+            Note::Truncated { last, .. } => Some(Self::Truncated(*last)),
+            Note::InstalledSnapshot { .. } => Some(Self::Installed),
+            _ => None,
+        }
     }
 
     /// Whether this changes the node's role.
@@ -73,47 +78,65 @@ impl NodeChange {
     }
 }
 
-/// The changes of all nodes of a branch, the oldest first.
+/// The most recent changes to all nodes on a branch.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NodeChanges {
-    changes: VecDeque<(RunPosition, NodeId, NodeChange)>,
-    forgotten: bool,
+    /// Oldest first.
+    records: VecDeque<ChangeRecord>,
+    /// Whether older records were dropped to stay within [`MAX_CHANGES`].
+    is_truncated: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct ChangeRecord {
+    position: RunPosition,
+    node: NodeId,
+    change: NodeChange,
 }
 
 impl NodeChanges {
-    /// Adds a fact that was reported at this position, if it is such a change.
-    pub(crate) fn note(&mut self, position: RunPosition, what: &FactKind) {
-        let Some((node, change)) = NodeChange::of(what) else { return };
-        self.forgotten |= self.changes.len() == MAX_CHANGES;
-        push_bounded(&mut self.changes, (position, node, change), MAX_CHANGES);
+    /// Records a fact that was reported at `position`, if it describes a [`NodeChange`].
+    pub(crate) fn record(&mut self, position: RunPosition, fact: &FactKind) {
+        let Some((node, change)) = NodeChange::from_fact(fact) else { return };
+
+        if self.records.len() == MAX_CHANGES {
+            self.is_truncated = true;
+        }
+        push_bounded(&mut self.records, ChangeRecord { position, node, change }, MAX_CHANGES);
     }
 
-    /// The changes up to a position.
+    /// Returns a copy without the changes that came after `end`.
     pub(crate) fn until(&self, end: RunPosition) -> Self {
-        let changes = self.changes.iter().take_while(|(position, ..)| *position <= end);
-        Self { changes: changes.copied().collect(), forgotten: self.forgotten }
+        let records = self.records.iter().take_while(|record| record.position <= end);
+        Self { records: records.copied().collect(), is_truncated: self.is_truncated }
     }
 
-    /// The changes of a node up to a position, the latest first.
+    /// Lists a node's changes up to and including `end`, newest first.
     pub(crate) fn of(
         &self,
         node: NodeId,
         end: RunPosition,
     ) -> impl Iterator<Item = (RunPosition, NodeChange)> {
-        let first_after = self.changes.partition_point(|(position, ..)| *position <= end);
-        let ours = self.changes.range(..first_after).rev().filter(move |(_, of, _)| *of == node);
-        ours.map(|(position, _, change)| (*position, *change))
+        let count = self.records.partition_point(|record| record.position <= end);
+        let newest_first = self.records.range(..count).rev();
+        newest_first
+            .filter(move |record| record.node == node)
+            .map(|record| (record.position, record.change))
     }
 
-    /// The position of a node's last matching change up to `end`. Without one, the beginning of the
-    /// branch, or `None` if old changes were dropped.
+    /// Finds the position of a node's last matching change up to `end`. If there wasn't one,
+    /// returns the start of the branch. Returns `None` if the change may have been dropped from the
+    /// index.
     pub(crate) fn last(
         &self,
         node: NodeId,
         end: RunPosition,
-        wanted: impl Fn(NodeChange) -> bool,
+        is_match: impl Fn(NodeChange) -> bool,
     ) -> Option<RunPosition> {
-        let last = self.of(node, end).find(|(_, change)| wanted(*change));
-        last.map(|(position, _)| position).or_else(|| (!self.forgotten).then(RunPosition::default))
+        match self.of(node, end).find(|(_, change)| is_match(*change)) {
+            Some((position, _)) => Some(position),
+            None if self.is_truncated => None,
+            None => Some(RunPosition::default()),
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! The event log as of an instant.
+//! The event log, which lists the most recent facts and property violations up to an instant.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -15,33 +15,42 @@ use crate::history::leaders::{Leaders, Significance};
 use crate::history::moments;
 use crate::view::{Sentence, ViolationSummary};
 
-/// The number of facts that are kept.
-const MAX_FACTS: usize = 500;
+const MAX_ITEMS: usize = 500;
 
-/// The latest facts as of an instant. They are formatted only when they are displayed.
+/// The most recent facts and violations. They aren't formatted until they're displayed.
 #[derive(Clone, Debug, Default)]
 pub struct EventLog {
-    latest: VecDeque<Rc<LogItem>>,
-    /// The total number of items, including dropped ones.
-    count: u64,
-    /// The property that broke last, and the item about it.
-    violation: Option<(&'static str, LogItem)>,
-    /// The number of broken properties that were reported.
-    broken: usize,
+    /// Oldest first. Keyframes share these items.
+    items: VecDeque<Rc<LogItem>>,
+    /// The number of items ever added, including those that have been evicted.
+    total_count: u64,
+    last_violation: Option<LastViolation>,
+    violation_count: usize,
     leaders: Leaders,
-    /// Whether nodes run programs, so that sentences must not presume Raft.
+    /// Whether nodes run programs, in which case the sentences can't assume that they use Raft.
     pub has_programs: bool,
 }
 
-/// An item of the event log.
 #[derive(Clone, Debug)]
 enum LogItem {
     Fact(Fact, Significance),
-    /// The description, and the evidence if the cluster is a simulated one.
-    Violation(Time, Rc<str>, Option<Rc<Evidence>>),
+    Violation {
+        at: Time,
+        description: Rc<str>,
+        /// Only simulated clusters provide evidence.
+        evidence: Option<Rc<Evidence>>,
+    },
 }
 
-/// A line of the event log, not yet formatted: in a fast run, few lines are ever read.
+/// The most recent violation, which is remembered even after it has been evicted from the log.
+#[derive(Clone, Debug)]
+struct LastViolation {
+    property: &'static str,
+    item: LogItem,
+}
+
+/// A line of the event log. It's formatted on demand, because few lines are ever read in a fast
+/// run.
 #[derive(Clone, Copy, Debug)]
 pub struct LogLine<'a> {
     id: u64,
@@ -50,273 +59,328 @@ pub struct LogLine<'a> {
 }
 
 impl EventLog {
-    /// The log at the beginning of a run, which may have inherited a leader.
+    /// Creates an empty log for a new run, which may have inherited a leader from an earlier run.
     pub(crate) fn new(cluster: &Cluster) -> Self {
-        Self { leaders: Leaders::of(cluster), ..Self::default() }
+        Self { leaders: Leaders::new(cluster), ..Self::default() }
     }
 
+    /// Appends a fact, along with what it means for the current leaders.
     pub(crate) fn note(&mut self, fact: Fact) {
-        let significance = self.leaders.note(&fact.what);
-        self.keep(LogItem::Fact(fact, significance));
+        let significance = self.leaders.update(&fact.what);
+        self.push(LogItem::Fact(fact, significance));
     }
 
-    /// Adds a fact of a real cluster, which can't be paused. Printed lines and lost messages can
-    /// flood a full log: a kind that takes over a third of it evicts its own oldest item. The ids
-    /// of older items then shift up by one.
+    /// Appends a fact from a real cluster.
+    ///
+    /// A real cluster can't be paused, so lost messages and printed output could push everything
+    /// else out of the log before the user reads it. If either kind floods a full log, its own
+    /// oldest item is evicted instead, which shifts the IDs of the older items up by one.
     pub fn note_observed(&mut self, fact: Fact) {
-        let oldest_of_many = |is_kind: fn(&LogItem) -> bool| {
-            let mut items = self.latest.iter().enumerate().filter(|(_, item)| is_kind(item));
-            let (oldest, _) = items.next()?;
-            items.nth(MAX_FACTS / 3).map(|_| oldest)
-        };
-        if self.latest.len() == MAX_FACTS
-            && let Some(place) =
-                oldest_of_many(LogItem::is_loss).or_else(|| oldest_of_many(LogItem::is_printed))
-        {
-            self.latest.remove(place);
+        if self.items.len() == MAX_ITEMS {
+            let index_to_evict = self
+                .oldest_if_flooding(LogItem::is_lost_message)
+                .or_else(|| self.oldest_if_flooding(LogItem::is_process_output));
+            if let Some(index) = index_to_evict {
+                self.items.remove(index);
+            }
         }
         self.note(fact);
     }
 
-    /// Adds a broken property.
+    /// Returns the index of the oldest matching item, but only if such items take up more than a
+    /// third of the log.
+    fn oldest_if_flooding(&self, is_match: fn(&LogItem) -> bool) -> Option<usize> {
+        let mut matches = self.items.iter().enumerate().filter(|(_, item)| is_match(item));
+        let (oldest_index, _) = matches.next()?;
+
+        let is_flooding = matches.nth(MAX_ITEMS / 3).is_some();
+        is_flooding.then_some(oldest_index)
+    }
+
+    /// Appends a property violation that one of the simulator's checkers found.
     pub(crate) fn violated(&mut self, at: Time, violation: &Violation) {
-        let evidence = Some(Rc::new(violation.evidence));
-        let item = LogItem::Violation(at, violation.to_string().into(), evidence);
+        let item = LogItem::Violation {
+            at,
+            description: violation.to_string().into(),
+            evidence: Some(Rc::new(violation.evidence)),
+        };
         self.keep_violation(violation.property.name(), item);
     }
 
-    /// Adds a broken property, given its name and a description of the violation.
-    pub fn violated_as(&mut self, at: Time, property: &'static str, words: &str) {
-        self.keep_violation(property, LogItem::Violation(at, words.into(), None));
+    /// Appends a property violation for which there's only a description, as in a real cluster.
+    pub fn violated_as(&mut self, at: Time, property: &'static str, description: &str) {
+        let item = LogItem::Violation { at, description: description.into(), evidence: None };
+        self.keep_violation(property, item);
     }
 
+    /// Appends a violation, and keeps a copy so that it can still be shown after it's evicted.
     fn keep_violation(&mut self, property: &'static str, item: LogItem) {
-        self.violation = Some((property, item.clone()));
-        self.broken += 1;
-        self.keep(item);
+        self.last_violation = Some(LastViolation { property, item: item.clone() });
+        self.violation_count += 1;
+        self.push(item);
     }
 
-    /// The number of broken properties that were reported.
+    /// The number of property violations that have been logged.
     pub fn broken(&self) -> usize {
-        self.broken
+        self.violation_count
     }
 
-    fn keep(&mut self, item: LogItem) {
-        let is_full = self.latest.len() == MAX_FACTS;
-        let mut room = if is_full { self.latest.pop_front() } else { None };
-        // Reuse the oldest item's allocation, unless a keyframe shares it.
-        if let Some(free) = room.as_mut().and_then(Rc::get_mut) {
-            *free = item;
+    /// Appends an item, evicting the oldest one if the log is full.
+    fn push(&mut self, item: LogItem) {
+        self.total_count += 1;
+
+        // Reuse the evicted item's allocation, unless a keyframe still shares it.
+        if self.items.len() == MAX_ITEMS
+            && let Some(mut evicted) = self.items.pop_front()
+            && let Some(slot) = Rc::get_mut(&mut evicted)
+        {
+            *slot = item;
+            self.items.push_back(evicted);
         } else {
-            room = Some(Rc::new(item));
+            self.items.push_back(Rc::new(item));
         }
-        self.latest.extend(room);
-        self.count += 1;
     }
 
-    /// Whether all retained items are newer than `earlier`.
+    /// Whether every item in `earlier`, an older copy of this log, has since been evicted.
     pub(crate) fn is_entirely_after(&self, earlier: &Self) -> bool {
-        self.count >= earlier.count + MAX_FACTS as u64
+        self.total_count >= earlier.total_count + MAX_ITEMS as u64
     }
 
-    /// Drops everything that [`Self::is_entirely_after`] compares.
-    pub(crate) fn forget(&mut self) {
-        self.latest = VecDeque::new();
+    /// Frees the items to save memory in a keyframe. A long enough replay refills the log.
+    pub(crate) fn drop_items(&mut self) {
+        self.items = VecDeque::new();
     }
 
-    /// The property that broke last, and how many are broken if there are several.
+    /// Describes the most recent violation, and gives the total if there have been several.
     pub(crate) fn violation(&self) -> Option<ViolationSummary> {
-        let (property, item) = self.violation.as_ref()?;
-        let mut sentence = item.sentence(0).text;
-        let mut what = property.to_string();
-        if self.broken > 1 {
-            sentence += &format!(" In total, {} properties have been violated.", self.broken);
-            what = format!("{} properties", self.broken);
+        let LastViolation { property, item } = self.last_violation.as_ref()?;
+        let mut summary =
+            ViolationSummary { what: property.to_string(), sentence: item.sentence(0).text };
+
+        let count = self.violation_count;
+        if count > 1 {
+            summary.what = format!("{count} properties");
+            summary.sentence += &format!(" In total, {count} properties have been violated.");
         }
-        Some(ViolationSummary { what, sentence })
+        Some(summary)
     }
 
-    /// The last event that is not a detail, in plain words; empty if there is none.
+    /// Describes the latest noteworthy event in plain language, or returns an empty string.
     pub fn caption(&self) -> String {
-        let last = self.lines(0, 0).rev().find(|line| line.is_news());
-        last.map_or(String::new(), |line| line.sentence().plain)
+        match self.newest_first().find(|line| line.is_news()) {
+            Some(line) => line.sentence().plain,
+            None => String::new(),
+        }
     }
 
-    /// Whether the leader's entry at this index must still be on its way to the follower, because
-    /// no fault or lost message could have kept it away since the leader appended it.
+    /// Whether the leader's entry at `index` must still be on its way to the follower. That's the
+    /// case if no fault or lost message could have stopped it since the leader appended it.
     pub(crate) fn is_only_delayed(&self, index: Index, leader: NodeId, follower: NodeId) -> bool {
-        for fact in self.lines(0, 0).rev().filter_map(LogLine::fact) {
+        for fact in self.newest_first().filter_map(LogLine::fact) {
             match *fact {
                 FactKind::Server(
-                    node,
+                    proposer,
                     Note::Proposed { position, .. } | Note::ProposedConfig { position, .. },
-                ) if position.index == index => return node == leader,
-                FactKind::Lost { to, .. } if to == Endpoint::Node(follower) => break,
-                FactKind::Fault(_) | FactKind::Started(_) => break,
+                ) if position.index == index => return proposer == leader,
+                FactKind::Lost { to, .. } if to == Endpoint::Node(follower) => return false,
+                FactKind::Fault(_) | FactKind::Started(_) => return false,
                 _ => {}
             }
         }
+
+        // The entry was appended too long ago for the log to tell.
         false
     }
 
-    /// The numbers of the items that are kept.
+    /// The sequence numbers of the items that are still in the log. A run's first item is number 0.
     pub fn numbers(&self) -> std::ops::Range<u64> {
-        self.count - self.latest.len() as u64..self.count
+        let oldest = self.total_count - self.items.len() as u64;
+        oldest..self.total_count
     }
 
-    /// The retained lines from id `from` on; the id of an item is its number plus `base`.
-    pub fn lines(&self, from: u64, base: u64) -> impl DoubleEndedIterator<Item = LogLine<'_>> + '_ {
+    /// Lists the lines whose ID is at least `first_id`, oldest first. A line's ID is its sequence
+    /// number plus `id_offset`.
+    pub fn lines(
+        &self,
+        first_id: u64,
+        id_offset: u64,
+    ) -> impl DoubleEndedIterator<Item = LogLine<'_>> + '_ {
         let numbers = self.numbers();
-        let first = from.saturating_sub(base).clamp(numbers.start, numbers.end);
-        // The offset is at most the queue's length, so the cast is safe.
-        let items = self.latest.range((first - numbers.start) as usize..);
-        items.enumerate().map(move |(at, item)| LogLine {
-            id: first + at as u64 + base,
+        let first_number = first_id.saturating_sub(id_offset).clamp(numbers.start, numbers.end);
+        // The difference is at most the length of the queue, so the cast is safe.
+        let first_index = (first_number - numbers.start) as usize;
+
+        self.items.range(first_index..).enumerate().map(move |(i, item)| LogLine {
+            id: first_number + i as u64 + id_offset,
             item,
             has_programs: self.has_programs,
         })
     }
+
+    fn newest_first(&self) -> impl Iterator<Item = LogLine<'_>> {
+        self.lines(0, 0).rev()
+    }
 }
 
 impl<'a> LogLine<'a> {
-    /// The fact that it reports; `None` for a broken property.
+    /// The fact that this line reports, or `None` if it reports a violation.
     pub fn fact(self) -> Option<&'a FactKind> {
         let LogItem::Fact(fact, _) = self.item else { return None };
         Some(&fact.what)
     }
 
-    /// The broken property that it reports, in the words of a caption.
+    /// If this line reports a violation, describes it for a caption, with any JSON from a program
+    /// shortened.
     pub(crate) fn violation(self) -> Option<String> {
-        let LogItem::Violation(_, words, _) = self.item else { return None };
-        Some(if self.has_programs { summarize(words) } else { words.to_string() })
+        let LogItem::Violation { description, .. } = self.item else { return None };
+        if self.has_programs { Some(summarize(description)) } else { Some(description.to_string()) }
     }
 
-    /// The evidence for the violation that it reports.
+    /// The checker's evidence, if this line reports a violation in a simulated cluster.
     pub(crate) fn evidence(self) -> Option<Rc<Evidence>> {
-        let LogItem::Violation(_, _, evidence) = self.item else { return None };
+        let LogItem::Violation { evidence, .. } = self.item else { return None };
         evidence.clone()
     }
 
     pub fn topic(self) -> Topic {
         match self.item {
             LogItem::Fact(fact, _) => fact.what.topic(),
-            LogItem::Violation(..) => Topic::Fault,
+            LogItem::Violation { .. } => Topic::Fault,
         }
     }
 
-    /// Whether a summary may leave it out.
+    /// Whether this line is minor enough for a summary to leave it out.
     pub fn is_detail(self) -> bool {
         matches!(self.item, LogItem::Fact(fact, _) if fact.what.is_detail())
     }
 
-    /// Whether it must not be missed: a new leader, a leader's death, or a broken property.
+    /// Whether this line is too important to miss, such as a new leader, a leader's death, or a
+    /// violation.
     pub(crate) fn is_headline(self) -> bool {
         self.item.is_headline()
     }
 
+    /// Whether this line reports that a leader committed its no-op entry.
     pub(crate) fn commits_no_op(self) -> bool {
         matches!(self.item, LogItem::Fact(_, Significance::NoOpCommitted))
     }
 
     pub(crate) fn at(self) -> Time {
         match self.item {
-            LogItem::Fact(Fact { at, .. }, _) | LogItem::Violation(at, ..) => *at,
+            LogItem::Fact(fact, _) => fact.at,
+            LogItem::Violation { at, .. } => *at,
         }
     }
 
-    /// Whether a program has written it with `node.log`.
+    /// Whether a program wrote this line by calling `node.log`.
     pub fn is_logged(self) -> bool {
-        matches!(self.item, LogItem::Fact(Fact { what: FactKind::Said { .. }, .. }, _))
+        matches!(self.fact(), Some(FactKind::Said { .. }))
     }
 
-    /// Whether a caption or a summary shows it: it is neither a detail nor a line that a process
-    /// printed.
+    /// Whether this line is worth showing in a caption or a summary.
     pub fn is_news(self) -> bool {
-        !self.is_detail() && !self.item.is_printed()
+        !self.is_detail() && !self.item.is_process_output()
     }
 
-    /// The node that it is mainly about.
+    /// The node that this line is mainly about.
     pub(crate) fn node(self) -> Option<NodeId> {
-        match self.item {
-            LogItem::Fact(fact, _) => fact.what.node(),
-            LogItem::Violation(..) => None,
-        }
+        self.fact()?.node()
     }
 
-    /// Its time and a short name, if it is a moment that the timeline names.
+    /// Returns the time and a short label if this line is worth labeling on the timeline.
     pub fn moment(self) -> Option<(Time, String)> {
         let LogItem::Fact(fact, _) = self.item else { return None };
-        Some((fact.at, moments::name(&fact.what)?))
+        let label = moments::label(&fact.what)?;
+        Some((fact.at, label))
     }
 
-    /// The line as a sentence.
+    /// Formats this line, both in full for the event log and in plain language for the caption.
     pub fn sentence(self) -> Sentence {
         let mut sentence = self.item.sentence(self.id);
-        if let (true, LogItem::Fact(fact, _)) = (self.has_programs, self.item)
-            && let Some(words) = fact.what.in_general_words()
+
+        // A program might not implement Raft, so avoid Raft's terms.
+        if self.has_programs
+            && let Some(fact) = self.fact()
+            && let Some(generic_text) = fact.in_general_words()
         {
-            (sentence.text, sentence.plain) = (words.clone(), words);
+            sentence.text = generic_text.clone();
+            sentence.plain = generic_text;
         }
-        match self.item {
-            LogItem::Fact(Fact { what: FactKind::Said { node, line, words }, .. }, _)
-                if is_json(words) =>
-            {
-                sentence.plain = format!("{node} logs {} on line {line}.", summarize(words));
-            }
-            item if self.has_programs && item.may_quote_program() => {
-                sentence.plain = summarize(&sentence.plain);
-            }
-            _ => {}
+
+        // Raw JSON is too long for a caption.
+        if let Some(FactKind::Said { node, line, words: output }) = self.fact()
+            && is_json(output)
+        {
+            sentence.plain = format!("{node} logs {} on line {line}.", summarize(output));
+        } else if self.has_programs && self.item.may_quote_program() {
+            sentence.plain = summarize(&sentence.plain);
         }
+
         sentence
     }
 }
 
 impl LogItem {
     fn is_headline(&self) -> bool {
-        let Self::Fact(fact, significance) = self else { return true };
-        fact.what.is_headline() || *significance == Significance::LeaderDied
+        match self {
+            Self::Fact(fact, significance) => {
+                fact.what.is_headline() || *significance == Significance::LeaderDied
+            }
+            Self::Violation { .. } => true,
+        }
     }
 
-    fn is_loss(&self) -> bool {
-        matches!(self, Self::Fact(Fact { what: FactKind::Lost { .. }, .. }, _))
+    fn is_lost_message(&self) -> bool {
+        let Self::Fact(fact, _) = self else { return false };
+        matches!(fact.what, FactKind::Lost { .. })
     }
 
-    fn is_printed(&self) -> bool {
-        matches!(
-            self,
-            Self::Fact(Fact { what: FactKind::Printed { is_problem: false, .. }, .. }, _)
-        )
+    /// Whether this is ordinary output that a process printed, as opposed to a problem report.
+    fn is_process_output(&self) -> bool {
+        let Self::Fact(fact, _) = self else { return false };
+        matches!(fact.what, FactKind::Printed { is_problem: false, .. })
     }
 
-    /// Whether the sentence may contain a program's output. In other sentences, JSON would be a
-    /// user's value.
+    /// Whether this item's sentence may contain a program's output. Any JSON in other sentences is
+    /// a value that the user wrote, and shouldn't be shortened.
     fn may_quote_program(&self) -> bool {
-        let Self::Fact(fact, _) = self else { return true };
-        matches!(
-            fact.what,
-            FactKind::Said { .. } | FactKind::Printed { .. } | FactKind::Fault(Fault::Ended { .. })
-        )
+        match self {
+            Self::Fact(fact, _) => matches!(
+                fact.what,
+                FactKind::Said { .. }
+                    | FactKind::Printed { .. }
+                    | FactKind::Fault(Fault::Ended { .. })
+            ),
+            Self::Violation { .. } => true,
+        }
     }
 
+    /// Formats this item on the assumption that the nodes run the built-in Raft.
     fn sentence(&self, id: u64) -> Sentence {
         match self {
-            Self::Fact(Fact { at, what }, significance) => Sentence {
+            Self::Fact(Fact { at, what: fact }, significance) => Sentence {
                 id,
                 at: *at,
-                text: what.to_string(),
+                text: fact.to_string(),
                 plain: match significance {
-                    Significance::NoOpCommitted => no_op_commit_in_plain_words(what),
-                    _ => what.in_plain_words(),
+                    Significance::NoOpCommitted => no_op_commit_in_plain_words(fact),
+                    _ => fact.in_plain_words(),
                 },
-                topic: what.topic(),
-                detail: what.is_detail(),
+                topic: fact.topic(),
+                detail: fact.is_detail(),
                 headline: self.is_headline(),
             },
-            Self::Violation(at, violation, _) => {
-                let text = format!("A property was violated. {violation}.");
-                let (plain, topic) = (text.clone(), Topic::Fault);
-                Sentence { id, at: *at, text, plain, topic, detail: false, headline: true }
+            Self::Violation { at, description, .. } => {
+                let text = format!("A property was violated. {description}.");
+                Sentence {
+                    id,
+                    at: *at,
+                    plain: text.clone(),
+                    text,
+                    topic: Topic::Fault,
+                    detail: false,
+                    headline: true,
+                }
             }
         }
     }

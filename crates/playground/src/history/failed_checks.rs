@@ -1,5 +1,5 @@
-//! Remembers each follower's last failed consistency check, so that the picture can still explain
-//! it after the response has arrived.
+//! Remembers each follower's last failed consistency check, so that the app can still explain the
+//! failure after the follower's response has arrived.
 //!
 //! This is part of a playback, so rewinding restores it.
 
@@ -9,59 +9,84 @@ use kvorum_sim::cluster::{Cluster, FactKind, Server};
 use crate::history::event_log::EventLog;
 use crate::view::{FailedCheck, LogPosition};
 
-/// At most one check for each follower.
+/// Holds at most one failed check for each follower.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct FailedChecks(Vec<Check>);
+pub(crate) struct FailedChecks {
+    checks: Vec<Check>,
+}
 
+/// An AppendEntries consistency check that failed.
 #[derive(Clone, Copy, Debug)]
 struct Check {
     follower: NodeId,
     leader: NodeId,
     term: Term,
+    /// The message's `prevLogIndex` and `prevLogTerm`.
     prev: Position,
-    found: Option<Term>,
+    /// The term of the follower's entry at that index, or `None` if it has no such entry.
+    found_term: Option<Term>,
 }
 
 impl FailedChecks {
-    /// Takes a fact from the latest event into account.
-    pub(crate) fn note(&mut self, fact: &FactKind, cluster: &Cluster, event_log: &EventLog) {
+    /// Records a follower's failed check, or clears it once the follower accepts entries or a
+    /// snapshot. The fact must come from the latest event, because this inspects the cluster.
+    pub(crate) fn update(&mut self, fact: &FactKind, cluster: &Cluster, event_log: &EventLog) {
         match *fact {
-            FactKind::Server(follower, Note::Conflicted { leader, prev, found }) => {
-                self.forget(follower);
+            FactKind::Server(follower, Note::Conflicted { leader, prev, found: found_term }) => {
+                self.remove(follower);
                 let Some(node) = cluster.server(follower).and_then(Server::node) else { return };
+
+                // A check also fails when one message overtakes another. That's harmless, because
+                // the missing entries are about to arrive.
                 let first_missing = Index::after(node.log().last_index());
-                if found.is_some() || !event_log.is_only_delayed(first_missing, leader, follower) {
-                    self.0.push(Check { follower, leader, term: node.current_term(), prev, found });
+                if found_term.is_none()
+                    && event_log.is_only_delayed(first_missing, leader, follower)
+                {
+                    return;
                 }
+
+                let term = node.current_term();
+                self.checks.push(Check { follower, leader, term, prev, found_term });
             }
             FactKind::Server(follower, Note::Appended { .. } | Note::InstalledSnapshot { .. }) => {
-                self.forget(follower);
+                self.remove(follower);
             }
             _ => {}
         }
     }
 
-    fn forget(&mut self, follower: NodeId) {
-        self.0.retain(|check| check.follower != follower);
+    fn remove(&mut self, follower: NodeId) {
+        self.checks.retain(|check| check.follower != follower);
     }
 
-    /// The checks that would fail the same way now, and whose leader still leads that follower.
+    /// Returns the failed checks that still describe the state of the cluster.
     pub(crate) fn current(&self, cluster: &Cluster) -> Vec<FailedCheck> {
-        let is_current = |check: &&Check| {
-            let leads = cluster.server(check.leader).and_then(Server::leads);
-            let follower = cluster.server(check.follower).and_then(Server::node);
-            leads == Some(check.term)
-                && follower.is_some_and(|node| {
-                    node.current_term() == check.term
-                        && node.log().term_at(check.prev.index) == check.found
-                })
+        self.checks.iter().filter(|check| check.is_current(cluster)).map(Check::view).collect()
+    }
+}
+
+impl Check {
+    /// Whether both nodes are still in the same term, the leader hasn't stepped down, and the check
+    /// would fail in the same way now.
+    fn is_current(&self, cluster: &Cluster) -> bool {
+        let leader_term = cluster.server(self.leader).and_then(Server::leads);
+        if leader_term != Some(self.term) {
+            return false;
+        }
+
+        let Some(follower) = cluster.server(self.follower).and_then(Server::node) else {
+            return false;
         };
-        let convert = |&Check { follower, prev, found, .. }: &Check| FailedCheck {
-            follower,
-            prev: LogPosition { index: prev.index.get(), term: prev.term.0 },
-            found_term: found.map(|term| term.0),
-        };
-        self.0.iter().filter(is_current).map(convert).collect()
+        follower.current_term() == self.term
+            && follower.log().term_at(self.prev.index) == self.found_term
+    }
+
+    fn view(&self) -> FailedCheck {
+        FailedCheck {
+            follower: self.follower,
+            prev: LogPosition { index: self.prev.index.get(), term: self.prev.term.0 },
+            found_term: self.found_term.map(|term| term.0),
+        }
     }
 }
 

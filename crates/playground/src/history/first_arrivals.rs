@@ -9,34 +9,39 @@ use kvorum_sim::cluster::Body;
 
 use crate::view::Shape;
 
-/// The number of kinds that are told apart: every shape, both in a pre-vote and outside of one.
+/// The number of message kinds. Each shape counts twice, because pre-vote messages are tracked
+/// separately from the regular ones that have the same shape.
 pub(crate) const KINDS: usize = 2 * (Shape::Message as usize + 1);
 
+/// The time of the first arrival for each kind of message, indexed by [`kind_number`].
 #[derive(Clone, Debug)]
 pub(crate) struct FirstArrivals([Time; KINDS]);
 
-/// The number of a Raft message's kind, which is below [`KINDS`].
+/// Maps a Raft message to an index below [`KINDS`]. Each shape has two consecutive indexes, and the
+/// second one is for pre-vote messages.
 pub(crate) fn kind_number(shape: Shape, kind: MessageKind) -> usize {
     let is_pre_vote = matches!(kind, MessageKind::PreVote | MessageKind::PreVoteResponse);
-    2 * shape as usize + usize::from(is_pre_vote)
+    let regular_index = 2 * shape as usize;
+    if is_pre_vote { regular_index + 1 } else { regular_index }
 }
 
 impl FirstArrivals {
     pub(crate) const NONE: Self = Self([Time::END; KINDS]);
 
-    /// Notes a message that arrives or is lost at this time.
+    /// Records when a Raft message arrived or was lost, if it's the first of its kind.
     pub(crate) fn record(&mut self, at: Time, shape: Shape, body: &Body) {
         if let Some(kind) = body.raft_kind() {
-            let first = &mut self.0[kind_number(shape, kind)];
-            *first = at.min(*first);
+            let first_arrival = &mut self.0[kind_number(shape, kind)];
+            *first_arrival = at.min(*first_arrival);
         }
     }
 
-    /// Returns [`Time::END`] if no message of this kind has arrived yet.
+    /// When the first message of this kind arrived, or [`Time::END`] if none has yet.
     pub(crate) fn of(&self, kind_number: usize) -> Time {
         self.0[kind_number]
     }
 
+    /// Whether no Raft message has arrived yet.
     pub(crate) fn is_empty(&self) -> bool {
         self.0.iter().all(|at| *at == Time::END)
     }

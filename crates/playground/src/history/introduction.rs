@@ -1,10 +1,10 @@
-//! The title and the note that somebody shares with a run.
+//! The title and note that a user can attach to a run when sharing it.
 
 use kvorum_script::recording::LIMITS;
 
 use crate::history::names::tidy;
 
-/// The title of a run, which is one line, and a note of several. Both can be empty.
+/// A run's one-line title and multiline note. Either can be empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Introduction {
     title: String,
@@ -12,11 +12,13 @@ pub struct Introduction {
 }
 
 impl Introduction {
-    /// Truncates both to [`LIMITS`], and drops empty lines.
+    /// Normalizes whitespace, drops empty lines, and truncates the title and note to [`LIMITS`].
     pub fn new(title: &str, note: &str) -> Self {
-        let lines = note.lines().filter_map(|line| tidy(line, LIMITS.note));
-        let note: String = lines.collect::<Vec<_>>().join("\n").chars().take(LIMITS.note).collect();
         let title = tidy(title, LIMITS.title).unwrap_or_default();
+
+        let lines: Vec<String> = note.lines().filter_map(|line| tidy(line, LIMITS.note)).collect();
+        let note: String = lines.join("\n").chars().take(LIMITS.note).collect();
+
         Self { title, note: note.trim_end().to_string() }
     }
 
@@ -28,11 +30,12 @@ impl Introduction {
         &self.note
     }
 
-    /// The non-empty lines as links and archives store them, each with its keyword, `title` or
-    /// `note`.
+    /// Pairs each line with the keyword that it's stored under in links and saved runs, either
+    /// `title` or `note`.
     pub(crate) fn lines(&self) -> impl Iterator<Item = (&'static str, &str)> {
         let title = self.title.lines().map(|line| ("title", line));
-        title.chain(self.note.lines().map(|line| ("note", line)))
+        let note = self.note.lines().map(|line| ("note", line));
+        title.chain(note)
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,79 +1,123 @@
-//! Replaces the JSON in a sentence about a program with the name of its `type`, for the caption.
-//! The event log keeps the full text.
+//! Shortens a caption about a program by replacing each JSON object with the value of its `type`
+//! field. The event log keeps the full text.
 //!
-//! The JSON may be cut off with `…`, and `node.log` writes keys without quotes, so no real parser
-//! could read it.
+//! A real JSON parser wouldn't work here, because the text may be cut off with `…`, and `node.log`
+//! writes keys without quotes.
 
-/// The sentence with each object replaced by its type, or by "some data" if it has none.
+/// A JSON object, or a list of objects, at the start of some text.
+struct JsonPrefix<'a> {
+    /// In bytes.
+    len: usize,
+    /// The value of the outermost `type` field.
+    type_name: Option<&'a str>,
+}
+
+/// Replaces each JSON object in a sentence with its type, or with "some data" if it has none.
 #[inline(never)]
 pub(super) fn summarize(sentence: &str) -> String {
-    let (mut summary, mut rest) = (String::new(), sentence);
+    let mut summary = String::new();
+    let mut rest = sentence;
+
     while let Some(start) = rest.find(['{', '[']) {
-        let (before, from) = rest.split_at(start);
-        let Some((length, kind)) = scan(from) else {
+        let Some(json) = scan_json(&rest[start..]) else {
+            // This is an ordinary bracket, as in `[INFO]`.
             summary += &rest[..=start];
-            rest = &from[1..];
+            rest = &rest[start + 1..];
             continue;
         };
-        rest = &from[length..];
-        // The replacement has its own backticks, or needs none.
-        match before.strip_suffix('`').zip(rest.strip_prefix('`')) {
-            Some((before, after)) => {
-                summary += before;
-                rest = after;
-            }
-            None => summary += before,
+        let mut before = &rest[..start];
+        let mut after = &rest[start + json.len..];
+
+        // Drop any backticks around the JSON, since the replacement adds its own if it needs them.
+        if let Some(trimmed_before) = before.strip_suffix('`')
+            && let Some(trimmed_after) = after.strip_prefix('`')
+        {
+            before = trimmed_before;
+            after = trimmed_after;
         }
-        summary += &kind.map_or("some data".to_string(), |kind| format!("`{kind}`"));
+
+        summary += before;
+        match json.type_name {
+            Some(name) => summary += &format!("`{name}`"),
+            None => summary += "some data",
+        }
+        rest = after;
     }
     summary + rest
 }
 
-/// Whether the text is one object, or one list of objects.
+/// Whether the entire text is a single JSON object or list of objects.
 pub(super) fn is_json(text: &str) -> bool {
-    scan(text).is_some_and(|(length, _)| length == text.len())
+    scan_json(text).is_some_and(|json| json.len == text.len())
 }
 
-/// The length in bytes of the object or list of objects at the start of `text`, and its outermost
-/// `type`.
-fn scan(text: &str) -> Option<(usize, Option<&str>)> {
-    let key = text.trim_start_matches(['[', ' ']).strip_prefix('{')?.trim_start();
-    if !key.starts_with('"') && !key.trim_start_matches(is_name).starts_with(':') {
+/// Finds the length and the outermost `type` field of the JSON object or list of objects at the
+/// start of `text`. The JSON ends at its closing bracket, or at a `…` if it was cut off.
+fn scan_json(text: &str) -> Option<JsonPrefix<'_>> {
+    if !starts_with_object(text) {
         return None;
     }
-    let (mut depth, mut is_quoted, mut is_escaped, mut previous) = (0, false, false, ' ');
-    let mut kind: Option<(u32, &str)> = None;
-    for (at, letter) in text.char_indices() {
-        match letter {
-            '…' => return Some((at + letter.len_utf8(), kind.map(|(_, name)| name))),
-            _ if is_escaped => is_escaped = false,
-            '\\' if is_quoted => is_escaped = true,
-            '"' if is_quoted => is_quoted = false,
-            _ if is_quoted => {}
-            '{' | '[' => depth += 1,
-            '}' | ']' if depth <= 1 => return Some((at + 1, kind.map(|(_, name)| name))),
-            '}' | ']' => depth -= 1,
-            _ => {
-                is_quoted = letter == '"';
-                if !is_name(previous) && kind.is_none_or(|(known, _)| depth < known) {
-                    kind = type_at(&text[at..]).map(|name| (depth, name)).or(kind);
-                }
+
+    let mut depth = 0;
+    let mut in_string = false;
+    let mut is_escaped = false;
+    let mut previous = ' ';
+    let mut type_name = None;
+    let mut type_depth = u32::MAX;
+
+    for (offset, c) in text.char_indices() {
+        let is_closing_bracket = !in_string && matches!(c, '}' | ']');
+        if c == '…' || (is_closing_bracket && depth <= 1) {
+            return Some(JsonPrefix { len: offset + c.len_utf8(), type_name });
+        }
+
+        if is_escaped {
+            is_escaped = false;
+        } else if in_string {
+            is_escaped = c == '\\';
+            in_string = c != '"';
+        } else if is_closing_bracket {
+            depth -= 1;
+        } else if matches!(c, '{' | '[') {
+            depth += 1;
+        } else {
+            in_string = c == '"';
+            // Checking the previous character rules out keys such as `subtype`.
+            if !is_name_char(previous)
+                && depth < type_depth
+                && let Some(name) = parse_type_field(&text[offset..])
+            {
+                type_name = Some(name);
+                type_depth = depth;
             }
         }
-        previous = letter;
+        previous = c;
     }
     None
 }
 
-/// The value of the field at the start of `text`, if the field is `type` and the value a name.
-fn type_at(text: &str) -> Option<&str> {
-    let value = text.strip_prefix("\"type\":").or_else(|| text.strip_prefix("type:"))?;
-    let (name, _) = value.trim_start().strip_prefix('"')?.split_once('"')?;
-    (!name.is_empty() && name.chars().all(|c| is_name(c) || c == '-')).then_some(name)
+/// Whether `text` starts with an object, possibly inside a list. The opening brace must be followed
+/// by a key, so that a set such as `{n1, n2}` doesn't count.
+fn starts_with_object(text: &str) -> bool {
+    let Some(body) = text.trim_start_matches(['[', ' ']).strip_prefix('{') else { return false };
+    let body = body.trim_start();
+
+    let has_quoted_key = body.starts_with('"');
+    has_quoted_key || body.trim_start_matches(is_name_char).starts_with(':')
 }
 
-fn is_name(letter: char) -> bool {
-    letter.is_ascii_alphanumeric() || letter == '_'
+/// If `text` starts with a field such as `"type": "read"` or `type: "read"`, returns its value. The
+/// value must be a single word.
+fn parse_type_field(text: &str) -> Option<&str> {
+    let value = text.strip_prefix("\"type\":").or_else(|| text.strip_prefix("type:"))?;
+    let (name, _) = value.trim_start().strip_prefix('"')?.split_once('"')?;
+
+    let is_single_word = !name.is_empty() && name.chars().all(|c| is_name_char(c) || c == '-');
+    is_single_word.then_some(name)
+}
+
+fn is_name_char(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_'
 }
 
 #[cfg(test)]

@@ -1,53 +1,61 @@
-//! Follows the leaders through the facts, since a fact such as "n1 is killed" doesn't say that n1
-//! led.
+//! Tracks which nodes are leaders, so that the event log can highlight what happens to them. A fact
+//! such as "n1 is killed" doesn't say whether n1 was the leader.
 
 use kvorum_raft::{Index, NodeId, Note};
 use kvorum_sim::cluster::{Cluster, FactKind, Fault, RaftChange, RoleKind};
 
-/// The meaning of a fact that only earlier facts reveal.
+/// What a fact means in light of the facts that came before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Significance {
     Ordinary,
     LeaderDied,
-    /// The committed entry is the no-op with which the leader opened its term.
+    /// The committed entry is the no-op that the leader appended at the start of its term.
     NoOpCommitted,
 }
 
-/// The nodes that consider themselves leaders. There are several until a deposed one hears of its
-/// successor.
+/// The nodes that consider themselves leaders. There can be several, because a deposed leader
+/// doesn't step down until it hears about the new term.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Leaders(Vec<Leader>);
+pub(super) struct Leaders {
+    leaders: Vec<Leader>,
+}
 
 #[derive(Clone, Copy, Debug)]
 struct Leader {
     id: NodeId,
-    no_op: Option<Index>,
+    no_op_index: Option<Index>,
 }
 
 impl Leaders {
-    pub(super) fn of(cluster: &Cluster) -> Self {
-        let leaders = cluster.servers().filter(|server| server.leads().is_some());
-        Self(leaders.map(|server| Leader { id: server.id(), no_op: None }).collect())
+    /// Starts with the cluster's current leaders.
+    pub(super) fn new(cluster: &Cluster) -> Self {
+        let leaders = cluster
+            .servers()
+            .filter(|server| server.leads().is_some())
+            .map(|server| Leader { id: server.id(), no_op_index: None })
+            .collect();
+        Self { leaders }
     }
 
-    /// Takes the next fact into account, and returns its significance.
-    pub(super) fn note(&mut self, fact: &FactKind) -> Significance {
+    /// Updates the set of leaders from the next fact, and reports whether that fact is a leader's
+    /// death or the commit of a leader's no-op entry.
+    pub(super) fn update(&mut self, fact: &FactKind) -> Significance {
         match *fact {
             FactKind::Server(id, Note::BecameLeader { .. })
             | FactKind::Shifted(id, RaftChange::Became { stance: RoleKind::Leader, .. }) => {
                 self.remove(id);
-                self.0.push(Leader { id, no_op: None });
+                self.leaders.push(Leader { id, no_op_index: None });
             }
+
             FactKind::Server(id, Note::Proposed { position, noop: true }) => {
-                if let Some(leader) = self.0.iter_mut().find(|leader| leader.id == id) {
-                    leader.no_op = Some(position.index);
+                if let Some(leader) = self.leaders.iter_mut().find(|leader| leader.id == id) {
+                    leader.no_op_index = Some(position.index);
                 }
             }
-            FactKind::Server(id, Note::Committed { last, .. })
-                if self.0.iter().any(|leader| leader.id == id && leader.no_op == Some(last)) =>
-            {
+            FactKind::Server(id, Note::Committed { last, .. }) if self.is_no_op(id, last) => {
                 return Significance::NoOpCommitted;
             }
+
             FactKind::Server(id, Note::SteppedDown { .. })
             | FactKind::Shifted(id, RaftChange::Became { .. })
             | FactKind::SwitchedOff(id) => {
@@ -60,18 +68,24 @@ impl Leaders {
                 | Fault::Stopped { node: id, .. }
                 | Fault::Ended { node: id, .. },
             ) => {
-                return self
-                    .remove(id)
-                    .map_or(Significance::Ordinary, |_| Significance::LeaderDied);
+                let was_leader = self.remove(id).is_some();
+                if was_leader {
+                    return Significance::LeaderDied;
+                }
             }
             _ => {}
         }
         Significance::Ordinary
     }
 
+    /// Whether the node is a leader that appended its no-op entry at `index`.
+    fn is_no_op(&self, id: NodeId, index: Index) -> bool {
+        self.leaders.iter().any(|leader| leader.id == id && leader.no_op_index == Some(index))
+    }
+
     fn remove(&mut self, id: NodeId) -> Option<Leader> {
-        let place = self.0.iter().position(|leader| leader.id == id)?;
-        Some(self.0.swap_remove(place))
+        let index = self.leaders.iter().position(|leader| leader.id == id)?;
+        Some(self.leaders.swap_remove(index))
     }
 }
 

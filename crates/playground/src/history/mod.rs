@@ -1,6 +1,9 @@
-//! The past of a run: branches with keyframes, the event log, the timeline's index, the clients'
-//! operations, message traces and charts. All of it belongs to one run, and is as of an instant of
-//! one branch.
+//! Records what happens in a run so that the user can rewind it, branch off, and inspect the past.
+//!
+//! A run has one or more branches. Each [`branch::BranchHistory`] holds the actions and keyframes
+//! that are needed to replay the branch, along with its timeline and charts. A
+//! [`playback::Playback`] holds the state at a single instant, including the event log, the message
+//! traces, and the clients' operations that led up to it.
 
 mod base;
 pub mod branch;

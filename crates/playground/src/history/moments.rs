@@ -1,4 +1,4 @@
-//! The names of the moments that tell the story of a run, for the timeline.
+//! Short labels for the key moments on the timeline, such as elections, faults, and writes.
 
 use kvorum_raft::Note;
 use kvorum_raft::store::{Command, Outcome};
@@ -6,11 +6,12 @@ use kvorum_sim::cluster::{Answer, FactKind, Fault, Operation, RaftChange, RoleKi
 
 use crate::view::excerpt;
 
-/// The longest key or value in a name, in characters.
+/// Keys and values are truncated to this length in a label.
 const MAX_CHARS: usize = 10;
 
-/// Two or three words; `None` for a fact that is no such moment.
-pub(super) fn name(fact: &FactKind) -> Option<String> {
+/// Returns a label such as `n1 elected`, or `None` if the fact isn't worth labeling on the
+/// timeline.
+pub(super) fn label(fact: &FactKind) -> Option<String> {
     let (node, verb) = match fact {
         FactKind::Server(node, Note::BecameLeader { .. })
         | FactKind::Shifted(node, RaftChange::Became { stance: RoleKind::Leader, .. }) => {
@@ -23,25 +24,28 @@ pub(super) fn name(fact: &FactKind) -> Option<String> {
         }
         FactKind::Fault(Fault::Paused(node)) => (node, "pauses"),
         FactKind::Fault(Fault::Resumed(node)) => (node, "resumes"),
+
         FactKind::Fault(Fault::Partitioned(_)) => return Some("split".to_string()),
         FactKind::Fault(Fault::Healed) => return Some("healed".to_string()),
+
+        // Writes from a background workload would crowd out everything else.
         FactKind::Answered {
             client,
-            operation:
-                Operation::Write(Command::Set { key, value })
-                | Operation::Write(Command::Cas { key, new: value, .. }),
+            operation: Operation::Write(command),
             answer: Answer::Outcome(Outcome::Written),
             ..
-        } if client.is_by_hand() => {
-            return Some(format!(
-                "{} = {}",
-                excerpt(key, MAX_CHARS),
-                excerpt(&value.as_str(), MAX_CHARS)
-            ));
-        }
+        } if client.is_by_hand() => return write_label(command),
         _ => return None,
     };
     Some(format!("{node} {verb}"))
+}
+
+/// Returns a label such as `city = Rome`, or `None` for a delete.
+fn write_label(command: &Command) -> Option<String> {
+    let (Command::Set { key, value } | Command::Cas { key, new: value, .. }) = command else {
+        return None;
+    };
+    Some(format!("{} = {}", excerpt(key, MAX_CHARS), excerpt(&value.as_str(), MAX_CHARS)))
 }
 
 #[cfg(test)]

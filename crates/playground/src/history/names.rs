@@ -1,25 +1,34 @@
-//! Default names of branches, and the normalization of user-supplied text to one line.
+//! Generates default branch names, and cleans up the names and titles that users type.
 
 use kvorum_script::recording::LIMITS;
 
-/// `A` for the first branch, `B` for the second, `AA` after `Z`.
-pub(crate) fn letters(place: usize) -> String {
-    let letter = char::from(b'A' + u8::try_from(place % 26).unwrap_or(0));
-    match place / 26 {
-        0 => letter.to_string(),
-        before => letters(before - 1) + &letter.to_string(),
+const ALPHABET_LEN: usize = 26;
+
+/// Names the branch at `index` like a spreadsheet column: `A`, `B`, and so on to `Z`, then `AA`.
+pub(crate) fn letters(index: usize) -> String {
+    let offset = u8::try_from(index % ALPHABET_LEN).unwrap_or(0);
+    let last_letter = char::from(b'A' + offset).to_string();
+    if index < ALPHABET_LEN {
+        return last_letter;
     }
+    letters(index / ALPHABET_LEN - 1) + &last_letter
 }
 
-/// A text as one line of at most `max` characters; `None` if that is empty.
-pub fn tidy(text: &str, max: usize) -> Option<String> {
-    let words = text.split(|c: char| c.is_whitespace() || c.is_control());
-    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-    let text: String = words.join(" ").chars().take(max).collect();
-    (!text.is_empty()).then(|| text.trim_end().to_string())
+/// Collapses whitespace and control characters into single spaces, and truncates the result to
+/// `max_chars`. Returns `None` if nothing is left.
+pub fn tidy(text: &str, max_chars: usize) -> Option<String> {
+    let is_separator = |c: char| c.is_whitespace() || c.is_control();
+    let words: Vec<&str> = text.split(is_separator).filter(|word| !word.is_empty()).collect();
+
+    let line: String = words.join(" ").chars().take(max_chars).collect();
+    if line.is_empty() {
+        return None;
+    }
+    Some(line.trim_end().to_string())
 }
 
-/// A branch's name, normalized for storing; `None` if it is empty.
+/// Turns a branch name into a single line that's short enough to save. Returns `None` if it's
+/// blank.
 pub(crate) fn tidy_name(name: &str) -> Option<String> {
     tidy(name, LIMITS.name)
 }

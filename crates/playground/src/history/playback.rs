@@ -1,5 +1,4 @@
-//! Everything that belongs to an instant of a run, and how an action or the next event is carried
-//! out there.
+//! The complete state of a run at one instant, and how actions and events advance it.
 
 use std::collections::VecDeque;
 
@@ -20,35 +19,46 @@ use crate::history::message_trace::{EventFootprint, MessageTraces};
 use crate::history::operation_history::OperationHistory;
 use crate::history::recent_keys::RecentKeys;
 
-/// The number of latest manual requests that are shown.
+/// How many of the most recent manual requests are shown.
 const MAX_REQUEST_TRACES: usize = 5;
 
-/// Accepts the latest requests of a list that begins with the newest, and the older ones that the
-/// stage needs: the user's last, the other clients' last, and open changes of the members.
-pub(crate) fn request_filter() -> impl FnMut(&RequestTrace) -> bool {
-    let (mut count, mut is_seen) = (0, [false; 2]);
-    move |request| {
-        count += 1;
-        let is_last = !std::mem::replace(&mut is_seen[usize::from(request.client.is_own())], true);
-        let is_open_change = request.answer.is_none() && request.operation.key().is_none();
-        count <= MAX_REQUEST_TRACES || is_last || is_open_change
-    }
-}
-
-/// Work is counted in events. An action counts as one event, plus one per `NODES_PER_WORK_UNIT`
-/// nodes and one per `MESSAGES_PER_WORK_UNIT` inspected messages in flight.
+// Work estimates the cost of a replay, in units of one event. An action costs one unit, plus extra
+// for the nodes and in-flight messages that have to be inspected.
 const NODES_PER_WORK_UNIT: u64 = 8;
 const MESSAGES_PER_WORK_UNIT: u64 = 16;
 
-/// The additional work of a step of a program.
+/// The extra work that's charged each time a program takes a step.
 pub(crate) const WORK_PER_PROGRAM_STEP: u64 = 10;
 
-/// Whether an action may drop messages in flight.
-fn drops_messages(action: &Action) -> bool {
+/// Returns a predicate that selects which requests to keep. Call it on each request, newest first.
+///
+/// Besides the most recent requests, it keeps the older ones that the cluster view still shows: the
+/// user's last request, the last one from any other client, and pending membership changes.
+pub(crate) fn request_filter() -> impl FnMut(&RequestTrace) -> bool {
+    let mut count = 0;
+    let mut has_seen_own = false;
+    let mut has_seen_other = false;
+
+    move |request| {
+        count += 1;
+
+        let has_seen_kind =
+            if request.client.is_own() { &mut has_seen_own } else { &mut has_seen_other };
+        let is_latest_of_kind = !*has_seen_kind;
+        *has_seen_kind = true;
+
+        let is_membership_change = request.operation.key().is_none();
+        let is_pending_change = is_membership_change && request.answer.is_none();
+
+        count <= MAX_REQUEST_TRACES || is_latest_of_kind || is_pending_change
+    }
+}
+
+fn may_drop_messages(action: &Action) -> bool {
     matches!(action, Action::Mail { handling: MessageAction::Drop, .. })
 }
 
-/// Everything that belongs to an instant.
+/// The cluster and its checkers at one instant, along with the recent history that the views show.
 #[derive(Clone, Debug)]
 pub struct Playback {
     pub run: Run,
@@ -58,13 +68,13 @@ pub struct Playback {
     pub(crate) recent_keys: RecentKeys,
     pub(crate) first_arrivals: FirstArrivals,
     pub(crate) failed_checks: FailedChecks,
-    /// The latest ended manual requests, the newest first.
+    /// The manual requests that finished most recently, newest first.
     pub(crate) ended: VecDeque<RequestTrace>,
-    /// The number of the branch's actions that were done.
+    /// How many of the branch's actions have been performed.
     pub done: usize,
-    /// The work to get here, in events; see [`NODES_PER_WORK_UNIT`] and [`MESSAGES_PER_WORK_UNIT`].
+    /// The estimated cost of replaying up to this instant, in units of one event.
     pub(crate) work: u64,
-    /// The node whose program had the latest effects, and the source lines that caused them.
+    /// The node whose program produced effects most recently, and the source lines responsible.
     pub(crate) ran: Option<(NodeId, Vec<u32>)>,
     /// Whether the run has switched to the paper's Raft, and hasn't yet switched all four additions
     /// back on. Until it does, any combination of the additions counts as unmodified Raft.
@@ -72,6 +82,7 @@ pub struct Playback {
 }
 
 impl Playback {
+    /// Creates the state at the start of a run.
     pub(crate) fn new(cluster_config: ClusterConfig, beginning: &Beginning) -> Self {
         let run = beginning.to_run(cluster_config);
         Self {
@@ -90,7 +101,7 @@ impl Playback {
         }
     }
 
-    /// Whether the retained recent past is entirely newer than `earlier`.
+    /// Whether the event log and message traces no longer hold anything from an earlier playback.
     pub(crate) fn is_entirely_after(&self, earlier: &Self) -> bool {
         self.event_log.is_entirely_after(&earlier.event_log)
             && self.message_traces.is_entirely_after(&earlier.message_traces)
@@ -100,113 +111,170 @@ impl Playback {
         Instant { events: self.run.cluster().events(), at: self.run.cluster().now() }
     }
 
-    /// The instant, and the number of the branch's actions that were done by then.
+    /// The current instant, together with the number of actions performed so far.
     pub fn position(&self) -> RunPosition {
         RunPosition { instant: self.instant(), done: self.done }
     }
 
-    /// Performs an action. If the cluster refuses it, the cluster is unchanged.
+    /// Performs an action and updates the recent history. If the action is a client request,
+    /// returns its ID. If the cluster rejects the action, the cluster is left unchanged.
     pub(crate) fn act(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
         let cluster = self.run.cluster();
+        let were_elections_held = cluster.hold() == Hold::Elections;
         let in_flight =
-            if drops_messages(action) { MessageTraces::flights(cluster) } else { Vec::new() };
+            if may_drop_messages(action) { MessageTraces::in_flight(cluster) } else { Vec::new() };
         self.work += 1
             + cluster.servers().len() as u64 / NODES_PER_WORK_UNIT
             + in_flight.len() as u64 / MESSAGES_PER_WORK_UNIT;
-        let was_arranged = cluster.hold() == Hold::Elections;
-        let request = self.run.apply(action)?;
-        if was_arranged && self.run.cluster().hold() != Hold::Elections {
-            // The writes that have led to typed logs are no requests of the user, whose bar shows
-            // the latest one.
+
+        let request_id = self.run.apply(action)?;
+
+        // Elections are held back while a script builds the logs that the user typed in. The
+        // script's writes shouldn't be displayed as the user's own requests afterward.
+        if were_elections_held && self.run.cluster().hold() != Hold::Elections {
             self.ended.clear();
             self.recent_keys = RecentKeys::default();
         }
-        if let Action::Request { operation, .. } = action
-            && let Some(key) = operation.key()
-        {
-            self.recent_keys.record(key);
+
+        match action {
+            Action::Request { operation, .. } => {
+                if let Some(key) = operation.key() {
+                    self.recent_keys.record(key);
+                }
+            }
+            Action::Rule { .. } => self.update_builds_on_paper(),
+            Action::Program { .. } => self.event_log.has_programs = true,
+            _ => {}
         }
-        if let Action::Rule { .. } = action {
-            let rules = self.run.cluster().settings().rules;
-            let is_default = Rules::BEYOND_PAPER.iter().all(|rule| rules.on(*rule));
-            self.builds_on_paper = rules.is_paper() || self.builds_on_paper && !is_default;
-        }
-        self.event_log.has_programs |= matches!(action, Action::Program { .. });
-        self.message_traces.acted(self.run.cluster(), in_flight);
+
+        self.message_traces.record_action(self.run.cluster(), in_flight);
         self.operation_history.happened(&self.run);
-        Ok(request)
+        Ok(request_id)
     }
 
-    /// Handles the next event.
+    /// Sets `builds_on_paper` when the rules match the paper's Raft, and clears it once all of the
+    /// rules that go beyond the paper are back on. In between, it keeps its value.
+    fn update_builds_on_paper(&mut self) {
+        let rules = self.run.cluster().settings().rules;
+        if rules.is_paper() {
+            self.builds_on_paper = true;
+        } else if Rules::BEYOND_PAPER.iter().all(|rule| rules.on(*rule)) {
+            self.builds_on_paper = false;
+        }
+    }
+
+    /// Runs the cluster's next event and updates the recent history.
     pub(crate) fn step(&mut self) {
-        let touch = EventFootprint::ahead(self.run.cluster_mut());
-        if let EventFootprint::Mail(trace) = &touch
+        // A message is gone once it's been delivered, so it has to be inspected beforehand.
+        let footprint = EventFootprint::predict(self.run.cluster_mut());
+        if let EventFootprint::Message(trace) = &footprint
             && let Some((at, NextEvent::Mail(flight))) = self.run.cluster_mut().upcoming()
         {
             self.first_arrivals.record(at, trace.shape, &flight.body);
         }
+
         self.run.step();
         self.work += 1 + WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
-        self.message_traces.happened(self.run.cluster(), touch);
+
+        self.message_traces.record_event(self.run.cluster(), footprint);
         self.operation_history.happened(&self.run);
     }
 
-    /// Accounts for program steps, and records their source lines. A step can take a million times
-    /// as long as an event, so it counts as one event per microsecond of real time.
+    /// Adds the time that programs just spent running to `work`, and remembers which source lines
+    /// produced the latest effects.
     #[inline(never)]
     fn note_program_steps(&mut self) {
-        self.work += take_time().as_micros() as u64;
+        // A step can take a million times as long as an event, so charge for the real time it took.
+        let elapsed = take_time();
+        self.work += elapsed.as_micros() as u64;
+
+        // Line 0 marks effects that come from a module's harness, such as its timer.
         let mut steps = self.run.cluster().program_steps().iter();
-        // The effects of a module's harness, such as its timer, have no line.
-        if let Some(step) = steps.rfind(|step| step.effects.iter().any(|effect| effect.line > 0)) {
-            let mut lines: Vec<u32> = step.effects.iter().map(|effect| effect.line).collect();
-            lines.retain(|line| *line > 0);
-            lines.dedup();
-            self.ran = Some((step.node(), lines));
-        }
+        let Some(step) = steps.rfind(|step| step.effects.iter().any(|effect| effect.line > 0))
+        else {
+            return;
+        };
+
+        let mut lines: Vec<u32> = step.effects.iter().map(|effect| effect.line).collect();
+        lines.retain(|line| *line > 0);
+        lines.dedup();
+        self.ran = Some((step.node(), lines));
     }
 
-    /// Moves the new facts and violations into the event log and the index. Returns the manual
-    /// requests that ended.
+    /// Adds the facts and violations from the last event or action to the event log, and to the
+    /// branch's index if one is given. Returns the manual requests that finished.
     pub(crate) fn collect_facts(
         &mut self,
         mut event_index: Option<&mut EventIndex>,
     ) -> Vec<RequestTrace> {
+        // This check keeps the app from waiting for the code for programs, which loads later.
         if !self.run.cluster().program_steps().is_empty() {
             self.note_program_steps();
         }
-        let position = self.position();
+
+        if let Some(event_index) = &mut event_index {
+            self.index_program_starts(event_index);
+        }
+        self.log_new_facts(event_index.as_deref_mut());
+        self.log_new_violations(event_index);
+        self.take_finished_manual_requests()
+    }
+
+    /// Tells the index about any programs that started during the last event or action.
+    fn index_program_starts(&self, event_index: &mut EventIndex) {
         for step in self.run.cluster().program_steps() {
-            if let (None, Some(event_index)) = (&step.memory, &mut event_index) {
-                event_index.started(position, step.node());
+            // A program has no memory before its first step.
+            if step.memory.is_none() {
+                event_index.record_program_start(self.position(), step.node());
             }
         }
-        let first_new = self.event_log.numbers().end;
+    }
+
+    /// Moves the cluster's new facts into the event log and, if one is given, the branch's index.
+    fn log_new_facts(&mut self, mut event_index: Option<&mut EventIndex>) {
+        let position = self.position();
+        let first_new_id = self.event_log.numbers().end;
         for fact in self.run.cluster_mut().take_facts() {
             if let Some(event_index) = &mut event_index {
                 event_index.note(position, &fact);
             }
             self.event_log.note(fact);
         }
-        for fact in self.event_log.lines(first_new, 0).filter_map(LogLine::fact) {
-            self.failed_checks.note(fact, self.run.cluster(), &self.event_log);
+
+        // This needs a second pass because it looks at the updated event log.
+        for fact in self.event_log.lines(first_new_id, 0).filter_map(LogLine::fact) {
+            self.failed_checks.update(fact, self.run.cluster(), &self.event_log);
         }
-        // An action can break a property too, such as the restart of a node.
-        let broken = self.run.violations().get(self.event_log.broken()..).unwrap_or_default();
-        if let Some(event_index) = event_index.filter(|_| !broken.is_empty()) {
-            event_index.violated(position);
+    }
+
+    /// Adds any new property violations to the event log and, if one is given, the branch's index.
+    /// Actions such as restarting a node can cause violations, just as events can.
+    fn log_new_violations(&mut self, event_index: Option<&mut EventIndex>) {
+        let logged_count = self.event_log.broken();
+        let new_violations = self.run.violations().get(logged_count..).unwrap_or_default();
+        if new_violations.is_empty() {
+            return;
         }
-        for (at, violation) in broken {
+
+        if let Some(event_index) = event_index {
+            event_index.violated(self.position());
+        }
+        for (at, violation) in new_violations {
             self.event_log.violated(*at, violation);
         }
-        let mut own = Vec::new();
-        for request_trace in self.run.cluster_mut().take_finished() {
-            if request_trace.client.is_by_hand() {
-                self.ended.push_front(request_trace.clone());
+    }
+
+    /// Drains the cluster's finished requests and returns those that were made manually, rather
+    /// than by a background workload. The most recent ones are also kept for display.
+    fn take_finished_manual_requests(&mut self) -> Vec<RequestTrace> {
+        let mut manual_requests = Vec::new();
+        for request in self.run.cluster_mut().take_finished() {
+            if request.client.is_by_hand() {
+                self.ended.push_front(request.clone());
                 self.ended.retain(request_filter());
-                own.push(request_trace);
+                manual_requests.push(request);
             }
         }
-        own
+        manual_requests
     }
 }

@@ -1,4 +1,4 @@
-//! The program that a branch begins with.
+//! The program that a branch loads at its start, for nodes to run instead of the built-in Raft.
 
 use kvorum_raft::NodeId;
 use kvorum_script::recording::{Instant, LIMITS, Recording};
@@ -10,15 +10,19 @@ use crate::history::names::tidy;
 /// A program, and the nodes that run it from the beginning of a branch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
-    /// Empty for all nodes.
+    /// An empty list means that all nodes run the program.
     pub nodes: Vec<NodeId>,
     pub source: Source,
 }
 
 impl Program {
-    /// The program of a recording's first action, if nothing happens before it.
+    /// Returns the program that a recording loads before anything else happens, if there is one.
     pub fn of(recording: &Recording) -> Option<Self> {
-        let first = recording.actions.first().filter(|first| first.when == Instant::default())?;
+        let first = recording.actions.first()?;
+        if first.when != Instant::default() {
+            return None;
+        }
+
         let Action::Program { nodes, source } = &first.action else { return None };
         Some(Self { nodes: nodes.clone(), source: source.clone() })
     }
@@ -28,12 +32,14 @@ impl Program {
     }
 }
 
-/// Fails if a branch begins with a Go module that is not loaded. A run opens with the module of its
-/// shown branch alone.
+/// Fails if a branch starts with a Go module that isn't loaded. This can happen because opening a
+/// run loads only the module for the branch that's shown.
 #[inline(never)]
 pub(crate) fn check_module(branch: &Recording) -> Result<(), Failure> {
-    let source = Program::of(branch).map(|program| program.source);
-    if source.is_some_and(|source| source.module().is_some() && source.listing().is_none()) {
+    let Some(Program { source, .. }) = Program::of(branch) else { return Ok(()) };
+
+    let is_module_missing = source.module().is_some() && source.listing().is_none();
+    if is_module_missing {
         let why = "that branch uses a different Go module; drag the module's file into the app to \
             load it";
         return Err(Failure { place: None, why: why.into() });
@@ -41,7 +47,7 @@ pub(crate) fn check_module(branch: &Recording) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The author that a program names in a comment such as `// Author: Ada`. The name is not verified.
+/// Reads the author's name from a comment such as `// Author: Ada`. The name isn't verified.
 pub fn author(source: &Source) -> Option<String> {
     let comments = source.text().lines().filter_map(|line| line.trim().strip_prefix("//"));
     let mut fields = comments.filter_map(|comment| comment.split_once(':'));

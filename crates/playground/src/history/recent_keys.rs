@@ -1,7 +1,7 @@
-//! The keys that clients have used last, each in a row of its own.
+//! The most recently used keys, arranged in rows for display on the nodes' cards.
 //!
-//! A key keeps its row until it is the least recently used one, and another key needs a row. So a
-//! request changes at most one row of a card.
+//! A key stays in its row until it's the least recently used one and another key needs the space.
+//! That way, each request changes at most one row of a card.
 
 use kvorum_raft::store::Key;
 
@@ -10,31 +10,45 @@ pub const MAX_ROWS: usize = 4;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecentKeys {
-    /// For cards of one row, of two, and so on: each key, and the number of its last use.
-    rows: [Vec<(Key, u64)>; MAX_ROWS],
-    uses: u64,
+    /// A separate layout for each card size, from one row up to [`MAX_ROWS`].
+    layouts: [Vec<Row>; MAX_ROWS],
+    use_count: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Row {
+    key: Key,
+    /// The value of `use_count` when the key was last used.
+    last_used: u64,
 }
 
 impl RecentKeys {
+    /// Marks a key as the most recently used one in the layout for every card size. If the key has
+    /// no row yet and the layout is full, it replaces the least recently used key.
     #[inline(never)]
     pub fn record(&mut self, key: &Key) {
-        self.uses += 1;
-        for (max, rows) in (1..).zip(&mut self.rows) {
-            let own = rows.iter().position(|(known, _)| known == key);
-            let oldest = (0..rows.len()).min_by_key(|row| rows[*row].1);
-            match own.or(oldest.filter(|_| rows.len() == max)) {
-                Some(row) => rows[row] = (key.clone(), self.uses),
-                None => rows.push((key.clone(), self.uses)),
+        self.use_count += 1;
+
+        for (capacity, rows) in (1..).zip(&mut self.layouts) {
+            let new_row = Row { key: key.clone(), last_used: self.use_count };
+            if let Some(existing) = rows.iter_mut().find(|row| row.key == *key) {
+                *existing = new_row;
+            } else if rows.len() < capacity {
+                rows.push(new_row);
+            } else if let Some(oldest) = rows.iter_mut().min_by_key(|row| row.last_used) {
+                *oldest = new_row;
             }
         }
     }
 
+    /// The most recently used key.
     pub fn latest(&self) -> Option<&Key> {
         self.in_rows(1).next()
     }
 
-    /// The keys for a card with `max` rows, from the top.
-    pub fn in_rows(&self, max: usize) -> impl Iterator<Item = &Key> {
-        self.rows[max.clamp(1, MAX_ROWS) - 1].iter().map(|(key, _)| key)
+    /// Lists the keys to show on a card with `row_count` rows, from top to bottom.
+    pub fn in_rows(&self, row_count: usize) -> impl Iterator<Item = &Key> {
+        let layout = &self.layouts[row_count.clamp(1, MAX_ROWS) - 1];
+        layout.iter().map(|row| &row.key)
     }
 }

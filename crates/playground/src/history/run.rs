@@ -1,4 +1,4 @@
-//! The branches of a run, and the instant of one of them that is shown.
+//! A run's branches, and the instant that's currently shown on one of them.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
@@ -12,55 +12,61 @@ use crate::history::playback::Playback;
 use crate::history::{Beginning, Introduction};
 use crate::view::{RunId, Spot};
 
-/// How many of the most recently shown branches keep their keyframes and marks. A long branch takes
-/// a megabyte or more.
+/// How many of the most recently shown branches keep their keyframes and timeline marks, which can
+/// take a megabyte or more for a long branch. The others are *folded* down to their actions.
 pub(crate) const MAX_UNFOLDED_BRANCHES: usize = 8;
 
-/// A run: all its branches, and the playback of the one that is shown.
+/// A run with all of its branches, and the playback of the branch that's shown.
 #[derive(Debug)]
 pub(crate) struct ShownRun {
     pub(crate) id: RunId,
-    /// The instant that is shown.
+    /// The state at the instant that's shown.
     pub(crate) playback: Playback,
-    /// All branches; one of them is played.
     pub(crate) branches: Vec<Branch>,
+    /// The index of the branch that's shown.
     pub(crate) current: usize,
-    /// The title and the note that are shared with the run.
+    /// The title and note that are shared along with the run.
     pub(crate) introduction: Introduction,
 }
 
-/// A branch of a run, with its name, its origin and its history.
+/// A named branch of a run.
 #[derive(Debug)]
 pub(crate) struct Branch {
     pub(crate) name: String,
-    /// The branch that it was forked from, and when.
+    /// The index of the parent branch, and the time at which this branch forked from it.
     pub(crate) left: Option<(usize, Time)>,
     pub(crate) history: BranchHistory,
-    /// The instant to resume at when the user returns to this branch.
+    /// Where to resume when the user returns to this branch.
     pub(crate) left_at: ResumePoint,
-    /// Whether it was deleted. It stays in the list, since positions refer to branches by index.
+    /// Whether the branch was deleted. It stays in the list because branches are referred to by
+    /// index.
     pub(crate) is_gone: bool,
-    /// Whether the user has seen the remark that it diverges from its recording.
+    /// Whether the user has been told that the branch diverges from its recording.
     pub(crate) is_divergence_reported: bool,
 }
 
-/// The instant at which a branch was left.
+/// The point at which the user left a branch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ResumePoint {
     pub(crate) instant: Instant,
-    /// The number of actions performed by then, if more are recorded at that same instant.
+    /// The number of actions performed so far. It's set only if more actions are recorded at the
+    /// same instant, since the instant alone would then be ambiguous.
     pub(crate) done: Option<usize>,
-    /// The cluster's digest there, if known.
+    /// The cluster's digest at that point, if known.
     pub(crate) digest: Option<Digest>,
 }
 
 impl ResumePoint {
-    /// The instant that `playback` of a branch shows.
+    /// Captures where `playback` currently is on its branch.
     pub(crate) fn of(history: &BranchHistory, playback: &Playback) -> Self {
-        let (instant, done) = (playback.instant(), history.done_of_the_instant(playback));
-        Self { instant, done, digest: Some(playback.run.cluster().digest()) }
+        Self {
+            instant: playback.instant(),
+            done: history.done_of_the_instant(playback),
+            digest: Some(playback.run.cluster().digest()),
+        }
     }
 
+    /// The seek target that leads back to this point.
     pub(crate) fn destination(self) -> Destination {
         match self.done {
             Some(done) => Destination::Position(RunPosition { instant: self.instant, done }),
@@ -70,13 +76,13 @@ impl ResumePoint {
 }
 
 impl Branch {
-    /// A branch that begins now.
-    fn new(name: String, left: Option<(usize, Time)>, history: BranchHistory) -> Self {
+    /// Creates a branch. `forked_from` holds the parent's index and the time of the fork.
+    fn new(name: String, forked_from: Option<(usize, Time)>, history: BranchHistory) -> Self {
         // An inherited divergence was already reported on the parent branch.
         let is_divergence_reported = history.differs_from.is_some();
         Self {
             name,
-            left,
+            left: forked_from,
             history,
             left_at: ResumePoint::default(),
             is_gone: false,
@@ -84,131 +90,168 @@ impl Branch {
         }
     }
 
-    /// Records a divergence if the digest at `left_at` differs from the stored one.
+    /// Checks that replaying to the point where the user left this branch reproduced the same
+    /// cluster state. If it didn't, marks the branch as diverged from its recording.
     pub(crate) fn check(&mut self, playback: &Playback) {
-        let ResumePoint { instant, digest, .. } = self.left_at;
-        let is_there = ResumePoint::of(&self.history, playback);
-        if is_there.instant == instant && digest.is_some() && is_there.digest != digest {
-            self.history.note_difference(instant.events);
+        let expected = self.left_at;
+        let actual = ResumePoint::of(&self.history, playback);
+
+        let is_comparable = actual.instant == expected.instant && expected.digest.is_some();
+        if is_comparable && actual.digest != expected.digest {
+            self.history.note_difference(expected.instant.events);
         }
     }
 }
 
 impl ShownRun {
-    /// A run without actions, at its beginning.
+    /// Creates a run with a single empty branch.
     pub(crate) fn new(id: RunId, cluster_config: ClusterConfig, beginning: Beginning) -> Self {
         let (history, playback) = BranchHistory::new(cluster_config, beginning);
         let branches = vec![Branch::new(letters(0), None, history)];
         Self { id, playback, branches, current: 0, introduction: Introduction::default() }
     }
 
-    /// The branch that is shown.
+    /// The history of the current branch.
     pub(crate) fn history(&self) -> &BranchHistory {
         &self.branches[self.current].history
     }
 
-    /// The current branch and its playback, borrowed together.
+    /// Mutably borrows the current branch's history and the playback at the same time.
     pub(crate) fn parts(&mut self) -> (&mut BranchHistory, &mut Playback) {
         (&mut self.branches[self.current].history, &mut self.playback)
     }
 
-    /// The position that is shown, to return to.
+    /// Identifies the position that's shown, so that the user can return to it later.
     pub(crate) fn spot(&self) -> Spot {
         Spot { run: self.id, branch: self.current, position: self.playback.position() }
     }
 
-    /// Adds the branch `history`, which forks at `playback`, and makes it the current one. `jumps`
-    /// is the playground's jump counter.
-    pub(crate) fn begin_branch(&mut self, history: BranchHistory, playback: &Playback, jumps: u64) {
-        self.leave_branch(jumps);
-        let left = Some((self.current, playback.instant().at));
-        self.branches.push(Branch::new(letters(self.branches.len()), left, history));
-        self.current = self.branches.len() - 1;
+    /// Adds a branch that forks from the current one at `fork_point`, and switches to it.
+    /// `jump_count` is the playground's jump counter, which records when the old branch was shown.
+    pub(crate) fn begin_branch(
+        &mut self,
+        history: BranchHistory,
+        fork_point: &Playback,
+        jump_count: u64,
+    ) {
+        self.leave_branch(jump_count);
+
+        let index = self.branches.len();
+        let forked_from = Some((self.current, fork_point.instant().at));
+        self.branches.push(Branch::new(letters(index), forked_from, history));
+        self.current = index;
     }
 
-    /// A branch's nearest ancestor that is not deleted, and the time of the fork.
+    /// Finds a branch's nearest ancestor that hasn't been deleted. Returns the ancestor's index and
+    /// the time at which the two branches separate.
     pub(crate) fn left(&self, branch: usize) -> Option<(usize, Time)> {
-        let (mut from, mut at) = self.branches.get(branch)?.left?;
-        while let Some(gone) = self.branches.get(from).filter(|from| from.is_gone) {
-            let (earlier, when) = gone.left?;
-            (from, at) = (earlier, at.min(when));
+        let (mut ancestor_index, mut forked_at) = self.branches.get(branch)?.left?;
+
+        while let Some(ancestor) = self.branches.get(ancestor_index)
+            && ancestor.is_gone
+        {
+            let (next_index, ancestor_forked_at) = ancestor.left?;
+            ancestor_index = next_index;
+            forked_at = forked_at.min(ancestor_forked_at);
         }
-        Some((from, at))
+        Some((ancestor_index, forked_at))
     }
 
-    /// Whether a branch's actions are a prefix of its parent's.
-    pub(crate) fn is_repeated(&self, branch: usize) -> bool {
-        let actions = |place: usize| Some(&self.branches.get(place)?.history.recording.actions);
-        let origin = self.left(branch).and_then(|(from, _)| actions(from));
-        let own = actions(branch);
-        own.zip(origin).is_some_and(|(own, origin)| origin.starts_with(own))
+    /// Whether a branch adds nothing to its parent, because its actions are a prefix of the
+    /// parent's.
+    pub(crate) fn is_repeated(&self, index: usize) -> bool {
+        let Some(branch) = self.branches.get(index) else { return false };
+        let Some((parent_index, _)) = self.left(index) else { return false };
+        let Some(parent) = self.branches.get(parent_index) else { return false };
+
+        parent.history.recording.actions.starts_with(&branch.history.recording.actions)
     }
 
-    /// Prepares to show another branch.
-    pub(crate) fn leave_branch(&mut self, jumps: u64) {
+    /// Remembers where to resume the current branch and when it was last shown. Call this before
+    /// switching to another branch.
+    pub(crate) fn leave_branch(&mut self, jump_count: u64) {
         let branch = &mut self.branches[self.current];
         branch.left_at = ResumePoint::of(&branch.history, &self.playback);
-        branch.history.last_shown = jumps;
+        branch.history.last_shown = jump_count;
     }
 
-    /// Folds the least recently shown branches, except those in use.
-    pub(crate) fn fold_branches(&mut self, is_used: impl Fn(usize) -> bool) {
-        let branches = self.branches.iter().enumerate();
-        let whole = branches.filter(|(_, branch)| !branch.history.is_folded());
-        let mut whole: Vec<_> =
-            whole.map(|(place, branch)| (branch.history.last_shown, place)).collect();
-        tiny_sort::unstable::sort(&mut whole);
-        let over = whole.len().saturating_sub(MAX_UNFOLDED_BRANCHES);
-        let is_used = |place: usize| place == self.current || is_used(place);
-        let unused = whole.into_iter().filter(|(_, place)| !is_used(*place));
-        let unused: Vec<usize> = unused.take(over).map(|(_, place)| place).collect();
-        for place in unused {
-            self.branches[place].history.fold();
+    /// Saves memory by folding the least recently shown branches, which drops their keyframes,
+    /// until only [`MAX_UNFOLDED_BRANCHES`] remain. Skips the current branch and any that are in
+    /// use.
+    pub(crate) fn fold_branches(&mut self, is_in_use: impl Fn(usize) -> bool) {
+        let mut unfolded = Vec::new();
+        for (index, branch) in self.branches.iter().enumerate() {
+            if !branch.history.is_folded() {
+                unfolded.push((branch.history.last_shown, index));
+            }
+        }
+        tiny_sort::unstable::sort(&mut unfolded);
+
+        let mut unfolded_count = unfolded.len();
+        for (_, index) in unfolded {
+            if unfolded_count <= MAX_UNFOLDED_BRANCHES {
+                break;
+            }
+            if index != self.current && !is_in_use(index) {
+                self.branches[index].history.fold();
+                unfolded_count -= 1;
+            }
         }
     }
 
-    /// Checks that these actions exceed no limit at the current instant, including the branch that
-    /// they start in the past.
+    /// Checks that performing these actions now would keep the run within its limits. Acting in the
+    /// past starts a new branch, so in that case the new branch has to fit too.
     pub(crate) fn check_room(&self, actions: &[Action]) -> Result<(), Limit> {
-        let (history, playback) = (self.history(), &self.playback);
-        let forks = history.goes_on_after(playback);
-        if forks {
-            self.check_room_for_branch(playback.done)?;
+        let history = self.history();
+        let action_count = self.playback.done;
+
+        let will_fork = history.goes_on_after(&self.playback);
+        if will_fork {
+            self.check_room_for_branch(action_count)?;
         }
-        if playback.done + actions.len() > history.limits.actions {
+        if action_count + actions.len() > history.limits.actions {
             return Err(Limit::Actions);
         }
-        let timed =
-            |action: &Action| TimedAction { when: playback.instant(), action: action.clone() };
-        let bytes: usize = actions.iter().map(|action| timed(action).bytes()).sum();
-        let done = if forks { history.bytes_until(playback.done) } else { history.bytes };
-        if MAX_HEADER_BYTES + done + bytes > history.limits.branch_bytes {
+
+        let when = self.playback.instant();
+        let new_bytes: usize =
+            actions.iter().map(|action| TimedAction { when, action: action.clone() }.bytes()).sum();
+        let existing_bytes =
+            if will_fork { history.prefix_bytes(action_count) } else { history.bytes };
+        let branch_bytes = MAX_HEADER_BYTES + existing_bytes + new_bytes;
+        if branch_bytes > history.limits.branch_bytes {
             return Err(Limit::BranchBytes);
         }
-        let fork = if forks { MAX_HEADER_BYTES + done } else { 0 };
-        self.check_bytes(fork + bytes)
+
+        // A new branch has its own header and its own copy of the earlier actions.
+        self.check_total_size(if will_fork { branch_bytes } else { new_bytes })
     }
 
-    /// Checks that a fork after the first `done` actions of the current branch exceeds no limit.
-    pub(crate) fn check_room_for_branch(&self, done: usize) -> Result<(), Limit> {
-        let there = self.branches.iter().filter(|branch| !branch.is_gone).count();
-        if there >= self.history().limits.branches {
+    /// Checks that the run has room for a new branch that inherits the first `action_count` actions
+    /// of the current one.
+    pub(crate) fn check_room_for_branch(&self, action_count: usize) -> Result<(), Limit> {
+        let branch_count = self.branches.iter().filter(|branch| !branch.is_gone).count();
+        if branch_count >= self.history().limits.branches {
             return Err(Limit::Branches);
         }
-        self.check_bytes(MAX_HEADER_BYTES + self.history().bytes_until(done))
+        self.check_total_size(MAX_HEADER_BYTES + self.history().prefix_bytes(action_count))
     }
 
-    fn check_bytes(&self, more: usize) -> Result<(), Limit> {
-        let branches = self.branches.iter();
-        let bytes: usize = branches.map(|branch| MAX_HEADER_BYTES + branch.history.bytes).sum();
-        if bytes + more > self.history().limits.bytes {
+    /// Checks that the run would still be small enough to save after growing by `extra_bytes`.
+    fn check_total_size(&self, extra_bytes: usize) -> Result<(), Limit> {
+        let current_bytes: usize =
+            self.branches.iter().map(|branch| MAX_HEADER_BYTES + branch.history.bytes).sum();
+        if current_bytes + extra_bytes > self.history().limits.bytes {
             return Err(Limit::Bytes);
         }
         Ok(())
     }
 
-    /// Fails if the branch has reached its limit of time or events.
+    /// Fails if the current branch has reached its limit on simulated time or on events.
     pub(crate) fn check_time(&self) -> Result<(), Limit> {
-        self.history().limit_reached(&self.playback).map_or(Ok(()), Err)
+        match self.history().limit_reached(&self.playback) {
+            Some(limit) => Err(limit),
+            None => Ok(()),
+        }
     }
 }

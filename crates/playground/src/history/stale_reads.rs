@@ -42,6 +42,8 @@ impl StaleReads {
         self.missed_write(request_id).is_some()
     }
 
+    /// Adds a stale read. If there are too many, evicts the oldest one from the same kind of
+    /// client.
     pub(super) fn push(&mut self, read: StaleRead) {
         let reads = Rc::make_mut(&mut self.0);
 
@@ -51,7 +53,8 @@ impl StaleReads {
             other.client.is_own() == read.client.is_own()
                 && other.client.is_by_hand() == read.client.is_by_hand()
         };
-        if reads.iter().filter(|other| is_same_kind(other)).count() >= MAX_READS_PER_KIND_OF_CLIENT
+        let same_kind_count = reads.iter().filter(|other| is_same_kind(other)).count();
+        if same_kind_count >= MAX_READS_PER_KIND_OF_CLIENT
             && let Some(oldest) = reads.iter().position(is_same_kind)
         {
             reads.remove(oldest);

@@ -1,4 +1,4 @@
-//! Where a seek on a branch can go, and how a playback gets there.
+//! The targets that a seek can have, and how a playback replays its way to them.
 
 use kvorum_determinism::time::Time;
 use kvorum_script::recording::{Instant, RunPosition};
@@ -8,134 +8,156 @@ use super::BranchHistory;
 use crate::history::playback::Playback;
 use crate::view::Landmark;
 
-/// A target of a seek on a branch.
+/// The target of a seek on a branch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Destination {
-    /// This time, after everything that happens at it; the end of the branch if that comes first.
+    /// After everything that happens at this time, or the end of the branch if that comes first.
     Time(Time),
-    /// After exactly this number of events, with all actions recorded before the next event.
+    /// After exactly this many events, and after all actions recorded before the next event.
     Events(u64),
-    /// After exactly this number of events, at this time, with all actions recorded until then.
+    /// At exactly this event count and time, after all actions recorded up to then.
     Instant(Instant),
-    /// After exactly this number of events, at this time, with exactly this number of recorded
-    /// actions done.
+    /// At exactly this event count and time, after exactly this many recorded actions.
     Position(RunPosition),
-    /// Just before this action of the recording.
+    /// Just before the recorded action with this index.
     Act(usize),
-    /// The first such landmark after an instant, or the time `until` if there is none by then.
+    /// The first matching landmark after an instant, or the time `until` if none occurs by then.
     Landmark { landmark: Landmark, after: Instant, until: Time },
 }
 
 impl BranchHistory {
-    /// Whether a destination lies ahead of an instant with `done` actions done.
-    pub(super) fn comes_before(&self, from: Instant, done: usize, to: Destination) -> bool {
-        match to {
+    /// Whether a playback that's at `from`, and has performed `action_count` actions, can get to
+    /// the destination without going backward.
+    pub(super) fn can_reach(
+        &self,
+        from: Instant,
+        action_count: usize,
+        destination: Destination,
+    ) -> bool {
+        match destination {
             Destination::Time(at) => from.at <= at,
             Destination::Events(events) => from.events <= events,
             Destination::Instant(instant) => from <= instant,
-            Destination::Position(wanted) => from <= wanted.instant && done <= wanted.done,
-            Destination::Act(act) => {
-                let when = self.recording.actions.get(act).map(|timed| timed.when);
-                done <= act && when.is_none_or(|when| from <= when)
+            Destination::Position(target) => from <= target.instant && action_count <= target.done,
+            Destination::Act(index) => {
+                let action = self.recording.actions.get(index);
+                action_count <= index && action.is_none_or(|action| from <= action.when)
             }
             Destination::Landmark { after, .. } => from <= after,
         }
     }
 
-    /// Plays `playback` towards a destination, by at most `work`. Returns whether it has arrived.
-    pub(crate) fn approach(&mut self, playback: &mut Playback, to: Destination, work: u32) -> bool {
-        let max = playback.work + u64::from(work);
-        while playback.work < max {
-            if self.go_on_to(playback, to).is_none() {
-                self.arrive(playback, to);
+    /// Replays toward a destination until `playback` gets there or uses up `work_budget`, which is
+    /// measured in events. Returns whether it got there.
+    pub(crate) fn approach(
+        &mut self,
+        playback: &mut Playback,
+        destination: Destination,
+        work_budget: u32,
+    ) -> bool {
+        let work_limit = playback.work + u64::from(work_budget);
+        while playback.work < work_limit {
+            if self.go_on_to(playback, destination).is_none() {
+                self.arrive(playback, destination);
                 return true;
             }
         }
         false
     }
 
-    /// Handles the next action or event on the way to a destination. Returns the manual requests
-    /// that ended, or `None` if nothing is left.
+    /// Advances `playback` by one action or event toward a destination. Returns the manual requests
+    /// that finished, or `None` if there's nothing left to run before the destination.
     pub fn go_on_to(
         &mut self,
         playback: &mut Playback,
-        to: Destination,
+        destination: Destination,
     ) -> Option<Vec<RequestTrace>> {
-        let events = playback.instant().events;
-        // The instant may never occur in a diverged branch; its time still bounds the seek.
-        let acts_by = |history: &Self, until: Instant| {
-            let next = history.next_action(playback);
-            next.is_some_and(|next| next.when.events == events && next.when <= until)
-        };
-        let until = match to {
+        if self.has_reached(playback, destination) {
+            return None;
+        }
+
+        // On a diverged branch, the target instant may never occur, so its time also ends the seek.
+        let deadline = match destination {
             Destination::Time(at) => at.min(self.end().at),
-            Destination::Events(wanted) => {
-                let last = Instant { events: wanted, at: Time::END };
-                if events >= wanted && !acts_by(self, last) {
-                    return None;
-                }
-                Time::END
+            Destination::Instant(instant) => instant.at,
+            Destination::Position(position) => position.instant.at,
+            Destination::Landmark { until, .. } => until,
+            Destination::Events(_) | Destination::Act(_) => Time::END,
+        };
+        self.go_on(playback, deadline)
+    }
+
+    /// Whether `playback` has run all of the events and actions that the destination asks for. This
+    /// ignores the clock, which the caller has to check separately.
+    fn has_reached(&self, playback: &Playback, destination: Destination) -> bool {
+        match destination {
+            Destination::Time(_) => false,
+            Destination::Events(events) => {
+                self.has_reached_instant(playback, Instant { events, at: Time::END })
             }
-            Destination::Instant(wanted) => {
-                if events >= wanted.events && !acts_by(self, wanted) {
-                    return None;
-                }
-                wanted.at
+            Destination::Instant(instant) => self.has_reached_instant(playback, instant),
+            Destination::Position(position) => self.has_reached_position(playback, position),
+            Destination::Act(index) => {
+                let action = self.recording.actions.get(index);
+                let instant = action.map_or(playback.instant(), |action| action.when);
+                self.has_reached_position(playback, RunPosition { instant, done: index })
             }
-            Destination::Position(RunPosition { instant, done }) => {
-                if events >= instant.events && (playback.done >= done || !acts_by(self, instant)) {
-                    return None;
-                }
-                instant.at
+            Destination::Landmark { landmark, after, .. } => {
+                self.event_index.has_landmark_after(landmark, after)
             }
-            Destination::Act(act) => {
-                let when =
-                    self.recording.actions.get(act).map_or(playback.instant(), |act| act.when);
-                if events >= when.events && (playback.done >= act || !acts_by(self, when)) {
-                    return None;
-                }
-                Time::END
-            }
+        }
+    }
+
+    /// Whether `playback` has run all of the events and recorded actions up to `target`.
+    fn has_reached_instant(&self, playback: &Playback, target: Instant) -> bool {
+        playback.instant().events >= target.events && !self.has_action_due(playback, target)
+    }
+
+    /// Whether `playback` has run all of the events up to `target`, and has either performed the
+    /// requested number of actions or run out of actions that are due.
+    fn has_reached_position(&self, playback: &Playback, target: RunPosition) -> bool {
+        if playback.instant().events < target.instant.events {
+            return false;
+        }
+        playback.done >= target.done || !self.has_action_due(playback, target.instant)
+    }
+
+    /// Whether the next recorded action is due by `deadline`, with no events to run before it.
+    fn has_action_due(&self, playback: &Playback, deadline: Instant) -> bool {
+        let Some(action) = self.next_action(playback) else { return false };
+        action.when.events == playback.instant().events && action.when <= deadline
+    }
+
+    /// Finishes a seek by moving the clock from the last event forward to the destination's time.
+    pub fn arrive(&mut self, playback: &mut Playback, destination: Destination) {
+        let Some(arrival_time) = self.arrival_time(destination) else { return };
+
+        // If the target instant never occurred, an event may come first, and the clock stops there.
+        if arrival_time > playback.instant().at {
+            self.rest(playback, arrival_time);
+        }
+    }
+
+    /// The time that the clock should show after a seek, or `None` if it should stay at the last
+    /// event or action that was run.
+    fn arrival_time(&self, destination: Destination) -> Option<Time> {
+        match destination {
+            Destination::Time(at) => Some(at.min(self.end().at)),
+            Destination::Events(_) => None,
+            Destination::Instant(instant) => Some(instant.at),
+            Destination::Position(position) => Some(position.instant.at),
+            Destination::Act(index) => Some(self.recording.actions.get(index)?.when.at),
             Destination::Landmark { landmark, after, until } => {
-                if self.event_index.has_landmark_after(landmark, after) {
-                    return None;
-                }
-                until
+                let was_found = self.event_index.has_landmark_after(landmark, after);
+                if was_found { None } else { Some(until) }
             }
-        };
-        self.go_on(playback, until)
-    }
-
-    /// Moves the clock to the destination's time, after the last event before it.
-    pub fn arrive(&mut self, playback: &mut Playback, to: Destination) {
-        let at = match to {
-            Destination::Time(at) => at.min(self.end().at),
-            Destination::Events(_) => return,
-            Destination::Instant(instant) | Destination::Position(RunPosition { instant, .. }) => {
-                instant.at
-            }
-            Destination::Act(act) => match self.recording.actions.get(act) {
-                Some(timed) => timed.when.at,
-                None => return,
-            },
-            Destination::Landmark { until, .. } if self.missing_landmark(to).is_some() => until,
-            Destination::Landmark { .. } => return,
-        };
-        // A requested instant that never occurred may be later than the next event.
-        if at > playback.instant().at {
-            self.rest(playback, at);
         }
     }
 
-    /// The landmark that was searched for and not found.
-    pub(crate) fn missing_landmark(&self, to: Destination) -> Option<Landmark> {
-        match to {
-            Destination::Landmark { landmark, after, .. }
-                if !self.event_index.has_landmark_after(landmark, after) =>
-            {
-                Some(landmark)
-            }
-            _ => None,
-        }
+    /// If the destination is a landmark that the seek didn't find, returns that landmark.
+    pub(crate) fn missing_landmark(&self, destination: Destination) -> Option<Landmark> {
+        let Destination::Landmark { landmark, after, .. } = destination else { return None };
+        let was_found = self.event_index.has_landmark_after(landmark, after);
+        if was_found { None } else { Some(landmark) }
     }
 }

@@ -1,52 +1,67 @@
-//! Handles a branch that diverges from its recording, as one that predates behavior numbers may.
+//! Handles a branch whose replay diverges from its recording. This can happen if the recording was
+//! made before simulation versions were introduced.
 //!
-//! Its actions are performed at their recorded times, regardless of the event counts, so none is
-//! lost. Their counts are then rewritten to match this playback, after which the branch replays
-//! like any other.
+//! So that no action is lost, each one is performed at its recorded time, regardless of how many
+//! events have run. The recorded event counts are then rewritten to match, after which the branch
+//! replays like any other.
 
 use kvorum_script::recording::Instant;
 
 use super::BranchHistory;
 use crate::history::playback::Playback;
 
-/// By how much the text of an action can grow when its number of events changes, in bytes.
+/// How much longer an action's text can get when its event count is rewritten.
 const MAX_ACTION_GROWTH_BYTES: usize = 8;
 
 impl BranchHistory {
-    /// Records that the branch diverges at this event.
+    /// Records that the replay diverges from the recording at this event, unless it's already known
+    /// to diverge earlier.
     #[inline(never)]
     pub(crate) fn note_difference(&mut self, event: u64) {
-        if self.differs_from.is_none() {
-            self.bytes += MAX_ACTION_GROWTH_BYTES * self.recording.actions.len();
+        if let Some(known_event) = self.differs_from {
+            self.differs_from = Some(known_event.min(event));
+            return;
         }
-        let known = self.differs_from.unwrap_or(event);
-        self.differs_from = Some(known.min(event));
+
+        // From now on, event counts may be rewritten, which can make the saved actions longer.
+        self.bytes += MAX_ACTION_GROWTH_BYTES * self.recording.actions.len();
+        self.differs_from = Some(event);
     }
 
-    /// Compares an instant with the recorded one, and records a divergence. Returns whether they
-    /// are equal.
-    pub(crate) fn compare(&mut self, here: Instant, recorded: Instant) -> bool {
-        if here != recorded {
-            self.note_difference(here.events.min(recorded.events) + 1);
+    /// Returns whether a replay reached the recorded instant. If it didn't, also marks the branch
+    /// as diverged, starting with the first event that only one of the two includes.
+    pub(crate) fn compare(&mut self, actual: Instant, recorded: Instant) -> bool {
+        if actual == recorded {
+            return true;
         }
-        here == recorded
+        self.note_difference(actual.events.min(recorded.events) + 1);
+        false
     }
 
-    /// Sets an action's event count, and raises the counts of later actions to keep them in order.
+    /// Rewrites an action's recorded event count to match the replay, and marks the branch as
+    /// diverged.
     #[inline(never)]
-    pub(super) fn move_action(&mut self, act: usize, events: u64) {
-        let recorded = std::mem::replace(&mut self.recording.actions[act].when.events, events);
-        let later =
-            self.recording.actions[act + 1..].iter_mut().map(|timed| &mut timed.when.events);
-        for after in later.take_while(|after| **after < events) {
-            *after = events;
+    pub(super) fn move_action(&mut self, index: usize, actual_events: u64) {
+        let actions = &mut self.recording.actions;
+        let recorded_events = actions[index].when.events;
+        actions[index].when.events = actual_events;
+
+        // The event counts have to stay in ascending order.
+        for later_action in &mut actions[index + 1..] {
+            if later_action.when.events >= actual_events {
+                break;
+            }
+            later_action.when.events = actual_events;
         }
-        self.note_difference(events.min(recorded) + 1);
+
+        self.note_difference(actual_events.min(recorded_events) + 1);
     }
 
-    /// Discards the stored end of a diverged branch once playback has reached its time.
+    /// Discards a diverged branch's saved end once `playback` has reached that time, because the
+    /// saved event count no longer means anything.
     pub(crate) fn settle_end(&mut self, playback: &Playback) {
-        if self.differs_from.is_some() && self.stored_end.at <= playback.instant().at {
+        let has_diverged = self.differs_from.is_some();
+        if has_diverged && playback.instant().at >= self.stored_end.at {
             self.stored_end = Instant::default();
         }
     }

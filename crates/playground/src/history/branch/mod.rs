@@ -23,297 +23,349 @@ use super::playback::Playback;
 use crate::history::Beginning;
 use crate::history::event_index::EventIndex;
 use crate::history::limits::Limit;
-use keyframes::{KEYFRAME_DISTANCE, Keyframe};
+use keyframes::{INITIAL_KEYFRAME_INTERVAL, Keyframe};
 
 pub use destination::Destination;
 
-/// A branch: its recorded actions, and how far it has been played.
+/// A branch's recorded actions, along with the keyframes and index built by running them.
 #[derive(Clone, Debug)]
 pub struct BranchHistory {
     pub recording: Recording,
     pub(crate) beginning: Beginning,
-    /// The limits on its length and its number of actions.
     pub(crate) limits: Limits,
-    /// An upper bound of the length of its actions' text, in bytes.
+    /// An upper bound on the size of the actions when they're saved as text.
     pub(crate) bytes: usize,
-    /// The indexes of actions that are undone together with the previous action. A recording's text
-    /// does not store this.
-    joined: SortedSet<usize>,
-    /// The original event count of each action that was copied from a run with another program.
-    origins: Vec<u64>,
-    /// In the order of their instants; the first is the beginning.
+    /// The indexes of actions that are undone together with the previous action. This isn't saved
+    /// with the recording.
+    joined_actions: SortedSet<usize>,
+    /// For each action that was copied from a run with a different program, the number of events
+    /// that preceded it in that run.
+    original_event_counts: Vec<u64>,
+    /// In chronological order. The first one is always the start of the branch.
     keyframes: Vec<Keyframe>,
-    distance: u64,
-    /// How far it has been played.
-    end: Instant,
-    /// How far it had been played when it was stored.
+    /// The number of events between keyframes.
+    keyframe_interval: u64,
+    /// The furthest instant that a playback has reached.
+    played_end: Instant,
+    /// The furthest instant that had been reached when the branch was saved or folded.
     stored_end: Instant,
-    /// The first event that is known to diverge from the recording, if any.
+    /// The first event that's known to diverge from the recording, if any.
     pub differs_from: Option<u64>,
-    /// The index of the branch's events, from the beginning up to `indexed`.
+    /// Covers the events from the start of the branch up to `indexed_until`.
     pub(crate) event_index: EventIndex,
-    indexed: RunPosition,
-    /// When it was shown last: the value of the playground's jump counter.
+    indexed_until: RunPosition,
+    /// The value of the playground's jump counter when this branch was last shown.
     pub(crate) last_shown: u64,
 }
 
 impl BranchHistory {
-    /// An empty branch, and its beginning.
+    /// Creates an empty branch, along with a playback at its start.
     pub(crate) fn new(cluster_config: ClusterConfig, beginning: Beginning) -> (Self, Playback) {
         let recording = Recording { cluster_config, actions: Vec::new() };
         Self::of(recording, beginning, Instant::default())
     }
 
-    /// The branch of a stored recording that was played up to `stored_end`, and its beginning.
-    /// Nothing of it has been played here yet.
+    /// Creates a branch from a saved recording that had run up to `stored_end`, along with a
+    /// playback at its start. Nothing is replayed yet.
     pub fn of(
         mut recording: Recording,
         beginning: Beginning,
         stored_end: Instant,
     ) -> (Self, Playback) {
         let playback = Playback::new(recording.cluster_config, &beginning);
-        // Build a second playback instead of cloning, so that the clone code can load after the
-        // page's first picture.
-        let keyframes = vec![Keyframe::new(Playback::new(recording.cluster_config, &beginning))];
-        // A cluster has at least one node, whatever was requested.
+        // Building a second playback instead of cloning keeps the code for cloning out of the app's
+        // first download.
+        let first_keyframe = Keyframe::new(Playback::new(recording.cluster_config, &beginning));
+
+        // The cluster may have adjusted the configuration, because it needs at least one node.
         recording.cluster_config = playback.run.cluster().cluster_config();
+
         let history = Self {
             limits: LIMITS,
             bytes: text_bytes(&recording.actions),
             recording,
             beginning,
-            joined: SortedSet::new(),
-            origins: Vec::new(),
-            keyframes,
-            distance: KEYFRAME_DISTANCE,
-            end: playback.instant(),
+            joined_actions: SortedSet::new(),
+            original_event_counts: Vec::new(),
+            keyframes: vec![first_keyframe],
+            keyframe_interval: INITIAL_KEYFRAME_INTERVAL,
+            played_end: playback.instant(),
             stored_end,
             differs_from: None,
             event_index: EventIndex::new(playback.run.cluster()),
-            indexed: playback.position(),
+            indexed_until: playback.position(),
             last_shown: 0,
         };
         (history, playback)
     }
 
-    /// The last instant that was played or recorded.
+    /// The furthest instant that this branch is known to reach.
     pub(crate) fn end(&self) -> Instant {
-        let last = self.recording.actions.last().map_or(Instant::default(), |last| last.when);
-        self.end.max(self.stored_end).max(last)
+        let last_action = self.recording.actions.last();
+        let last_action_instant = last_action.map_or(Instant::default(), |action| action.when);
+        self.played_end.max(self.stored_end).max(last_action_instant)
     }
 
-    /// The next recorded action after `playback`.
+    /// The first recorded action that `playback` hasn't performed yet.
     fn next_action(&self, playback: &Playback) -> Option<&TimedAction> {
         self.recording.actions.get(playback.done)
     }
 
-    /// Performs an action in `playback`, which becomes the end of the branch, and records it. If
-    /// the cluster refuses it, nothing changes.
+    /// Performs a new action and appends it to the recording, making `playback` the end of the
+    /// branch. Nothing is recorded if the cluster rejects the action.
+    ///
+    /// Returns the ID of the request that the action started, if any, and the manual requests that
+    /// finished as a result.
     pub(crate) fn act(
         &mut self,
         playback: &mut Playback,
         action: &Action,
     ) -> Result<(Option<RequestId>, Vec<RequestTrace>), ActionError> {
         let before = playback.position();
-        let request = playback.act(action)?;
-        let timed = TimedAction { when: before.instant, action: action.clone() };
-        self.bytes += timed.bytes();
-        self.recording.actions.push(timed);
+        let request_id = playback.act(action)?;
+
+        let timed_action = TimedAction { when: before.instant, action: action.clone() };
+        self.bytes += timed_action.bytes();
+        self.recording.actions.push(timed_action);
         playback.done = self.recording.actions.len();
-        self.end = before.instant;
-        Ok((request, self.collect_facts(playback, before)))
+        self.played_end = before.instant;
+
+        let finished_requests = self.collect_facts(playback, before);
+        Ok((request_id, finished_requests))
     }
 
-    /// Performs an action again in `playback`, if it is the next one of the recording at this very
-    /// instant.
+    /// Like [`Self::act`], but for an action that's already recorded as the next one at this exact
+    /// instant, so that no new branch is needed. For any other action, returns `None`.
     pub(crate) fn act_again(
         &mut self,
         playback: &mut Playback,
         action: &Action,
     ) -> Option<(Option<RequestId>, Vec<RequestTrace>)> {
-        let next = self.next_action(playback)?;
-        if next.when != playback.instant() || next.action != *action {
+        let recorded = self.next_action(playback)?;
+        if recorded.when != playback.instant() || recorded.action != *action {
             return None;
         }
+
         let before = playback.position();
-        // The cluster accepted this action when it was recorded, so it accepts it again.
-        let request = playback.act(action).ok()?;
+        // The cluster accepted this action when it was recorded, so it will accept it again.
+        let request_id = playback.act(action).ok()?;
         playback.done += 1;
-        Some((request, self.collect_facts(playback, before)))
+
+        let finished_requests = self.collect_facts(playback, before);
+        Some((request_id, finished_requests))
     }
 
-    /// Collects the facts in `playback` since `before`, and indexes them if the branch has not been
-    /// played this far. Returns the manual requests that ended.
+    /// Logs the facts from the action or event that just moved `playback` on from `before`. Returns
+    /// the manual requests that finished.
     fn collect_facts(&mut self, playback: &mut Playback, before: RunPosition) -> Vec<RequestTrace> {
-        let is_new = before >= self.indexed;
-        let finished = playback.collect_facts(Some(&mut self.event_index).filter(|_| is_new));
-        self.indexed = self.indexed.max(playback.position());
-        finished
+        // Indexing the facts again during a replay would duplicate the marks on the timeline.
+        let is_replay = before < self.indexed_until;
+        let event_index = if is_replay { None } else { Some(&mut self.event_index) };
+
+        let finished_requests = playback.collect_facts(event_index);
+        self.indexed_until = self.indexed_until.max(playback.position());
+        finished_requests
     }
 
-    /// Handles the next recorded action or event up to `until`. Returns the manual requests that
-    /// ended, or `None` if nothing is due by then.
+    /// Advances `playback` by one recorded action or one event, whichever comes first. Returns the
+    /// manual requests that finished, or `None` if nothing is due by `until` or the branch has
+    /// reached a limit.
     pub(crate) fn go_on(
         &mut self,
         playback: &mut Playback,
         until: Time,
     ) -> Option<Vec<RequestTrace>> {
         let before = playback.position();
-        let when = self.next_action(playback).map(|next| next.when);
-        match replay::next_move(&mut playback.run, when, until.min(self.limits.time))? {
+        let next_action_at = self.next_action(playback).map(|action| action.when);
+        let deadline = until.min(self.limits.time);
+
+        match replay::next_move(&mut playback.run, next_action_at, deadline)? {
             Move::Action => {
                 let TimedAction { when, action } = self.next_action(playback)?.clone();
-                if when.events != before.instant.events {
+                let has_diverged = when.events != before.instant.events;
+                if has_diverged {
                     self.move_action(playback.done, before.instant.events);
                 }
+
+                // The cluster can reject a recorded action only on a diverged branch. The action
+                // then has no effect, but it stays in the recording.
                 playback.done += 1;
-                // Only a diverged branch can refuse a recorded action. The action then does
-                // nothing, and stays in the recording.
-                let _request = playback.act(&action);
+                let _ = playback.act(&action);
             }
             Move::Event if before.instant.events >= self.limits.events => return None,
             Move::Event => {
                 playback.step();
-                self.drop_recent_past(playback);
+                self.shrink_last_keyframe(playback);
             }
         }
-        let finished = self.collect_facts(playback, before);
-        self.played(playback);
-        Some(finished)
+
+        let finished_requests = self.collect_facts(playback, before);
+        self.record_progress(playback);
+        Some(finished_requests)
     }
 
-    /// Lets time pass in `playback` without events: up to the next event or action at most.
+    /// Moves the playback's clock forward to `until` without running anything. The clock stops
+    /// early at the next event, the next recorded action, or the branch's time limit.
     pub(crate) fn rest(&mut self, playback: &mut Playback, until: Time) {
-        let action = self.next_action(playback).map_or(Time::END, |next| next.when.at);
-        replay::rest(&mut playback.run, until.min(action).min(self.limits.time));
-        self.end = self.end.max(playback.instant());
+        let next_action_at = self.next_action(playback).map_or(Time::END, |action| action.when.at);
+        let deadline = until.min(next_action_at).min(self.limits.time);
+        replay::rest(&mut playback.run, deadline);
+
+        self.played_end = self.played_end.max(playback.instant());
         self.settle_end(playback);
     }
 
-    /// The last action done in `playback`; of actions that were done together, the first.
+    /// The index of the action that an undo would go back to. This is the last action performed in
+    /// `playback`, or the first of its group if several actions are undone together.
     pub(crate) fn last_act(&self, playback: &Playback) -> Option<usize> {
-        (0..playback.done).rfind(|act| !self.joined.contains(act))
+        (0..playback.done).rfind(|index| !self.joined_actions.contains(index))
     }
 
     /// The number of actions in the undo step that begins with the action at index `first`.
     pub(crate) fn undo_step_len(&self, first: usize) -> usize {
         let later_actions = first + 1..self.recording.actions.len();
-        1 + later_actions.take_while(|index| self.joined.contains(index)).count()
+        1 + later_actions.take_while(|index| self.joined_actions.contains(index)).count()
     }
 
-    /// Marks the last action of `playback` as done together with the one before.
+    /// Groups the last action performed in `playback` with the one before it, so that a single undo
+    /// reverts both.
     pub(crate) fn join_last(&mut self, playback: &Playback) {
-        self.joined.extend(playback.done.checked_sub(1));
+        let last_index = playback.done.checked_sub(1);
+        self.joined_actions.extend(last_index);
     }
 
-    /// A new branch that starts at `playback`.
+    /// Creates a branch that shares this one's history up to `playback` and ends there.
     pub(crate) fn fork(&self, playback: &Playback) -> Self {
-        let (end, indexed) = (playback.instant(), playback.position());
-        let actions = self.recording.actions.iter().take(playback.done).cloned().collect();
-        let joined = self.joined.iter().copied().take_while(|act| *act < playback.done);
-        let is_before = |keyframe: &&Keyframe| {
-            keyframe.whole_from <= end && keyframe.playback.done <= playback.done
+        let end = playback.instant();
+        let action_count = playback.done;
+
+        let actions = self.recording.actions.iter().take(action_count).cloned().collect();
+        let joined_actions =
+            self.joined_actions.iter().copied().take_while(|index| *index < action_count).collect();
+        let original_event_counts =
+            self.original_event_counts.iter().take(action_count).copied().collect();
+
+        // A keyframe is usable only if a replay rebuilds its recent history before the fork, since
+        // the new branch may be too quiet to do so afterward.
+        let is_usable = |keyframe: &&Keyframe| {
+            keyframe.complete_from <= end && keyframe.playback.done <= action_count
         };
+
         Self {
             recording: Recording { cluster_config: self.recording.cluster_config, actions },
             beginning: self.beginning.clone(),
-            joined: joined.collect(),
-            origins: self.origins.iter().take(playback.done).copied().collect(),
-            keyframes: self.keyframes.iter().filter(is_before).cloned().collect(),
-            distance: self.distance,
-            end,
+            limits: self.limits,
+            bytes: self.prefix_bytes(action_count),
+            joined_actions,
+            original_event_counts,
+            keyframes: self.keyframes.iter().filter(is_usable).cloned().collect(),
+            keyframe_interval: self.keyframe_interval,
+            played_end: end,
             stored_end: end,
             differs_from: self.differs_from.filter(|event| *event <= end.events),
-            event_index: self.event_index.until(indexed),
-            indexed,
+            event_index: self.event_index.until(playback.position()),
+            indexed_until: playback.position(),
             last_shown: self.last_shown,
-            limits: self.limits,
-            bytes: self.bytes_until(playback.done),
         }
     }
 
-    /// A new branch that starts at `playback` and continues with `recording`, which has the same
-    /// actions up to there.
+    /// Creates a branch that shares this one's history up to `playback` and then follows
+    /// `recording`. Both recordings must have the same actions up to that point.
     pub(crate) fn fork_with(&self, playback: &Playback, recording: Recording) -> Self {
         Self { bytes: text_bytes(&recording.actions), recording, ..self.fork(playback) }
     }
 
-    /// Prepares a rerun with another program: returns an empty branch, its beginning, and the
-    /// actions to repeat.
-    ///
-    /// The actions have their original instants, so the original program reproduces the original
-    /// run, even if an action lies between two events of the same microsecond.
+    /// Prepares to rerun this branch with a different program. Returns an empty branch, a playback
+    /// at its start, and the actions to repeat.
     pub(crate) fn for_rerun(&self) -> (Self, Playback, Vec<TimedAction>) {
-        let (empty, playback) = Self::new(self.recording.cluster_config, self.beginning.clone());
+        // If this branch is itself a rerun, its actions may have moved. Restoring their event
+        // counts lets the original program reproduce the original run, even if an action falls
+        // between two events in the same microsecond.
         let mut actions = self.recording.actions.clone();
-        for (action, events) in actions.iter_mut().zip(&self.origins) {
-            action.when.events = *events;
+        for (action, event_count) in actions.iter_mut().zip(&self.original_event_counts) {
+            action.when.events = *event_count;
         }
-        let origins = actions.iter().map(|timed| timed.when.events).collect();
-        (Self { joined: self.joined.clone(), origins, ..empty }, playback, actions)
+
+        let (mut rerun, playback) =
+            Self::new(self.recording.cluster_config, self.beginning.clone());
+        rerun.joined_actions = self.joined_actions.clone();
+        rerun.original_event_counts = actions.iter().map(|action| action.when.events).collect();
+        (rerun, playback, actions)
     }
 
-    /// Adds actions that come after all others. They are done when a playback reaches them.
+    /// Appends actions to the recording. They're performed when a playback reaches them, so they
+    /// must come after all existing actions.
     pub(crate) fn add(&mut self, actions: Vec<TimedAction>) {
         self.bytes += text_bytes(&actions);
         self.recording.actions.extend(actions);
     }
 
-    /// Keeps only the actions and how far the branch was played: it has to be played again to be
-    /// shown. No job may be using the branch.
+    /// Saves memory by dropping the keyframes and the event index, which a replay rebuilds the next
+    /// time the branch is shown. Don't call this while a job is using the branch.
     pub(crate) fn fold(&mut self) {
-        let (end, last_shown, limits) = (self.end(), self.last_shown, self.limits);
+        let end = self.end();
         let actions = std::mem::take(&mut self.recording.actions);
         let recording = Recording { cluster_config: self.recording.cluster_config, actions };
-        let (folded, _) = Self::of(recording, self.beginning.clone(), end);
-        let (joined, differs_from) = (std::mem::take(&mut self.joined), self.differs_from);
-        let origins = std::mem::take(&mut self.origins);
-        *self = Self { joined, origins, differs_from, last_shown, limits, ..folded };
+        let (unplayed, _) = Self::of(recording, self.beginning.clone(), end);
+
+        *self = Self {
+            joined_actions: std::mem::take(&mut self.joined_actions),
+            original_event_counts: std::mem::take(&mut self.original_event_counts),
+            differs_from: self.differs_from,
+            last_shown: self.last_shown,
+            limits: self.limits,
+            ..unplayed
+        };
     }
 
-    /// Whether only the actions are kept.
+    /// Whether the branch holds only its actions, because it was folded or hasn't been replayed
+    /// yet.
     pub(crate) fn is_folded(&self) -> bool {
-        self.indexed == RunPosition::default()
+        self.indexed_until == RunPosition::default()
     }
 
-    /// The limit that keeps time from passing after `playback`, if any.
+    /// The limit that prevents `playback` from running any further, if it has reached one.
     pub(crate) fn limit_reached(&self, playback: &Playback) -> Option<Limit> {
-        let Instant { events, at } = playback.instant();
-        if at >= self.limits.time {
-            return Some(Limit::Time);
+        let now = playback.instant();
+        if now.at >= self.limits.time {
+            Some(Limit::Time)
+        } else if now.events >= self.limits.events {
+            Some(Limit::Events)
+        } else {
+            None
         }
-        (events >= self.limits.events).then_some(Limit::Events)
     }
 
-    /// The length in bytes of its first `done` actions.
-    pub(crate) fn bytes_until(&self, done: usize) -> usize {
-        self.recording.actions.iter().take(done).map(TimedAction::bytes).sum()
+    /// An upper bound on the size of the first `action_count` actions when they're saved as text.
+    pub(crate) fn prefix_bytes(&self, action_count: usize) -> usize {
+        self.recording.actions.iter().take(action_count).map(TimedAction::bytes).sum()
     }
 
-    /// The number of actions performed in `playback`, if more are recorded at the same instant.
+    /// Returns the number of actions that `playback` has performed, but only if more are due at the
+    /// same instant. Otherwise, the instant alone identifies the playback's position.
     pub(crate) fn done_of_the_instant(&self, playback: &Playback) -> Option<usize> {
-        let next = self.next_action(playback)?;
-        (next.when <= playback.instant()).then_some(playback.done)
+        let is_next_action_due = self.next_action(playback)?.when <= playback.instant();
+        is_next_action_due.then_some(playback.done)
     }
 
-    /// Whether recorded actions remain after `playback`.
+    /// Whether there are recorded actions that `playback` hasn't performed yet.
     pub(crate) fn acts_after(&self, playback: &Playback) -> bool {
         playback.done < self.recording.actions.len()
     }
 
-    /// The next recorded action after `playback`, if it comes before the next event.
+    /// Returns the next recorded action if it's due before the cluster's next event.
     pub(crate) fn act_next(&self, playback: &mut Playback) -> Option<&TimedAction> {
-        self.next_action(playback)
-            .filter(|next| replay::is_action_next(&mut playback.run, next.when))
+        let action = self.next_action(playback)?;
+        replay::is_action_next(&mut playback.run, action.when).then_some(action)
     }
 
-    /// Whether the branch goes on after `playback`.
+    /// Whether the branch continues beyond `playback`, meaning that the playback is in the past.
     pub(crate) fn goes_on_after(&self, playback: &Playback) -> bool {
         self.acts_after(playback) || playback.instant() < self.end()
     }
 }
 
-/// An upper bound of the length of these actions' text, in bytes.
+/// An upper bound on the size of these actions when they're saved as text.
 fn text_bytes(actions: &[TimedAction]) -> usize {
     actions.iter().map(TimedAction::bytes).sum()
 }
@@ -322,7 +374,7 @@ fn text_bytes(actions: &[TimedAction]) -> usize {
 impl BranchHistory {
     /// Sets the number of events between future keyframes.
     pub(crate) fn set_distance(&mut self, events: u64) {
-        self.distance = events;
+        self.keyframe_interval = events;
     }
 }
 

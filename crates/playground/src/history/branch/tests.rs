@@ -19,14 +19,14 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
     let mut playground = busy();
     go(&mut playground, Input::Play).unwrap();
     let mut stops = Vec::new();
-    while playground.instant().events < 3 * KEYFRAME_DISTANCE {
+    while playground.instant().events < 3 * INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 90);
         stops.push(shown(&playground));
     }
     let stops: Vec<_> = sweep::sample(5, stops).collect();
     let is_near = |kept: &Keyframe| {
         let from = kept.playback.instant();
-        stops.iter().any(|stop| (from..kept.whole_from).contains(&stop.0))
+        stops.iter().any(|stop| (from..kept.complete_from).contains(&stop.0))
     };
     assert!(
         playground.history().keyframes[1..3].iter().all(is_near),
@@ -44,13 +44,13 @@ fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
     let mut playground = busy();
     go(&mut playground, Input::Speed(Speed::UNBOUNDED)).unwrap();
     go(&mut playground, Input::Play).unwrap();
-    while playground.instant().events < 2 * KEYFRAME_DISTANCE {
+    while playground.instant().events < 2 * INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 1);
     }
-    let Keyframe { playback, whole_from, .. } = playground.history().keyframes[1].clone();
+    let Keyframe { playback, complete_from, .. } = playground.history().keyframes[1].clone();
     go(&mut playground, Input::Seek(playback.instant().at + Duration::from_millis(1))).unwrap();
     act(&mut playground, "clients off");
-    while playground.instant() <= whole_from {
+    while playground.instant() <= complete_from {
         go(&mut playground, Input::Step).unwrap();
     }
     let before = shown(&playground);
@@ -62,7 +62,7 @@ fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
 #[test]
 fn equal_logs_of_a_keyframe_are_kept_once() {
     let mut playground = busy();
-    while playground.instant().events < KEYFRAME_DISTANCE {
+    while playground.instant().events < INITIAL_KEYFRAME_INTERVAL {
         advance(&mut playground, 90);
     }
     let kept = &playground.history().keyframes[1].playback;
@@ -77,12 +77,12 @@ fn equal_logs_of_a_keyframe_are_kept_once() {
 fn fewer_keyframes_are_kept_of_a_large_cluster() {
     let kept = |nodes: u32| {
         let mut playground = playing(nodes, 7);
-        playground.shown.run.branches[0].history.distance = 16;
+        playground.shown.run.branches[0].history.keyframe_interval = 16;
         let (mut max, mut distance) = (0, 16);
         while distance < 64 {
             advance(&mut playground, 5);
             max = max.max(playground.history().keyframes.len());
-            distance = playground.history().distance;
+            distance = playground.history().keyframe_interval;
         }
         max
     };

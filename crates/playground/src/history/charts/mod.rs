@@ -1,10 +1,12 @@
-//! Charts of a branch over cluster time: requests answered, entries committed, commit latency,
-//! elections and leaders.
+//! Charts of a branch over simulated time, showing responses, commits, commit latency, elections,
+//! and leaders.
 //!
-//! Each fact is counted once, when it is first played. Intervals double their width when there are
-//! too many, so an hour takes no more memory than a second. The tally belongs to a branch, not to a
-//! playback. If a branch forks in the middle of an interval, that interval counts only from the
-//! fork on, as `covered` shows.
+//! The counters belong to a branch rather than a playback, so each fact is counted only the first
+//! time it's run. When there are too many intervals, their width doubles, so an hour takes no more
+//! memory than a second. If a branch forks in the middle of an interval, only the part after the
+//! fork is counted, as [`Interval::covered`] shows.
+
+mod latency;
 
 use std::collections::VecDeque;
 
@@ -16,131 +18,140 @@ use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Fact, FactKind, Fault, RaftChange, RoleKind};
 
 use crate::view::{Part, Parts};
+use latency::LatencyHistogram;
 
-/// The initial width of an interval.
+/// The width of the intervals on a new branch.
 const MIN_INTERVAL_WIDTH: Duration = Duration::from_millis(10);
 
-/// The maximum number of intervals. Beyond it, adjacent pairs are merged.
+/// Beyond this limit, adjacent pairs of intervals are merged.
 const MAX_INTERVALS: usize = 128;
 
-/// The maximum number of reigns that are kept.
 const MAX_REIGNS: usize = 4_096;
 
-/// The maximum number of tracked entries, uncommitted and committed each.
+/// This limit applies separately to uncommitted and to committed entries.
 const MAX_TRACKED_ENTRIES: usize = 4_096;
 
-/// The resolution of latencies: one part in 2 to this power.
-const PARTS_LOG2: u32 = 6;
+const MICROS_PER_SECOND: u64 = 1_000_000;
 
-/// A branch over cluster time.
+/// Rates are given in thousandths, so that they can be integers.
+const RATE_SCALE: u64 = 1_000;
+
+/// The data for a branch's charts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Charts {
     /// The width of each interval.
     pub width: Duration,
-    /// From the beginning to the end of what was played, without gaps; the last one may be shorter.
+    /// Covers everything that has been run, without gaps. The last interval may be shorter.
     pub intervals: Vec<Interval>,
-    /// Leaders, in the order in which they were elected.
+    /// The leaders, in the order they were elected.
     pub reigns: Vec<Reign>,
 }
 
-/// The counts for one interval.
+/// The counts for one interval of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Interval {
     pub from: Time,
     pub to: Time,
-    /// The counted part of the interval, which excludes the time before a fork inside it.
+    /// How much of the interval was counted. If the branch forked during the interval, this
+    /// excludes the time before the fork.
     pub covered: Duration,
-    /// Requests that were answered, whatever the answer.
+    /// The number of requests that received a response, whether or not they succeeded.
     pub answers: u64,
-    /// Entries that were committed.
+    /// The number of entries that were committed.
     pub commits: u64,
-    /// Elections that were started.
+    /// The number of elections that were started.
     pub candidacies: u64,
     /// `None` if no leader committed an entry that it had appended itself.
     pub latency: Option<Latency>,
 }
 
-/// Commit latency: from when a leader appended an entry until it knew that the entry is committed.
+/// Commit latency, measured from when a leader appends an entry until it learns that the entry is
+/// committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Latency {
-    /// Rounded up by at most a sixty-fourth.
+    /// May be rounded up by as much as 1/64.
     pub median: Duration,
     pub worst: Duration,
 }
 
-/// The time in which a node was leader of a term, or believed it was.
+/// A period during which a node considered itself the leader of a term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reign {
     pub node: NodeId,
     pub term: u64,
     pub from: Time,
-    /// `None` while it lasts.
+    /// `None` if the node is still a leader.
     pub to: Option<Time>,
 }
 
 impl Charts {
-    /// Whether to show the commit charts for nodes with these parts. Commits are counted from the
-    /// leaders' logs.
+    /// Whether to show the commit charts, given the parts of Raft's state that the nodes expose.
+    /// Counting commits requires their roles, logs, and commit indexes.
     pub fn has_commits(&self, parts: Parts) -> bool {
-        [Part::Role, Part::Log, Part::Commit].into_iter().all(|part| parts.has(part))
-            || self.intervals.iter().any(|interval| interval.commits > 0)
+        let can_count_commits =
+            [Part::Role, Part::Log, Part::Commit].into_iter().all(|part| parts.has(part));
+        can_count_commits || self.intervals.iter().any(|interval| interval.commits > 0)
     }
 
-    /// Whether elections are shown for nodes with these parts.
+    /// Whether to show the election chart, given the parts of Raft's state that the nodes expose.
     pub fn has_elections(&self, parts: Parts) -> bool {
         parts.has(Part::Role) || !self.reigns.is_empty()
     }
 
-    /// The interval that contains this instant.
+    /// Finds the interval that contains this time. The last interval also includes its end.
     pub fn interval(&self, at: Time) -> Option<&Interval> {
         if self.width == Duration::ZERO {
             return None;
         }
-        self.intervals
-            .get(place(at, self.width))
-            .or(self.intervals.last().filter(|last| last.to == at))
+
+        let index = interval_index(at, self.width);
+        self.intervals.get(index).or_else(|| self.intervals.last().filter(|last| last.to == at))
     }
 
-    /// The rate of `count` events in an interval, in thousandths per second; `None` where too
-    /// little of it is covered.
+    /// Converts a count within an interval to a rate, in thousandths per second. Returns `None` if
+    /// less than half of the interval was counted, since the rate would be misleading.
     pub fn rate(&self, interval: &Interval, count: u64) -> Option<u64> {
         let covered = interval.covered;
-        let is_enough = covered > Duration::ZERO && covered * 2 >= self.width;
-        is_enough.then(|| count.saturating_mul(1_000_000_000) / covered.as_micros())
+        if covered == Duration::ZERO || covered * 2 < self.width {
+            return None;
+        }
+        Some(count.saturating_mul(RATE_SCALE * MICROS_PER_SECOND) / covered.as_micros())
     }
 
-    /// The leader at this instant; of several, the one of the latest term.
+    /// Finds the leader at this time. If there were several, picks the one with the highest term.
     pub fn reign(&self, at: Time) -> Option<&Reign> {
-        let lasts = |reign: &&Reign| reign.from <= at && reign.to.is_none_or(|to| at < to);
-        self.reigns.iter().filter(lasts).max_by_key(|reign| reign.term)
+        let is_ongoing = |reign: &&Reign| reign.from <= at && reign.to.is_none_or(|end| at < end);
+        self.reigns.iter().filter(is_ongoing).max_by_key(|reign| reign.term)
     }
 }
 
-/// The counters behind the charts, updated while a branch is played.
+/// The counters from which the charts are built. They're updated as the branch runs.
 #[derive(Clone, Debug)]
 pub(crate) struct ChartCounters {
-    width: Duration,
+    bucket_width: Duration,
     buckets: Vec<Bucket>,
     reigns: VecDeque<ReignRecord>,
-    /// Entries that leaders have appended and that are not known to be committed.
-    open: VecDeque<Proposal>,
-    /// The latest committed entries, and where they were committed; needed for a fork before that.
-    closed: VecDeque<(Proposal, RunPosition)>,
-    /// The position of the last counted fact.
-    last: RunPosition,
+    /// Entries that leaders have appended but that aren't known to be committed.
+    uncommitted: VecDeque<Proposal>,
+    /// The most recently committed entries. If a branch forks before one of these commits, the
+    /// entry has to become uncommitted again.
+    committed: VecDeque<Commit>,
+    /// The position of the last fact that was counted.
+    last_counted: RunPosition,
 }
 
-/// An interval while it is counted.
+/// The running counts for one interval.
 #[derive(Clone, Debug, Default)]
 struct Bucket {
-    /// The part of the interval that is not counted.
-    missing: Duration,
-    answers: u64,
+    /// How much of the interval wasn't counted because it came before a fork.
+    uncounted: Duration,
+    responses: u64,
     commits: u64,
-    candidacies: u64,
-    latencies: Latencies,
+    elections: u64,
+    latencies: LatencyHistogram,
 }
 
+/// A [`Reign`] with exact positions, so that it can be cut off at a fork.
 #[derive(Clone, Copy, Debug)]
 struct ReignRecord {
     node: NodeId,
@@ -149,280 +160,304 @@ struct ReignRecord {
     to: Option<RunPosition>,
 }
 
+/// An entry that a leader appended to its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Proposal {
     leader: NodeId,
     index: u64,
-    at: RunPosition,
+    appended_at: RunPosition,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Commit {
+    proposal: Proposal,
+    committed_at: RunPosition,
 }
 
 impl Default for ChartCounters {
     fn default() -> Self {
-        let last = RunPosition::default();
-        let (reigns, open, closed) = (VecDeque::new(), VecDeque::new(), VecDeque::new());
-        Self { width: MIN_INTERVAL_WIDTH, buckets: Vec::new(), reigns, open, closed, last }
+        Self {
+            bucket_width: MIN_INTERVAL_WIDTH,
+            buckets: Vec::new(),
+            reigns: VecDeque::new(),
+            uncommitted: VecDeque::new(),
+            committed: VecDeque::new(),
+            last_counted: RunPosition::default(),
+        }
     }
 }
 
 impl ChartCounters {
-    /// Counts a fact, at the position where it was reported.
-    pub(crate) fn note(&mut self, at: RunPosition, fact: &Fact) {
+    /// Counts a fact that was reported at position `at`, if it's relevant to any chart.
+    pub(crate) fn record(&mut self, at: RunPosition, fact: &Fact) {
         match &fact.what {
             FactKind::Answered { answer, .. } if answer.has_come() => {
-                self.bucket(at).answers += 1;
+                self.bucket_at(at).responses += 1;
             }
             FactKind::Fault(
                 Fault::Killed { node, .. } | Fault::Stopped { node, .. } | Fault::Wiped(node),
             )
             | FactKind::SwitchedOff(node)
-            | FactKind::Failed(node, _) => {
-                self.reign_ends(*node, at);
-            }
-            FactKind::Shifted(node, shift) => self.shifted(*node, *shift, at),
+            | FactKind::Failed(node, _) => self.end_reign(*node, at),
+
+            // Programs report changes to their state, while the built-in Raft reports notes.
+            FactKind::Shifted(node, change) => self.shifted(*node, *change, at),
             FactKind::Server(node, note) => match note {
-                Note::StoodForElection { .. } => self.bucket(at).candidacies += 1,
-                Note::BecameLeader { term, .. } => self.reign_begins(*node, term.0, at),
-                Note::SteppedDown { led: true, .. } => self.reign_ends(*node, at),
+                Note::StoodForElection { .. } => self.bucket_at(at).elections += 1,
+                Note::BecameLeader { term, .. } => self.begin_reign(*node, term.0, at),
+                Note::SteppedDown { led: true, .. } => self.end_reign(*node, at),
                 Note::Proposed { position, .. } | Note::ProposedConfig { position, .. } => {
-                    self.proposed(*node, position.index.get(), at);
+                    self.record_proposal(*node, position.index.get(), at);
                 }
-                Note::Committed { last, .. } => self.committed(*node, last.get(), at),
+                Note::Committed { last, .. } => self.record_commit(*node, last.get(), at),
                 _ => return,
             },
             _ => return,
         }
-        self.last = at;
+        self.last_counted = at;
     }
 
+    /// Counts a change in the Raft state of a node that runs a program. Appends and commits count
+    /// only on a leader, because its followers merely repeat them.
     #[inline(never)]
-    fn shifted(&mut self, node: NodeId, shift: RaftChange, at: RunPosition) {
-        match shift {
+    fn shifted(&mut self, node: NodeId, change: RaftChange, at: RunPosition) {
+        match change {
             RaftChange::Became { stance: RoleKind::Leader, term } => {
-                self.reign_begins(node, term.0, at)
+                self.begin_reign(node, term.0, at);
             }
-            RaftChange::Became { stance, .. } => {
-                self.reign_ends(node, at);
-                self.bucket(at).candidacies += u64::from(stance == RoleKind::Candidate);
+            RaftChange::Became { stance: role, .. } => {
+                self.end_reign(node, at);
+                let bucket = self.bucket_at(at);
+                if role == RoleKind::Candidate {
+                    bucket.elections += 1;
+                }
             }
             RaftChange::Appended { first, last, leads: true } => {
                 for index in first..=last {
-                    self.proposed(node, index, at);
+                    self.record_proposal(node, index, at);
                 }
             }
-            RaftChange::Committed { last, leads: true } => self.committed(node, last, at),
+            RaftChange::Committed { last, leads: true } => self.record_commit(node, last, at),
             _ => {}
         }
     }
 
-    /// Ends the reign of a node whose program has started.
-    pub(crate) fn started(&mut self, at: RunPosition, node: NodeId) {
-        self.reign_ends(node, at);
-        self.last = at;
+    /// Records that a program has started on a node. If the node was a leader, it no longer is.
+    pub(crate) fn record_program_start(&mut self, at: RunPosition, node: NodeId) {
+        self.end_reign(node, at);
+        self.last_counted = at;
     }
 
-    /// A copy for a branch that forks at this position.
+    /// Copies the counters up to `end`, for a branch that forks there.
     pub(crate) fn until(&self, end: RunPosition) -> Self {
-        let mut until = self.clone();
-        until.forget_after(end);
-        until
+        let mut counters = self.clone();
+        counters.truncate(end);
+        counters
     }
 
-    fn forget_after(&mut self, end: RunPosition) {
-        if self.last <= end {
+    /// Discards everything that was counted after `end`.
+    fn truncate(&mut self, end: RunPosition) {
+        if self.last_counted <= end {
             return;
         }
-        self.last = end;
-        let place = place(end.instant.at, self.width);
-        self.buckets.truncate(place + 1);
-        if let Some(bucket) = self.buckets.get_mut(place) {
-            // The counts before and after the fork can't be separated.
-            let missing = end.instant.at.since(begin(place, self.width));
-            *bucket = Bucket { missing, ..Bucket::default() };
-        }
-        self.reigns.retain(|led| led.from <= end);
-        for led in &mut self.reigns {
-            led.to = led.to.filter(|to| *to <= end);
-        }
-        let kept = self.closed.partition_point(|(_, closed)| *closed <= end);
-        self.open.extend(self.closed.drain(kept..).map(|(proposal, _)| proposal));
-        self.open.retain(|proposal| proposal.at <= end);
-        self.open.make_contiguous().sort_by_key(|proposal| proposal.at);
-        self.reigns.shrink_to_fit();
-        self.open.shrink_to_fit();
-        self.closed.shrink_to_fit();
+
+        self.last_counted = end;
+        self.truncate_buckets(end.instant.at);
+        self.truncate_reigns(end);
+        self.truncate_proposals(end);
     }
 
-    /// The charts, for a branch that was played up to `end`.
+    /// Drops the buckets after `end`. The bucket that contains `end` starts over, because there's
+    /// no way to tell which of its counts came first.
+    fn truncate_buckets(&mut self, end: Time) {
+        let index = interval_index(end, self.bucket_width);
+        self.buckets.truncate(index + 1);
+
+        if let Some(bucket) = self.buckets.get_mut(index) {
+            let uncounted = end.since(interval_start(index, self.bucket_width));
+            *bucket = Bucket { uncounted, ..Bucket::default() };
+        }
+    }
+
+    /// Drops the leaders that were elected after `end`, and reinstates those that stepped down
+    /// later.
+    fn truncate_reigns(&mut self, end: RunPosition) {
+        self.reigns.retain(|reign| reign.from <= end);
+        for reign in &mut self.reigns {
+            if reign.to.is_some_and(|ended_at| ended_at > end) {
+                reign.to = None;
+            }
+        }
+        self.reigns.shrink_to_fit();
+    }
+
+    /// Drops the entries that were appended after `end`. Entries that were appended earlier but
+    /// committed after `end` become uncommitted again.
+    fn truncate_proposals(&mut self, end: RunPosition) {
+        let commit_count = self.committed.partition_point(|commit| commit.committed_at <= end);
+        let undone_commits = self.committed.drain(commit_count..);
+        self.uncommitted.extend(undone_commits.map(|commit| commit.proposal));
+
+        self.uncommitted.retain(|proposal| proposal.appended_at <= end);
+        self.uncommitted.make_contiguous().sort_by_key(|proposal| proposal.appended_at);
+
+        self.uncommitted.shrink_to_fit();
+        self.committed.shrink_to_fit();
+    }
+
+    /// Builds the charts for a branch that has run up to `end`.
     pub(crate) fn charts(&self, end: Time) -> Charts {
-        let end = end.max(self.last.instant.at);
-        let (mut width, mut wider) = (self.width, None::<Vec<Bucket>>);
-        while place(end, width) >= MAX_INTERVALS {
-            wider = Some(joined(wider.as_deref().unwrap_or(&self.buckets)));
+        let end = end.max(self.last_counted.instant.at);
+
+        // If nothing has been counted for a while, the buckets may be too narrow to reach `end`.
+        let mut width = self.bucket_width;
+        let mut merged_buckets;
+        let mut buckets = self.buckets.as_slice();
+        while interval_index(end, width) >= MAX_INTERVALS {
+            merged_buckets = merge_pairs(buckets);
+            buckets = &merged_buckets;
             width = width * 2;
         }
-        let buckets = wider.as_deref().unwrap_or(&self.buckets);
-        let nothing = Bucket::default();
-        let begun = end.as_micros().div_ceil(width.as_micros());
-        let count = usize::try_from(begun).unwrap_or(MAX_INTERVALS).max(buckets.len());
-        let interval = |place: usize| {
-            let from = begin(place, width);
-            let to = (from + width).min(end).max(from);
-            let bucket = buckets.get(place).unwrap_or(&nothing);
-            Interval {
-                from,
-                to,
-                covered: to.since(from) - bucket.missing,
-                answers: bucket.answers,
-                commits: bucket.commits,
-                candidacies: bucket.candidacies,
-                latency: bucket.latencies.latency(),
-            }
-        };
-        let reign = |led: &ReignRecord| Reign {
-            node: led.node,
-            term: led.term,
-            from: led.from.instant.at,
-            to: led.to.map(|to| to.instant.at),
-        };
-        let reigns = self.reigns.iter().map(reign).collect();
-        Charts { width, intervals: (0..count).map(interval).collect(), reigns }
+
+        Charts {
+            width,
+            intervals: to_intervals(buckets, width, end),
+            reigns: self.reigns.iter().map(ReignRecord::view).collect(),
+        }
     }
 
-    /// The interval that contains a position.
-    fn bucket(&mut self, position: RunPosition) -> &mut Bucket {
-        let at = position.instant.at;
-        while place(at, self.width) >= MAX_INTERVALS {
-            self.buckets = joined(&self.buckets);
-            self.width = self.width * 2;
+    /// Returns the bucket for a position, adding or widening buckets as needed to reach it.
+    fn bucket_at(&mut self, position: RunPosition) -> &mut Bucket {
+        let time = position.instant.at;
+        while interval_index(time, self.bucket_width) >= MAX_INTERVALS {
+            self.buckets = merge_pairs(&self.buckets);
+            self.bucket_width = self.bucket_width * 2;
         }
-        let place = place(at, self.width);
-        if place >= self.buckets.len() {
-            self.buckets.resize_with(place + 1, Bucket::default);
+
+        let index = interval_index(time, self.bucket_width);
+        if index >= self.buckets.len() {
+            self.buckets.resize_with(index + 1, Bucket::default);
         }
-        &mut self.buckets[place]
+        &mut self.buckets[index]
     }
 
-    pub(super) fn reign_begins(&mut self, node: NodeId, term: u64, from: RunPosition) {
-        self.reign_ends(node, from);
+    /// Records that a node has become the leader of a term.
+    pub(super) fn begin_reign(&mut self, node: NodeId, term: u64, from: RunPosition) {
+        self.end_reign(node, from);
         push_bounded(&mut self.reigns, ReignRecord { node, term, from, to: None }, MAX_REIGNS);
     }
 
-    /// Ends the reign of a node, if it was leader.
-    fn reign_ends(&mut self, node: NodeId, at: RunPosition) {
-        let lasting = self.reigns.iter_mut().filter(|led| led.node == node && led.to.is_none());
-        for led in lasting {
-            led.to = Some(at);
+    /// Records that a node is no longer a leader. Does nothing if it wasn't one.
+    fn end_reign(&mut self, node: NodeId, at: RunPosition) {
+        for reign in &mut self.reigns {
+            if reign.node == node && reign.to.is_none() {
+                reign.to = Some(at);
+            }
         }
     }
 
-    fn proposed(&mut self, leader: NodeId, index: u64, at: RunPosition) {
-        push_bounded(&mut self.open, Proposal { leader, index, at }, MAX_TRACKED_ENTRIES);
+    /// Remembers when a leader appended an entry, so that its commit latency can be measured later.
+    fn record_proposal(&mut self, leader: NodeId, index: u64, appended_at: RunPosition) {
+        let proposal = Proposal { leader, index, appended_at };
+        push_bounded(&mut self.uncommitted, proposal, MAX_TRACKED_ENTRIES);
     }
 
-    /// Counts the entries up to `last` as committed by `leader`. Entries that an earlier leader
-    /// appended count too, but have no latency.
-    fn committed(&mut self, leader: NodeId, last: u64, at: RunPosition) {
-        let mut since: SortedMap<u64, Option<RunPosition>> = SortedMap::new();
-        let mut still_open = VecDeque::new();
-        for proposal in std::mem::take(&mut self.open) {
-            if proposal.index > last {
-                still_open.push_back(proposal);
+    /// Counts the entries that a leader has just committed, up to `commit_index`. Entries that an
+    /// earlier leader appended are counted too, but their latency isn't measured.
+    fn record_commit(&mut self, leader: NodeId, commit_index: u64, committed_at: RunPosition) {
+        // Several leaders may have proposed the same index, but it's committed only once. This maps
+        // each newly committed index to when this leader appended it, if it did.
+        let mut appended_at_by_index: SortedMap<u64, Option<RunPosition>> = SortedMap::new();
+        let mut still_uncommitted = VecDeque::new();
+
+        for proposal in std::mem::take(&mut self.uncommitted) {
+            if proposal.index > commit_index {
+                still_uncommitted.push_back(proposal);
                 continue;
             }
-            let since = since.or_default(proposal.index);
+
+            let appended_at = appended_at_by_index.or_default(proposal.index);
             if proposal.leader == leader {
-                *since = Some(proposal.at);
+                *appended_at = Some(proposal.appended_at);
             }
-            push_bounded(&mut self.closed, (proposal, at), MAX_TRACKED_ENTRIES);
+            let commit = Commit { proposal, committed_at };
+            push_bounded(&mut self.committed, commit, MAX_TRACKED_ENTRIES);
         }
-        self.open = still_open;
-        let bucket = self.bucket(at);
-        bucket.commits += since.len() as u64;
-        for since in since.into_values().flatten() {
-            bucket.latencies.add(at.instant.at.since(since.instant.at));
+        self.uncommitted = still_uncommitted;
+
+        let bucket = self.bucket_at(committed_at);
+        bucket.commits += appended_at_by_index.len() as u64;
+        for appended_at in appended_at_by_index.into_values().flatten() {
+            bucket.latencies.add(committed_at.instant.at.since(appended_at.instant.at));
         }
     }
 }
 
-/// The index of the interval that contains an instant.
-fn place(at: Time, width: Duration) -> usize {
+impl Bucket {
+    /// Adds another bucket's counts to this one.
+    fn merge(&mut self, other: &Self) {
+        self.uncounted = self.uncounted + other.uncounted;
+        self.responses += other.responses;
+        self.commits += other.commits;
+        self.elections += other.elections;
+        self.latencies.merge(&other.latencies);
+    }
+}
+
+impl ReignRecord {
+    /// Converts the positions to times, for display in the chart.
+    fn view(&self) -> Reign {
+        Reign {
+            node: self.node,
+            term: self.term,
+            from: self.from.instant.at,
+            to: self.to.map(|position| position.instant.at),
+        }
+    }
+}
+
+/// The index of the interval that contains a time, given the width of each interval.
+fn interval_index(at: Time, width: Duration) -> usize {
     usize::try_from(at.as_micros() / width.as_micros()).unwrap_or(usize::MAX)
 }
 
-/// The beginning of an interval.
-fn begin(place: usize, width: Duration) -> Time {
-    Time::ZERO + width * place as u64
+fn interval_start(index: usize, width: Duration) -> Time {
+    Time::ZERO + width * index as u64
 }
 
-/// Merges adjacent pairs of buckets.
-fn joined(buckets: &[Bucket]) -> Vec<Bucket> {
-    let join = |pair: &[Bucket]| {
-        let mut sum = Bucket::default();
+/// Merges each pair of adjacent buckets into one that's twice as wide.
+fn merge_pairs(buckets: &[Bucket]) -> Vec<Bucket> {
+    let merge_pair = |pair: &[Bucket]| {
+        let mut merged = Bucket::default();
         for bucket in pair {
-            sum.missing = sum.missing + bucket.missing;
-            sum.answers += bucket.answers;
-            sum.commits += bucket.commits;
-            sum.candidacies += bucket.candidacies;
-            let Latencies { classes, worst } = &bucket.latencies;
-            for (class, count) in classes {
-                sum.latencies.add_class(*class, *count);
-            }
-            sum.latencies.worst = sum.latencies.worst.max(*worst);
+            merged.merge(bucket);
         }
-        sum
+        merged
     };
-    buckets.chunks(2).map(join).collect()
+    buckets.chunks(2).map(merge_pair).collect()
 }
 
-/// A histogram of latencies. There are equally many classes between any two powers of two, so the
-/// median has the same relative error at any magnitude.
-#[derive(Clone, Debug, Default)]
-struct Latencies {
-    /// In ascending order.
-    classes: Vec<(u16, u64)>,
-    worst: Duration,
-}
+/// Converts buckets to chart intervals, adding empty intervals as needed to reach `end`.
+fn to_intervals(buckets: &[Bucket], width: Duration, end: Time) -> Vec<Interval> {
+    let needed_count = end.as_micros().div_ceil(width.as_micros());
+    let count = usize::try_from(needed_count).unwrap_or(MAX_INTERVALS).max(buckets.len());
+    let empty_bucket = Bucket::default();
 
-impl Latencies {
-    fn add(&mut self, latency: Duration) {
-        self.add_class(class(latency), 1);
-        self.worst = self.worst.max(latency);
-    }
-
-    fn add_class(&mut self, class: u16, count: u64) {
-        match self.classes.binary_search_by_key(&class, |(class, _)| *class) {
-            Ok(place) => self.classes[place].1 += count,
-            Err(place) => self.classes.insert(place, (class, count)),
+    let to_interval = |index: usize| {
+        let bucket = buckets.get(index).unwrap_or(&empty_bucket);
+        let from = interval_start(index, width);
+        let to = (from + width).min(end).max(from);
+        Interval {
+            from,
+            to,
+            covered: to.since(from) - bucket.uncounted,
+            answers: bucket.responses,
+            commits: bucket.commits,
+            candidacies: bucket.elections,
+            latency: bucket.latencies.summary(),
         }
-    }
-
-    fn latency(&self) -> Option<Latency> {
-        let half = self.classes.iter().map(|(_, count)| count).sum::<u64>().div_ceil(2);
-        let mut before = 0;
-        let (class, _) = self.classes.iter().find(|(_, count)| {
-            before += count;
-            before >= half
-        })?;
-        Some(Latency { median: greatest(*class).min(self.worst), worst: self.worst })
-    }
-}
-
-/// The class of a latency.
-fn class(latency: Duration) -> u16 {
-    let latency = latency.as_micros();
-    let shift = latency.checked_ilog2().unwrap_or(0).saturating_sub(PARTS_LOG2);
-    let class = (u64::from(shift) << PARTS_LOG2) + (latency >> shift);
-    // At most 58 * 64 + 127.
-    u16::try_from(class).unwrap_or(u16::MAX)
-}
-
-/// The greatest latency of a class.
-fn greatest(class: u16) -> Duration {
-    let parts = 1_u64 << PARTS_LOG2;
-    let class = u64::from(class);
-    let shift = (class / parts).saturating_sub(1);
-    let min = class - shift * parts;
-    Duration::from_micros((min << shift) + ((1 << shift) - 1))
+    };
+    (0..count).map(to_interval).collect()
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use kvorum_raft::{Agreement, Index, Position, QuorumCount, Term};
 use kvorum_script::recording::Instant;
 use kvorum_sim::cluster::{Answer, Operation, RequestId, YOU};
 
+use super::latency::{bin_number, bin_upper_bound};
 use super::*;
 use crate::tests::driver::{act, go, pass, playing};
 use crate::{Input, Playground};
@@ -33,7 +34,7 @@ struct Facts(ChartCounters);
 impl Facts {
     fn add(&mut self, at: u64, what: FactKind) {
         let at = Time::from_micros(at);
-        self.0.note(position(at), &Fact { at, what });
+        self.0.record(position(at), &Fact { at, what });
     }
 
     fn answered(&mut self, at: u64, answer: Answer) {
@@ -171,7 +172,7 @@ fn a_fork_has_what_came_before_it() {
     facts.committed(17_000, 1, 2);
     facts.killed(18_000, 1);
     facts.elected(26_000, 2, 3);
-    facts.0.forget_after(position(at(15_000)));
+    facts.0.truncate(position(at(15_000)));
     let charts = facts.0.charts(at(15_000));
     assert_eq!(commits(&charts), [1, 0]);
     assert_eq!((charts.reigns.len(), charts.reigns[0].to), (1, None), "{:?}", charts.reigns);
@@ -187,7 +188,7 @@ fn a_fork_has_what_came_before_it() {
 #[test]
 fn each_latency_is_in_a_narrow_class() {
     for latency in (0..3_000).chain([1 << 20, (1 << 20) + 1, u64::from(u32::MAX), 1 << 40]) {
-        let greatest = greatest(class(span(latency))).as_micros();
+        let greatest = bin_upper_bound(bin_number(span(latency))).as_micros();
         assert!(latency <= greatest, "{latency} {greatest}");
         assert!(greatest - latency <= latency / 64, "{latency} {greatest}");
     }
@@ -249,7 +250,7 @@ fn a_fork_counts_from_there_on() {
     act(&mut playground, "heal");
     let after = playground.charts();
     assert_eq!(after.width, before.width);
-    let parted = super::place(at(3_700_000), after.width);
+    let parted = super::interval_index(at(3_700_000), after.width);
     assert_eq!(after.intervals.len(), parted + 1);
     assert_eq!(after.intervals[..parted], before.intervals[..parted]);
     assert_eq!(after.intervals[parted].covered, Duration::ZERO);

@@ -1,4 +1,5 @@
-//! The marks on the timeline of a branch, and their positions.
+//! An index of the notable events on a branch. It provides the timeline's marks and terms, the
+//! charts, and the targets for jumping to the next or previous landmark.
 
 use std::collections::VecDeque;
 
@@ -15,103 +16,101 @@ use super::changes::NodeChanges;
 use super::charts::{ChartCounters, Charts};
 use crate::view::{Landmark, MarkKind, MarkView, TermView, Timeline};
 
-/// The maximum number of marks, and of terms; enough for more than an hour of a busy cluster.
+/// This limit applies separately to marks and to terms. It's enough for more than an hour of a busy
+/// cluster.
 const MAX_MARKS: usize = 100_000;
 
-/// The marks of the timeline, from the beginning of a branch to its end.
+/// The notable events on a branch, from its start to the furthest point that has been run.
 #[derive(Clone, Debug, Default)]
 pub struct EventIndex {
     timeline: Timeline,
-    /// The positions of the timeline's marks and terms, element by element.
-    positions: VecDeque<RunPosition>,
-    terms: VecDeque<RunPosition>,
-    /// The position of the last mark that was dropped.
-    forgotten: Option<RunPosition>,
+    /// The position of each mark in `timeline`, in the same order.
+    mark_positions: VecDeque<RunPosition>,
+    /// The position at which each term in `timeline` began, in the same order.
+    term_positions: VecDeque<RunPosition>,
+    /// The position of the last mark that was evicted to stay within [`MAX_MARKS`].
+    last_evicted: Option<RunPosition>,
     counters: ChartCounters,
     pub(crate) changes: NodeChanges,
-    /// The positions at which a write was acknowledged to a named client.
-    writes: Vec<RunPosition>,
+    /// The positions at which a write was acknowledged to a named client, such as `curl`.
+    acked_writes: Vec<RunPosition>,
 }
 
 impl EventIndex {
-    /// The index at the beginning of a run, which may have inherited a leader and its term.
+    /// Creates the index for a new run, which may have inherited a leader from an earlier run.
     pub(crate) fn new(cluster: &Cluster) -> Self {
         let mut index = Self::default();
         if let Some(leader) = cluster.leader()
             && let Some(term) = cluster.server(leader).and_then(|server| server.leads())
         {
             index.timeline.terms.push_back(TermView { term: term.0, from: Time::ZERO });
-            index.terms.push_back(RunPosition::default());
-            index.counters.reign_begins(leader, term.0, RunPosition::default());
+            index.term_positions.push_back(RunPosition::default());
+            index.counters.begin_reign(leader, term.0, RunPosition::default());
         }
         index
     }
 
-    /// The number of writes that were acknowledged to named clients after a position.
+    /// Counts the writes that were acknowledged to named clients, such as `curl`, after `position`.
     pub(crate) fn writes_after(&self, position: RunPosition) -> u64 {
-        (self.writes.len() - self.writes.partition_point(|write| *write <= position)) as u64
+        let earlier_count = self.acked_writes.partition_point(|acked_at| *acked_at <= position);
+        (self.acked_writes.len() - earlier_count) as u64
     }
 
-    /// Adds the mark of a fact, at the position where it was reported.
+    /// Adds a fact that was reported at `position` to the charts, the timeline, and the other parts
+    /// of the index.
     pub fn note(&mut self, position: RunPosition, fact: &Fact) {
-        self.counters.note(position, fact);
-        self.changes.note(position, &fact.what);
-        let terms = &mut self.timeline.terms;
-        match &fact.what {
+        self.counters.record(position, fact);
+        self.changes.record(position, &fact.what);
+        self.record_new_term(position, fact);
+
+        if is_acked_named_write(&fact.what) {
+            self.acked_writes.push(position);
+        }
+        if let Some(kind) = mark_kind(&fact.what) {
+            self.push_mark(position, kind);
+        }
+    }
+
+    /// Starts a new term on the timeline if the fact shows a node entering the highest term so far.
+    fn record_new_term(&mut self, position: RunPosition, fact: &Fact) {
+        let term = match &fact.what {
             FactKind::Server(_, Note::StoodForElection { term, .. })
-            | FactKind::Shifted(_, RaftChange::Became { term, .. })
-                if terms.back().map_or(0, |last| last.term) < term.0 =>
-            {
-                push_bounded(terms, TermView { term: term.0, from: fact.at }, MAX_MARKS);
-                push_bounded(&mut self.terms, position, MAX_MARKS);
-            }
-            _ => {}
-        }
-        match &fact.what {
-            FactKind::Failed(..) => self.mark(position, MarkKind::Fault),
-            FactKind::Server(_, Note::BecameLeader { .. })
-            | FactKind::Shifted(_, RaftChange::Became { stance: RoleKind::Leader, .. }) => {
-                self.mark(position, MarkKind::Elected)
-            }
-            FactKind::Server(_, Note::Committed { .. })
-            | FactKind::Shifted(_, RaftChange::Committed { leads: true, .. }) => {
-                self.mark(position, MarkKind::Commit)
-            }
-            FactKind::Answered { client, answer, .. } if client.is_by_hand() => {
-                if !client.is_own()
-                    && matches!(answer, Answer::Outcome(Outcome::Written | Outcome::Deleted))
-                {
-                    self.writes.push(position);
-                }
-                self.mark(position, MarkKind::Answer)
-            }
-            FactKind::Fault(fault) => self.mark(position, kind_of(fault)),
-            _ => {}
+            | FactKind::Shifted(_, RaftChange::Became { term, .. }) => term.0,
+            _ => return,
+        };
+
+        let highest_term = self.timeline.terms.back().map_or(0, |last| last.term);
+        if term > highest_term {
+            push_bounded(&mut self.timeline.terms, TermView { term, from: fact.at }, MAX_MARKS);
+            push_bounded(&mut self.term_positions, position, MAX_MARKS);
         }
     }
 
-    /// Notes that the program of a node has started, which ends the reign of the process before it.
-    pub(crate) fn started(&mut self, position: RunPosition, node: NodeId) {
-        self.counters.started(position, node);
+    /// Records that a program has started on a node. If the node was a leader, it no longer is.
+    pub(crate) fn record_program_start(&mut self, position: RunPosition, node: NodeId) {
+        self.counters.record_program_start(position, node);
     }
 
-    /// Adds the mark of a broken property.
+    /// Marks a property violation on the timeline.
     pub fn violated(&mut self, position: RunPosition) {
-        self.mark(position, MarkKind::Violation);
+        self.push_mark(position, MarkKind::Violation);
     }
 
-    /// A copy for a branch that forks at this position, without spare capacity.
+    /// Copies the index up to `end`, for a branch that forks there. The copy has no spare capacity,
+    /// since a run can have many short branches.
     pub(crate) fn until(&self, end: RunPosition) -> Self {
-        let terms = self.terms.partition_point(|position| *position <= end);
-        let marks = self.positions.partition_point(|position| *position <= end);
+        let term_count = self.term_positions.partition_point(|position| *position <= end);
+        let mark_count = self.mark_positions.partition_point(|position| *position <= end);
+        let write_count = self.acked_writes.partition_point(|position| *position <= end);
+
         Self {
-            timeline: self.timeline.first(terms, marks),
-            positions: self.positions.range(..marks).copied().collect(),
-            terms: self.terms.range(..terms).copied().collect(),
-            forgotten: self.forgotten.map(|position| position.min(end)),
+            timeline: self.timeline.first(term_count, mark_count),
+            mark_positions: self.mark_positions.range(..mark_count).copied().collect(),
+            term_positions: self.term_positions.range(..term_count).copied().collect(),
+            last_evicted: self.last_evicted.map(|position| position.min(end)),
             counters: self.counters.until(end),
             changes: self.changes.until(end),
-            writes: self.writes[..self.writes.partition_point(|write| *write <= end)].to_vec(),
+            acked_writes: self.acked_writes[..write_count].to_vec(),
         }
     }
 
@@ -119,64 +118,101 @@ impl EventIndex {
         &self.timeline
     }
 
-    /// The kinds of the marks after a position.
+    /// Lists the kind of each timeline mark after `position`, oldest first.
     pub fn kinds_after(&self, position: RunPosition) -> impl Iterator<Item = MarkKind> {
-        let first = self.positions.partition_point(|marked| *marked <= position);
-        self.timeline.marks().iter().skip(first).map(|mark| mark.kind)
+        let earlier_count = self.mark_positions.partition_point(|marked_at| *marked_at <= position);
+        self.timeline.marks().iter().skip(earlier_count).map(|mark| mark.kind)
     }
 
-    /// The charts, for a branch that was played up to `end`.
+    /// Builds the charts for a branch that has run up to `end`.
     pub fn charts(&self, end: Time) -> Charts {
         self.counters.charts(end)
     }
 
-    /// The instant of the first wanted mark after an instant.
-    pub fn next(&self, wanted: impl Fn(MarkKind) -> bool, after: Instant) -> Option<Instant> {
-        let first = self.positions.partition_point(|position| position.instant <= after);
-        (first..self.positions.len()).find_map(|index| self.mark_if(&wanted, index))
+    /// Finds the instant of the first matching timeline mark after `after`.
+    pub fn next(&self, is_match: impl Fn(MarkKind) -> bool, after: Instant) -> Option<Instant> {
+        let start = self.mark_positions.partition_point(|position| position.instant <= after);
+        (start..self.mark_positions.len()).find_map(|index| self.instant_if_match(index, &is_match))
     }
 
-    /// The instant of the last wanted mark before an instant.
-    pub fn previous(&self, wanted: impl Fn(MarkKind) -> bool, before: Instant) -> Option<Instant> {
-        let end = self.positions.partition_point(|position| position.instant < before);
-        (0..end).rev().find_map(|index| self.mark_if(&wanted, index))
+    /// Finds the instant of the last matching timeline mark before `before`.
+    pub fn previous(
+        &self,
+        is_match: impl Fn(MarkKind) -> bool,
+        before: Instant,
+    ) -> Option<Instant> {
+        let end = self.mark_positions.partition_point(|position| position.instant < before);
+        (0..end).rev().find_map(|index| self.instant_if_match(index, &is_match))
     }
 
-    /// Whether marks after an instant were dropped.
+    /// Returns the instant of the timeline mark at `index` if its kind matches.
+    fn instant_if_match(
+        &self,
+        index: usize,
+        is_match: impl Fn(MarkKind) -> bool,
+    ) -> Option<Instant> {
+        let mark = self.timeline.marks().get(index)?;
+        is_match(mark.kind).then(|| self.mark_positions[index].instant)
+    }
+
+    /// Whether any marks after this instant have been evicted, so that a search could miss them.
     pub(crate) fn has_forgotten(&self, after: Instant) -> bool {
-        self.forgotten.is_some_and(|position| position.instant > after)
+        self.last_evicted.is_some_and(|position| position.instant > after)
     }
 
-    /// Whether any marks were dropped.
+    /// Whether any marks have been evicted because the timeline was full.
     pub(crate) fn has_forgotten_any(&self) -> bool {
-        self.forgotten.is_some()
+        self.last_evicted.is_some()
     }
 
-    /// Whether there is such a landmark after an instant.
+    /// Whether the timeline has a mark for this landmark after the given instant.
     pub(crate) fn has_landmark_after(&self, landmark: Landmark, after: Instant) -> bool {
         self.next(|kind| landmark.includes(kind), after).is_some()
     }
 
-    /// The instant of the last mark.
+    /// The instant of the last mark on the timeline.
     pub(crate) fn last(&self) -> Option<Instant> {
-        self.positions.back().map(|position| position.instant)
+        self.mark_positions.back().map(|position| position.instant)
     }
 
-    fn mark_if(&self, wanted: impl Fn(MarkKind) -> bool, index: usize) -> Option<Instant> {
-        wanted(self.timeline.marks().get(index)?.kind).then(|| self.positions[index].instant)
-    }
-
-    fn mark(&mut self, position: RunPosition, kind: MarkKind) {
+    /// Adds a mark to the timeline, evicting the oldest one if the timeline is full.
+    fn push_mark(&mut self, position: RunPosition, kind: MarkKind) {
         if self.timeline.marks().len() == MAX_MARKS {
             self.timeline.forget_first_mark();
-            self.forgotten = self.positions.pop_front();
+            self.last_evicted = self.mark_positions.pop_front();
         }
+
         self.timeline.mark(MarkView { at: position.instant.at, kind });
-        self.positions.push_back(position);
+        self.mark_positions.push_back(position);
     }
 }
 
-fn kind_of(fault: &Fault) -> MarkKind {
+/// Whether a fact acknowledges a write to a named client such as `curl`, as opposed to the user's
+/// own client or a background workload.
+fn is_acked_named_write(fact: &FactKind) -> bool {
+    let FactKind::Answered { client, answer, .. } = fact else { return false };
+    let is_named_client = client.is_by_hand() && !client.is_own();
+    is_named_client && matches!(answer, Answer::Outcome(Outcome::Written | Outcome::Deleted))
+}
+
+/// The kind of mark that a fact leaves on the timeline, if any.
+fn mark_kind(fact: &FactKind) -> Option<MarkKind> {
+    match fact {
+        FactKind::Server(_, Note::BecameLeader { .. })
+        | FactKind::Shifted(_, RaftChange::Became { stance: RoleKind::Leader, .. }) => {
+            Some(MarkKind::Elected)
+        }
+        FactKind::Server(_, Note::Committed { .. })
+        | FactKind::Shifted(_, RaftChange::Committed { leads: true, .. }) => Some(MarkKind::Commit),
+        FactKind::Answered { client, .. } if client.is_by_hand() => Some(MarkKind::Answer),
+        FactKind::Failed(..) => Some(MarkKind::Fault),
+        FactKind::Fault(fault) => Some(fault_mark_kind(fault)),
+        _ => None,
+    }
+}
+
+/// Classifies a [`Fault`] for the timeline, depending on whether it breaks or repairs something.
+fn fault_mark_kind(fault: &Fault) -> MarkKind {
     match fault {
         Fault::Killed { .. }
         | Fault::Wiped(_)

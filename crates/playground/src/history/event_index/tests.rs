@@ -21,7 +21,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     let position = RunPosition { instant: playground.instant(), done: 0 };
     let event_index = &mut playground.shown.run.branches[0].history.event_index;
     for _ in 0..MAX_MARKS {
-        event_index.mark(position, MarkKind::Commit);
+        event_index.push_mark(position, MarkKind::Commit);
     }
     pass(&mut playground, 100);
     let refused = Err(Problem::NotKept(Landmark::Election));
@@ -46,10 +46,10 @@ fn an_early_fork_reserves_no_capacity_for_later_marks() {
     };
     let mut event_index = EventIndex::default();
     for at in 0..10_000 {
-        event_index.mark(position(at), MarkKind::Commit);
+        event_index.push_mark(position(at), MarkKind::Commit);
     }
     let left = event_index.until(position(9));
-    let (marks, kept) = (left.timeline.marks(), &left.positions);
+    let (marks, kept) = (left.timeline.marks(), &left.mark_positions);
     assert_eq!((marks.len(), kept.len()), (10, 10));
     assert!(marks.capacity() < 100 && kept.capacity() < 100, "{}", kept.capacity());
     assert_eq!(left.timeline.count(MarkKind::Commit), 10);

@@ -1,37 +1,40 @@
-//! Limits on what can be done in a run. Everything within them can be saved and shared, and opens
-//! again. At a limit of [`LIMITS`](kvorum_script::recording::LIMITS) the playground pauses or
-//! refuses, and says so.
+//! Limits on the size of a run, which guarantee that it can be saved, shared, and opened again.
+//!
+//! When a run reaches one of the [`LIMITS`], the playground pauses or rejects the action, and tells
+//! the user why.
 
 use std::fmt;
 
 use kvorum_determinism::time::Time;
 use kvorum_script::recording::LIMITS;
 
-/// An upper bound on a branch's text without its actions, in bytes: its name, its instants, and the
-/// run's header, including the note.
+/// An upper bound on the size of a saved branch, not counting its actions. This covers the branch's
+/// name and instants, as well as the run's header and note.
 pub(crate) const MAX_HEADER_BYTES: usize = 8_000;
+
+const MICROS_PER_HOUR: u64 = 3_600_000_000;
 
 /// A limit that a run has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Limit {
-    /// The length of a branch in cluster time.
+    /// The length of a branch in simulated time.
     Time,
-    /// The number of events of a branch.
+    /// The number of events in a branch.
     Events,
-    /// The number of actions of a branch.
+    /// The number of actions in a branch.
     Actions,
-    /// The number of branches of a run.
+    /// The number of branches in a run.
     Branches,
-    /// The length of the text of a branch.
+    /// The size of one branch when saved as text.
     BranchBytes,
-    /// The length of the text of a run.
+    /// The size of the whole run when saved as text.
     Bytes,
 }
 
-/// A sentence that also says how to continue.
+/// Tells the user which limit was reached and how to continue.
 impl fmt::Display for Limit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let hours = LIMITS.time.since(Time::ZERO).as_micros() / 3_600_000_000;
+        let hours = LIMITS.time.since(Time::ZERO).as_micros() / MICROS_PER_HOUR;
         match self {
             Self::Time => write!(f, "this branch has run for {hours} hours of simulated time")?,
             Self::Events => write!(f, "this branch has {} events", LIMITS.events)?,
@@ -42,6 +45,7 @@ impl fmt::Display for Limit {
             }
             Self::Bytes => write!(f, "this run's actions take up {} bytes", LIMITS.bytes)?,
         }
+
         write!(
             f,
             ", which is the most that can be saved or shared; start a new cluster to continue"

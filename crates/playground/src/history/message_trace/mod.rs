@@ -1,10 +1,10 @@
-//! The recent past for the space-time diagram: messages that have ended, and the nodes' lines.
+//! Records recent messages and node states for the space-time diagram, which draws each node as a
+//! *line* and each message as an arrow between two lines.
 //!
-//! It belongs to a playback, so seeking an instant restores its diagram. It is recorded event by
-//! event: `Cluster::upcoming` says in advance which node or message the next event touches, and
-//! only that one is inspected. The number of messages and line changes is bounded, since a branch
-//! stores many keyframes. Of the older past, only each line's state at the start of the diagram is
-//! kept.
+//! This is part of a playback, so rewinding restores it. To keep recording cheap,
+//! `Cluster::upcoming` predicts which node or message the next event will affect, and only that one
+//! is inspected. A branch stores many keyframes, so the number of messages and line changes is
+//! limited. All that's kept of anything older is each line's state at the start of the diagram.
 
 use std::collections::VecDeque;
 
@@ -14,10 +14,10 @@ use kvorum_sim::cluster::{Cluster, Flight, Loss, NextEvent, RoleKind, Server, St
 
 use crate::view::{MessageEnd, MessageView, Shape, term_of};
 
-/// The maximum number of ended messages, and of changes to the nodes' lines.
+/// This limit applies separately to finished messages and to line changes.
 const MAX_DIAGRAM_ITEMS: usize = 600;
 
-/// A message's path, from when it was sent to where it ended or will end.
+/// The path of one message through the diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MessageTrace {
     pub id: u64,
@@ -25,324 +25,374 @@ pub struct MessageTrace {
     pub from: MessageEnd,
     pub to: MessageEnd,
     pub sent_at: Time,
-    /// When it ended; for a message in flight, when it is due.
+    /// When the message arrived or was lost, or when it's due if it's still in flight.
     pub ends_at: Time,
     pub fate: Fate,
-    /// The sender's term; 0 for clients' messages.
+    /// The sender's term, or 0 for client messages.
     pub term: u64,
 }
 
-/// The fate of a message.
+/// What happened to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// In flight. `lost`: it will be lost; `cut`: because of a cut link.
     InFlight {
+        /// Whether the message is going to be lost.
         lost: bool,
+        /// Whether that's because its link was cut.
         cut: bool,
     },
     Arrived,
-    /// The network lost it.
+    /// The network lost the message.
     Lost,
-    /// The link is cut.
+    /// The message's link was cut.
     Cut,
-    /// An action dropped it.
+    /// An action dropped the message.
     Dropped,
-    /// It arrived at a node that was down.
+    /// The message reached a node that was down.
     Unreachable,
 }
 
-/// The state that a node's line shows from an instant on.
+/// The state of a node, as shown by its line in the diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LineState {
     pub status: Status,
     pub term: u64,
+    /// Whether the node is a leader.
     pub leads: bool,
+    /// Whether the node is a candidate in a real election, as opposed to a pre-vote.
     pub stands: bool,
     pub commit_index: u64,
 }
 
-/// A change of a node's line.
+/// A point at which a node's line changes its state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LineChange {
     pub at: Time,
     pub node: NodeId,
-    /// `None` when the node was removed.
+    /// `None` if the node was removed.
     pub state: Option<LineState>,
 }
 
-/// The space-time diagram of the recent past.
+/// The contents of the space-time diagram.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Spacetime {
-    /// The instant that is shown.
+    /// The time that's currently shown.
     pub now: Time,
-    /// The beginning of the diagram; nothing before it is known.
+    /// The start of the diagram. Nothing is known about earlier times.
     pub since: Time,
-    /// Ended messages in the order of their ends, then those in flight in the order of their ids.
+    /// Finished messages in the order they ended, followed by messages in flight in order of ID.
     pub traces: Vec<MessageTrace>,
     /// The state of each line at `since`.
     pub lines: Vec<(NodeId, LineState)>,
-    /// In the order of time.
+    /// The changes to the lines, oldest first.
     pub turns: Vec<LineChange>,
 }
 
-/// The part of the recent past that is kept.
+/// The recent messages and line changes from which the diagram is built.
 #[derive(Clone, Debug, Default)]
 pub struct MessageTraces {
-    ended: VecDeque<MessageTrace>,
-    /// The total number of ended messages, including dropped ones.
-    count: u64,
-    turns: VecDeque<LineChange>,
-    /// The lines before the first of `turns`.
-    before: ByNode<LineState>,
-    /// The lines after the last of `turns`.
-    after: ByNode<LineState>,
+    /// Messages that have arrived or been lost, in the order they ended.
+    finished: VecDeque<MessageTrace>,
+    /// The number of messages that have ever finished, including those that have been evicted.
+    finished_count: u64,
+    line_changes: VecDeque<LineChange>,
+    /// The state of each line before the first of `line_changes`.
+    initial_lines: ByNode<LineState>,
+    /// The state of each line after the last of `line_changes`.
+    current_lines: ByNode<LineState>,
     /// The diagram is complete from this time on.
     since: Time,
 }
 
-/// The part of the diagram that an event or an action may change.
+/// The part of the diagram that an event may change.
 #[derive(Debug)]
 pub(crate) enum EventFootprint {
     Nothing,
-    Server(NodeId),
-    /// A message ends; its receiver is touched if it is a node.
-    Mail(MessageTrace),
-    /// Anything. Holds the messages in flight before.
+    /// One node's line.
+    Node(NodeId),
+    /// A message that's about to finish, along with its recipient's line if that's a node.
+    Message(MessageTrace),
+    /// Any line or message. Holds the messages that were in flight before the event.
     Anything(Vec<MessageTrace>),
 }
 
 impl EventFootprint {
-    /// Predicts the part that the next event touches. Call it just before that event.
-    pub(crate) fn ahead(cluster: &mut Cluster) -> Self {
-        let Some((_, upcoming)) = cluster.upcoming() else { return Self::Nothing };
-        match upcoming {
+    /// Predicts which part of the diagram the cluster's next event will affect. Call this right
+    /// before the event.
+    pub(crate) fn predict(cluster: &mut Cluster) -> Self {
+        let Some((_, event)) = cluster.upcoming() else { return Self::Nothing };
+        match event {
             NextEvent::Timer(node) | NextEvent::Fsync(node) | NextEvent::Inbox { node, .. } => {
-                Self::Server(node)
+                Self::Node(node)
             }
             NextEvent::ClientTimer(_) | NextEvent::Turn(_) => Self::Nothing,
-            NextEvent::Chaos => Self::Anything(MessageTraces::flights(cluster)),
+            NextEvent::Chaos => Self::Anything(MessageTraces::in_flight(cluster)),
             NextEvent::Mail(flight) => {
-                let trace = trace(flight);
-                Self::Mail(MessageTrace { fate: ending(cluster, &trace), ..trace })
+                let trace = flight_trace(flight);
+                Self::Message(MessageTrace { fate: final_fate(cluster, &trace), ..trace })
             }
         }
     }
 }
 
-/// The fate of a message that ends now.
-fn ending(cluster: &Cluster, trace: &MessageTrace) -> Fate {
-    let is_cut = match (trace.from, trace.to) {
+/// Determines whether a message that's due now will arrive, and if not, why.
+fn final_fate(cluster: &Cluster, trace: &MessageTrace) -> Fate {
+    let Fate::InFlight { lost, cut } = trace.fate else { return trace.fate };
+
+    let is_link_cut = match (trace.from, trace.to) {
         (MessageEnd::Node(from), MessageEnd::Node(to)) => cluster.network().is_cut(from, to),
         _ => false,
     };
-    let is_there = match trace.to {
+    let is_recipient_up = match trace.to {
         MessageEnd::Node(to) => {
             cluster.server(to).is_some_and(|server| server.status() != Status::Down)
         }
         MessageEnd::You | MessageEnd::Named(_) | MessageEnd::Client(_) => true,
     };
-    match trace.fate {
-        Fate::InFlight { cut, .. } if cut || is_cut => Fate::Cut,
-        Fate::InFlight { lost: true, .. } => Fate::Lost,
-        Fate::InFlight { lost: false, .. } if !is_there => Fate::Unreachable,
-        Fate::InFlight { lost: false, .. } => Fate::Arrived,
-        fate => fate,
+
+    if cut || is_link_cut {
+        Fate::Cut
+    } else if lost {
+        Fate::Lost
+    } else if is_recipient_up {
+        Fate::Arrived
+    } else {
+        Fate::Unreachable
     }
 }
 
 impl MessageTraces {
-    /// The traces of a cluster that was just created.
+    /// Starts a diagram with a line for each of the cluster's nodes and no messages.
     pub(crate) fn new(cluster: &Cluster) -> Self {
         let mut lines = ByNode::new();
-        lines.extend(cluster.servers().map(|server| (server.id(), line(server, None))));
-        Self { before: lines.clone(), after: lines, ..Self::default() }
+        lines.extend(cluster.servers().map(|server| (server.id(), line_state(server, None))));
+        Self { initial_lines: lines.clone(), current_lines: lines, ..Self::default() }
     }
 
-    /// All messages in flight, in the order of their ids.
-    pub(crate) fn flights(cluster: &Cluster) -> Vec<MessageTrace> {
-        let mut flights: Vec<MessageTrace> = cluster.network().flights().map(trace).collect();
-        tiny_sort::unstable::sort_by_key(&mut flights, |trace| trace.id);
-        flights
+    /// Returns all messages that are in flight, sorted by ID.
+    pub(crate) fn in_flight(cluster: &Cluster) -> Vec<MessageTrace> {
+        let mut traces: Vec<MessageTrace> = cluster.network().flights().map(flight_trace).collect();
+        tiny_sort::unstable::sort_by_key(&mut traces, |trace| trace.id);
+        traces
     }
 
-    /// Records an event that touched `footprint`.
-    pub(crate) fn happened(&mut self, cluster: &Cluster, footprint: EventFootprint) {
+    /// Updates the diagram after an event, inspecting only the parts that it could have affected.
+    pub(crate) fn record_event(&mut self, cluster: &Cluster, footprint: EventFootprint) {
         match footprint {
             EventFootprint::Nothing => {}
-            EventFootprint::Server(node) => self.look(cluster, node),
-            EventFootprint::Mail(trace) => {
+            EventFootprint::Node(node) => self.refresh_line(cluster, node),
+            EventFootprint::Message(trace) => {
                 self.end(trace);
-                if let MessageEnd::Node(node) = trace.to {
-                    self.look(cluster, node);
+                if let MessageEnd::Node(recipient) = trace.to {
+                    self.refresh_line(cluster, recipient);
                 }
             }
-            EventFootprint::Anything(in_flight) => self.acted(cluster, in_flight),
+            EventFootprint::Anything(in_flight) => self.record_action(cluster, in_flight),
         }
     }
 
-    /// Records an action or a random fault. `before` are the messages that were in flight before,
-    /// if any may have been dropped.
-    pub(crate) fn acted(&mut self, cluster: &Cluster, before: Vec<MessageTrace>) {
-        let left = if before.is_empty() { Vec::new() } else { Self::flights(cluster) };
-        let now = cluster.now();
-        for trace in before {
-            if left.binary_search_by_key(&trace.id, |left| left.id).is_err() {
-                self.end(MessageTrace { ends_at: now, fate: Fate::Dropped, ..trace });
+    /// Updates the diagram after an action or a random fault. Any message in `in_flight_before`
+    /// that has disappeared is recorded as dropped. The list can be empty if the action can't drop
+    /// any.
+    pub(crate) fn record_action(&mut self, cluster: &Cluster, in_flight_before: Vec<MessageTrace>) {
+        if !in_flight_before.is_empty() {
+            let in_flight_now = Self::in_flight(cluster);
+            for trace in in_flight_before {
+                let was_dropped =
+                    in_flight_now.binary_search_by_key(&trace.id, |other| other.id).is_err();
+                if was_dropped {
+                    self.end(MessageTrace { ends_at: cluster.now(), fate: Fate::Dropped, ..trace });
+                }
             }
         }
-        self.look_at_all(cluster);
+
+        self.refresh_all_lines(cluster);
     }
 
-    /// Whether all retained messages ended after `earlier`.
+    /// Whether everything in `earlier`, an older copy of these traces, has since been evicted.
     pub(crate) fn is_entirely_after(&self, earlier: &Self) -> bool {
-        // One more, so that the diagram begins with the end of a message after `earlier`.
-        self.count > earlier.count + MAX_DIAGRAM_ITEMS as u64
+        // The diagram starts where the last evicted message ended, so that message must be newer
+        // than `earlier` too. That's why this uses `>` rather than `>=`.
+        self.finished_count > earlier.finished_count + MAX_DIAGRAM_ITEMS as u64
     }
 
-    /// Drops everything that [`Self::is_entirely_after`] compares.
-    pub(crate) fn forget(&mut self) {
-        (self.ended, self.turns) = (VecDeque::new(), VecDeque::new());
-        self.before.clone_from(&self.after);
+    /// Frees the messages and line changes to save memory in a keyframe. A long enough replay
+    /// refills them.
+    pub(crate) fn drop_items(&mut self) {
+        self.finished = VecDeque::new();
+        self.line_changes = VecDeque::new();
+        self.initial_lines.clone_from(&self.current_lines);
     }
 
+    /// Builds the diagram for a simulated cluster at its current time.
     pub(crate) fn spacetime(&self, cluster: &Cluster) -> Spacetime {
-        self.diagram(cluster.now(), Self::flights(cluster))
+        self.diagram(cluster.now(), Self::in_flight(cluster))
     }
 
-    /// The diagram as of `now`, with these messages in flight.
-    pub fn diagram(&self, now: Time, flights: Vec<MessageTrace>) -> Spacetime {
+    /// Builds the diagram from the recorded history and the messages that are in flight at `now`.
+    pub fn diagram(&self, now: Time, in_flight: Vec<MessageTrace>) -> Spacetime {
         Spacetime {
             now,
             since: self.since,
-            traces: self.ended.iter().copied().chain(flights).collect(),
-            lines: self.before.iter().map(|(node, state)| (*node, *state)).collect(),
-            turns: self.turns.iter().copied().collect(),
+            traces: self.finished.iter().copied().chain(in_flight).collect(),
+            lines: self.initial_lines.iter().map(|(node, state)| (*node, *state)).collect(),
+            turns: self.line_changes.iter().copied().collect(),
         }
     }
 
-    /// Recent messages whose flight was shorter than `seen`. They are drawn for `seen` after their
-    /// end, to be visible at all.
-    pub fn brief(&self, now: Time, seen: Duration) -> impl Iterator<Item = MessageView> + '_ {
-        let latest =
-            self.ended.iter().rev().take_while(move |trace| now.since(trace.ends_at) < seen);
-        let brief = latest.filter(move |trace| trace.ends_at.since(trace.sent_at) < seen);
-        brief.map(move |trace| MessageView {
-            id: trace.id,
-            shape: trace.shape,
-            from: trace.from,
-            to: trace.to,
-            progress: now.since(trace.sent_at).as_micros() as f32 / (2 * seen.as_micros()) as f32,
-            lost: trace.fate != Fate::Arrived,
-            term: trace.term,
-            label: String::new(),
-        })
+    /// Lists messages that traveled too quickly to be seen, meaning in less than `min_visible`. So
+    /// that the user doesn't miss them, they're animated for another `min_visible` after they end.
+    pub fn brief(
+        &self,
+        now: Time,
+        min_visible: Duration,
+    ) -> impl Iterator<Item = MessageView> + '_ {
+        // This allows for both the flight itself and the extra time after it.
+        let animation_micros = (2 * min_visible.as_micros()) as f32;
+
+        let newest_first = self.finished.iter().rev();
+        newest_first
+            .take_while(move |trace| now.since(trace.ends_at) < min_visible)
+            .filter(move |trace| trace.ends_at.since(trace.sent_at) < min_visible)
+            .map(move |trace| MessageView {
+                id: trace.id,
+                shape: trace.shape,
+                from: trace.from,
+                to: trace.to,
+                progress: now.since(trace.sent_at).as_micros() as f32 / animation_micros,
+                lost: trace.fate != Fate::Arrived,
+                term: trace.term,
+                label: String::new(),
+            })
     }
 
-    /// Records the end of a message.
+    /// Records a message that has arrived or been lost. If the diagram is full, the oldest message
+    /// is evicted, and the diagram then starts where that message ended.
     pub fn end(&mut self, trace: MessageTrace) {
-        if self.ended.len() == MAX_DIAGRAM_ITEMS
-            && let Some(gone) = self.ended.pop_front()
+        if self.finished.len() == MAX_DIAGRAM_ITEMS
+            && let Some(evicted) = self.finished.pop_front()
         {
-            self.forget_until(gone.ends_at);
+            self.advance_start(evicted.ends_at);
         }
-        self.ended.push_back(trace);
-        self.count += 1;
+
+        self.finished.push_back(trace);
+        self.finished_count += 1;
     }
 
-    fn look_at_all(&mut self, cluster: &Cluster) {
+    /// Brings every node's line up to date, including the lines of nodes that were just removed.
+    fn refresh_all_lines(&mut self, cluster: &Cluster) {
         let mut nodes: Vec<NodeId> = cluster.servers().map(Server::id).collect();
-        nodes.extend(self.after.keys().copied());
+        nodes.extend(self.current_lines.keys().copied());
         tiny_sort::unstable::sort(&mut nodes);
         nodes.dedup();
+
         for node in nodes {
-            self.look(cluster, node);
+            self.refresh_line(cluster, node);
         }
     }
 
-    /// Records the change, if a node's line has changed.
-    fn look(&mut self, cluster: &Cluster, id: NodeId) {
-        let known = self.after.get(&id);
-        let state = cluster.server(id).map(|server| line(server, known));
-        // Most events don't change the line.
-        if state.as_ref() != known {
-            self.turn(cluster.now(), id, state);
+    /// Records a line change if a node's state differs from what its line currently shows.
+    fn refresh_line(&mut self, cluster: &Cluster, node: NodeId) {
+        let previous = self.current_lines.get(&node);
+        let state = cluster.server(node).map(|server| line_state(server, previous));
+        if state.as_ref() != previous {
+            self.push_line_change(LineChange { at: cluster.now(), node, state });
         }
     }
 
-    /// Records the current line of every node. A node that is missing from `lines` counts as
-    /// removed.
+    /// Updates the lines to match the given node states, as reported by a real cluster. Any node
+    /// that's missing from `states` is treated as removed.
     pub fn take_lines(
         &mut self,
         now: Time,
-        lines: impl Iterator<Item = (NodeId, Option<LineState>)>,
+        states: impl Iterator<Item = (NodeId, Option<LineState>)>,
     ) {
-        let mut gone: Vec<NodeId> = self.after.keys().copied().collect();
-        for (node, state) in lines {
-            gone.retain(|known| *known != node);
-            if self.after.get(&node) != state.as_ref() {
-                self.turn(now, node, state);
+        let mut missing: Vec<NodeId> = self.current_lines.keys().copied().collect();
+        for (node, state) in states {
+            missing.retain(|other| *other != node);
+            if self.current_lines.get(&node) != state.as_ref() {
+                self.push_line_change(LineChange { at: now, node, state });
             }
         }
-        for node in gone {
-            self.turn(now, node, None);
+
+        for node in missing {
+            self.push_line_change(LineChange { at: now, node, state: None });
         }
     }
 
-    fn turn(&mut self, at: Time, node: NodeId, state: Option<LineState>) {
-        let turn = LineChange { at, node, state };
-        take(&mut self.after, turn);
-        if self.turns.len() == MAX_DIAGRAM_ITEMS
-            && let Some(gone) = self.turns.front()
+    /// Records a change to a node's line. If the diagram is full, its start moves forward to make
+    /// room.
+    fn push_line_change(&mut self, change: LineChange) {
+        apply_line_change(&mut self.current_lines, change);
+
+        if self.line_changes.len() == MAX_DIAGRAM_ITEMS
+            && let Some(oldest) = self.line_changes.front()
         {
-            self.forget_until(gone.at);
+            self.advance_start(oldest.at);
         }
-        self.turns.push_back(turn);
+        self.line_changes.push_back(change);
     }
 
-    /// Moves the start of the diagram to `at`.
-    fn forget_until(&mut self, at: Time) {
-        self.since = self.since.max(at);
-        while let Some(turn) = self.turns.front().filter(|turn| turn.at <= self.since) {
-            take(&mut self.before, *turn);
-            self.turns.pop_front();
+    /// Moves the start of the diagram forward, merging the line changes up to that time into the
+    /// lines' initial states.
+    fn advance_start(&mut self, new_start: Time) {
+        self.since = self.since.max(new_start);
+
+        while let Some(&change) = self.line_changes.front()
+            && change.at <= self.since
+        {
+            apply_line_change(&mut self.initial_lines, change);
+            self.line_changes.pop_front();
         }
     }
 }
 
-fn take(lines: &mut ByNode<LineState>, turn: LineChange) {
-    match turn.state {
-        Some(state) => lines.insert(turn.node, state),
-        None => lines.remove(&turn.node),
+/// Sets the state of a node's line, or removes the line if the node has left the cluster.
+fn apply_line_change(lines: &mut ByNode<LineState>, change: LineChange) {
+    match change.state {
+        Some(state) => lines.insert(change.node, state),
+        None => lines.remove(&change.node),
     };
 }
 
-/// The state of a node's line. A node that is down keeps the term that it had.
-fn line(server: &Server, before: Option<&LineState>) -> LineState {
+/// Determines what a node's line in the space-time diagram should show now.
+fn line_state(server: &Server, previous: Option<&LineState>) -> LineState {
     let status = server.status();
-    let Some(node) = server.node() else {
-        if let Some(shown) = server.shown() {
-            return LineState {
-                status,
-                term: shown.current_term.unwrap_or_default().0,
-                leads: shown.is_leader(),
-                stands: shown.stance == Some(RoleKind::Candidate),
-                commit_index: count(shown.commit_index),
-            };
-        }
-        let (term, commit_index) =
-            before.map_or((0, 0), |before| (before.term, before.commit_index));
-        return LineState { status, term, leads: false, stands: false, commit_index };
-    };
+
+    // The node is running the built-in Raft.
+    if let Some(node) = server.node() {
+        return LineState {
+            status,
+            term: node.current_term().0,
+            leads: matches!(node.role(), Role::Leader(_)),
+            stands: matches!(node.role(), Role::Candidate(candidate) if !candidate.is_pre_vote()),
+            commit_index: count(node.commit_index()),
+        };
+    }
+
+    // The node is running a program, so use the Raft state in the program's memory.
+    if let Some(raft_fields) = server.shown() {
+        return LineState {
+            status,
+            term: raft_fields.current_term.unwrap_or_default().0,
+            leads: raft_fields.is_leader(),
+            stands: raft_fields.stance == Some(RoleKind::Candidate),
+            commit_index: count(raft_fields.commit_index),
+        };
+    }
+
+    // The node is down, so its line keeps the last known term and commit index.
     LineState {
         status,
-        term: node.current_term().0,
-        leads: matches!(node.role(), Role::Leader(_)),
-        stands: matches!(node.role(), Role::Candidate(candidate) if !candidate.is_pre_vote()),
-        commit_index: count(node.commit_index()),
+        term: previous.map_or(0, |line| line.term),
+        leads: false,
+        stands: false,
+        commit_index: previous.map_or(0, |line| line.commit_index),
     }
 }
 
-fn trace(flight: &Flight) -> MessageTrace {
+/// Builds the trace for a message that's still in flight.
+fn flight_trace(flight: &Flight) -> MessageTrace {
     MessageTrace {
         id: flight.id.0,
         shape: Shape::of(&flight.body),

@@ -94,7 +94,7 @@ fn the_lines_end_in_the_state_of_the_servers() {
         let mut lines = ByNode::new();
         lines.extend(diagram.lines);
         for turn in diagram.turns {
-            crate::history::message_trace::take(&mut lines, turn);
+            crate::history::message_trace::apply_line_change(&mut lines, turn);
         }
         for node in playground.view().nodes {
             let line = lines.remove(&node.id).unwrap();

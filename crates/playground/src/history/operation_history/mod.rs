@@ -1,8 +1,9 @@
-//! The clients' operations of the recent past, and a linearization of them.
+//! The clients' recent operations, and a linearization of them for the *Clients* view.
 //!
-//! It belongs to a playback, so seeking an instant restores it. It holds a bounded number of call
-//! events, and the judge's state before the first of them: the possible states of each key.
-//! Linearizations are searched for only on request.
+//! This is part of a playback, so rewinding restores it. It holds a limited number of *call
+//! events*, each of which is the invocation or the completion of a request. It also holds the
+//! linearizability checker's state from before the first of them, which lists the possible values
+//! of each key. The search for a linearization runs only on demand.
 
 mod stale;
 
@@ -18,19 +19,19 @@ use kvorum_sim::cluster::{Answer, CallEvent, Operation, RequestId};
 use crate::history::stale_reads::StaleReads;
 use crate::view::{MessageEnd, RunId};
 
-/// The number of call events after which a stretch ends.
+/// A new segment starts once the current one has this many call events.
 const CALLS_PER_SEGMENT: usize = 160;
 
-/// A cache key that changes whenever the operations do, apart from the current time: the number of
-/// call events, the jump counter, and the run.
+/// A cache key for [`Operations`], made up of the number of call events, the playground's jump
+/// counter, and the run. It changes whenever the operations do, but not when only time passes.
 pub type Version = (u64, u64, RunId);
 
-/// The kept operations of the clients, by key.
+/// The clients' recent operations, grouped by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Operations {
-    /// Operations that ended before this time are not included.
+    /// Operations that ended before this time aren't included.
     pub since: Time,
-    /// In the order of the keys.
+    /// Sorted by key.
     pub keys: Vec<KeyHistory>,
 }
 
@@ -38,58 +39,60 @@ pub struct Operations {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyHistory {
     pub key: String,
-    /// In the order in which they were invoked.
+    /// In the order they were invoked.
     pub bars: Vec<Bar>,
-    /// The number of rows needed so that no bar covers another.
+    /// The number of rows needed to keep the bars from overlapping.
     pub rows: usize,
     pub status: OperationStatus,
 }
 
-/// Whether the operations on a key can be linearized.
+/// Whether the operations on a key are linearizable. The numbers are indexes into
+/// [`KeyHistory::bars`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OperationStatus {
-    /// They can: the order as indexes of bars, without pending operations that need not have taken
-    /// effect.
+    /// They're linearizable in this order, which leaves out pending operations that don't need to
+    /// have taken effect.
     Ordered(Vec<usize>),
-    /// They cannot. `bars` is a minimal set of operations without an order, of those that are
-    /// shown; `others` is an order of all others. Both are indexes of bars.
+    /// They aren't linearizable. `bars` is a minimal set of the displayed operations that have no
+    /// valid order, and `others` is a valid order for the rest.
     Contradictory { bars: Vec<usize>, others: Vec<usize> },
-    /// Too many operations were pending at the same time to try all orders.
+    /// Too many operations were pending at the same time to try every order.
     Undecided,
 }
 
-/// An operation of a client.
+/// A client's operation, drawn as a bar from its invocation to its completion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bar {
     pub id: u64,
     pub client: MessageEnd,
-    /// As the script language writes it: `set color blue`.
+    /// The operation in script syntax, such as `set color blue`.
     pub operation: String,
-    /// A short label without the key: `set blue`, `get → blue`, `get …`.
+    /// A short label without the key, such as `set blue`, `get → blue`, or `get …`.
     pub label: String,
     pub began: Time,
-    /// `None` while it is pending.
+    /// `None` while the operation is pending.
     pub ended: Option<Time>,
-    /// The answer to its client, or that the client gave up.
+    /// Describes the response, or says that the client gave up waiting for one.
     pub answer: Option<String>,
-    /// Whether the outcome is indeterminate (Jepsen's `:info`): it may take effect at any time
-    /// after its invocation.
+    /// Whether the outcome is indeterminate, like Jepsen's `:info`. Such an operation may take
+    /// effect at any time after its invocation.
     pub is_unknown: bool,
-    /// Whether it must have a place in the order: a read with weaker consistency need not.
+    /// Whether the operation has to be linearizable. Reads with weaker consistency don't.
     pub is_judged: bool,
     pub is_write: bool,
     pub row: usize,
-    /// If it is in the order: an instant at which it could have taken effect.
+    /// A time at which the operation could have taken effect, if it's part of the linearization.
     pub effect: Option<Time>,
 }
 
-/// The kept call events of clients: the last stretch and the one before.
+/// The clients' most recent call events, stored in two segments. When the current segment fills up,
+/// it replaces the previous one.
 #[derive(Clone, Debug, Default)]
 pub struct OperationHistory {
-    earlier: CallSegment,
-    last: CallSegment,
-    /// The total number of call events, including dropped ones.
-    count: u64,
+    previous: CallSegment,
+    current: CallSegment,
+    /// The number of call events ever recorded, including those that have been dropped.
+    total_count: u64,
     pub stale_reads: StaleReads,
     /// The value of the simulator's `stale-reads` counter after the last call event.
     counted_stale_reads: u64,
@@ -97,17 +100,18 @@ pub struct OperationHistory {
     unanswered_writes: VecDeque<Rc<Call>>,
 }
 
-/// Consecutive call events.
+/// A sequence of call events, with enough context to check them on their own.
 #[derive(Clone, Debug, Default)]
 struct CallSegment {
     calls: Vec<Rc<Call>>,
-    /// The judge's state before the first call, and the invocations that were pending then.
-    before: Rc<Linearizability>,
+    /// The checker's state before the first call.
+    initial_checker: Rc<Linearizability>,
+    /// The invocations that were still pending when the segment started.
     pending: Vec<Rc<Call>>,
-    since: Time,
+    started_at: Time,
 }
 
-/// A call event and its time.
+/// A call event and the time at which it happened.
 #[derive(Debug)]
 struct Call {
     at: Time,
@@ -121,42 +125,48 @@ impl Call {
         }
     }
 
-    fn is_beginning(&self) -> bool {
+    fn is_invocation(&self) -> bool {
         matches!(self.event, CallEvent::Began { .. })
     }
 }
 
 impl CallSegment {
-    /// An empty stretch that begins now, after `before`.
-    fn after(before: &Self, now: Time, judge: &Linearizability) -> Self {
-        let ended = before.calls.iter().filter(|call| !call.is_beginning());
-        let ended: SortedSet<RequestId> = ended.map(|call| call.id()).collect();
-        let known = before.pending.iter().chain(&before.calls);
-        let pending = known.filter(|call| call.is_beginning() && !ended.contains(&call.id()));
+    /// Starts the segment that follows this one, carrying over any requests that are still pending.
+    fn start_next(&self, now: Time, checker: &Linearizability) -> Self {
+        let completions = self.calls.iter().filter(|call| !call.is_invocation());
+        let completed_ids: SortedSet<RequestId> = completions.map(|call| call.id()).collect();
+
+        let all_calls = self.pending.iter().chain(&self.calls);
+        let still_pending =
+            all_calls.filter(|call| call.is_invocation() && !completed_ids.contains(&call.id()));
+
         Self {
             calls: Vec::new(),
-            before: Rc::new(judge.clone()),
-            pending: pending.cloned().collect(),
-            since: now,
+            initial_checker: Rc::new(checker.clone()),
+            pending: still_pending.cloned().collect(),
+            started_at: now,
         }
     }
 }
 
 impl OperationHistory {
-    /// The history at the beginning of a run, whose judge may have inherited data.
-    pub(crate) fn new(judge: &Linearizability) -> Self {
-        let segment = || CallSegment { before: Rc::new(judge.clone()), ..CallSegment::default() };
+    /// Creates an empty history for a new run. The checker may already know about values that the
+    /// run inherited from an earlier one.
+    pub(crate) fn new(checker: &Linearizability) -> Self {
+        let empty_segment =
+            || CallSegment { initial_checker: Rc::new(checker.clone()), ..CallSegment::default() };
         Self {
-            earlier: segment(),
-            last: segment(),
-            count: 0,
+            previous: empty_segment(),
+            current: empty_segment(),
+            total_count: 0,
             stale_reads: StaleReads::default(),
             counted_stale_reads: 0,
             unanswered_writes: VecDeque::new(),
         }
     }
 
-    /// Adds the call events of the last event or action, which the judge has seen.
+    /// Records the requests that began or ended during the run's last event or action, and checks
+    /// them for stale reads.
     pub(crate) fn happened(&mut self, run: &Run) {
         // Detection isn't in the first download, so it must not run before the first request.
         let calls = run.cluster().calls();
@@ -168,191 +178,258 @@ impl OperationHistory {
         self.detect_stale_reads(run);
     }
 
-    /// Adds call events, which the judge has seen.
-    pub fn record(&mut self, at: Time, calls: &[CallEvent], judge: &Linearizability) {
+    /// Appends call events, starting a new segment if the current one is full. The checker must
+    /// have processed the events already, because a new segment starts from its state.
+    pub fn record(&mut self, at: Time, calls: &[CallEvent], checker: &Linearizability) {
         for event in calls {
-            self.last.calls.push(Rc::new(Call { at, event: event.clone() }));
-            self.count += 1;
+            self.current.calls.push(Rc::new(Call { at, event: event.clone() }));
+            self.total_count += 1;
         }
-        if self.last.calls.len() >= CALLS_PER_SEGMENT {
-            let next = CallSegment::after(&self.last, at, judge);
-            self.earlier = std::mem::replace(&mut self.last, next);
+
+        if self.current.calls.len() >= CALLS_PER_SEGMENT {
+            let next = self.current.start_next(at, checker);
+            self.previous = std::mem::replace(&mut self.current, next);
         }
     }
 
-    /// Increases with every call event.
+    /// The number of call events ever recorded, including those that have been dropped.
     pub fn count(&self) -> u64 {
-        self.count
+        self.total_count
     }
 
-    /// The kept call events, the earliest first.
+    /// Lists the call events in both segments, oldest first.
     fn calls(&self) -> impl DoubleEndedIterator<Item = &Rc<Call>> {
-        self.earlier.calls.iter().chain(&self.last.calls)
+        self.previous.calls.iter().chain(&self.current.calls)
     }
 
-    /// All kept operations, with their orders.
+    /// Like [`Self::calls`], but starts with the invocations of older requests that were still
+    /// pending, so that each completion has a matching invocation.
+    fn calls_with_pending(&self) -> impl DoubleEndedIterator<Item = &Rc<Call>> {
+        self.previous.pending.iter().chain(self.calls())
+    }
+
+    /// Groups the recent operations by key, searches for a linearization of each key's operations,
+    /// and lays them out for display.
     pub fn operations(&self, now: Time) -> Operations {
-        let mut histories: BTreeMap<&Key, Vec<Bar>> = BTreeMap::new();
-        let mut key_of: BTreeMap<RequestId, &Key> = BTreeMap::new();
-        for call in self.earlier.pending.iter().chain(self.calls()) {
+        let bars_by_key = self.bars_by_key();
+        let results = self.linearize();
+
+        let keys = bars_by_key
+            .into_iter()
+            .map(|(key, bars)| KeyHistory::new(key, bars, &results, now))
+            .collect();
+        Operations { since: self.previous.started_at, keys }
+    }
+
+    /// Pairs each invocation with its completion to form a bar, and groups the bars by key.
+    fn bars_by_key(&self) -> BTreeMap<&Key, Vec<Bar>> {
+        let mut bars_by_key: BTreeMap<&Key, Vec<Bar>> = BTreeMap::new();
+        let mut key_by_request: BTreeMap<RequestId, &Key> = BTreeMap::new();
+
+        for call in self.calls_with_pending() {
             match &call.event {
                 CallEvent::Began { id, client, operation } => {
+                    // Membership changes have no key and aren't shown.
                     let Some(key) = operation.key() else { continue };
-                    key_of.insert(*id, key);
-                    histories.entry(key).or_default().push(bar(*id, *client, operation, call.at));
+                    key_by_request.insert(*id, key);
+                    let bar = Bar::pending(*id, *client, operation, call.at);
+                    bars_by_key.entry(key).or_default().push(bar);
                 }
                 CallEvent::Ended { id, answer, .. } => {
-                    let bars = key_of.get(id).and_then(|key| histories.get_mut(key));
-                    let bars = bars.into_iter().flatten();
-                    for bar in bars.filter(|bar| bar.id == id.0) {
-                        bar.end(answer, call.at);
+                    let Some(key) = key_by_request.get(id) else { continue };
+                    let Some(bars) = bars_by_key.get_mut(key) else { continue };
+                    for bar in bars.iter_mut().filter(|bar| bar.id == id.0) {
+                        bar.complete(answer, call.at);
                     }
                 }
             }
         }
-        let results = self.judged();
-        let keys = histories.into_iter().map(|(key, mut bars)| {
-            bars.sort_by_key(|bar| (bar.began, bar.id));
-            let rows = set_in_rows(&mut bars, now);
-            let status = results.status(key, &bars);
-            let order = match &status {
-                OperationStatus::Ordered(order)
-                | OperationStatus::Contradictory { others: order, .. } => order,
-                OperationStatus::Undecided => &Vec::new(),
-            };
-            set_effects(&mut bars, order, now);
-            KeyHistory { key: key.to_string(), bars, rows, status }
-        });
-        Operations { since: self.earlier.since, keys: keys.collect() }
+        bars_by_key
     }
 
-    /// Searches for orders, and for the conflicting operations where there is none.
-    fn judged(&self) -> LinearizationResults {
-        let mut judge = self.earlier.before.with_orders();
-        let mut results = LinearizationResults::default();
-        for (place, call) in self.calls().enumerate() {
+    /// Replays the call events through the linearizability checker to find a valid order for each
+    /// key. For a key that has none, also finds the operations that conflict.
+    fn linearize(&self) -> LinearizationResults {
+        let mut checker = self.previous.initial_checker.with_orders();
+        let mut conflicts = BTreeMap::new();
+
+        for (index, call) in self.calls().enumerate() {
             match &call.event {
-                CallEvent::Began { id, operation, .. } => judge.began(*id, operation),
+                CallEvent::Began { id, operation, .. } => checker.began(*id, operation),
                 CallEvent::Ended { id, answer, .. } => {
-                    if let Err(key) = judge.ended(*id, answer) {
-                        let until_here = self.calls().take(place + 1);
-                        let events: Vec<CallEvent> =
-                            until_here.map(|call| call.event.clone()).collect();
-                        let without_order = || conflict(&self.earlier.before, &events, &key);
-                        results.contradictory.entry(key.clone()).or_insert_with(without_order);
+                    if let Err(key) = checker.ended(*id, answer) {
+                        // Only the first violation on each key is shown.
+                        let entry = conflicts.entry(key.clone());
+                        entry.or_insert_with(|| self.find_conflict(&key, index));
                     }
                 }
             }
         }
-        results.orders = judge.orders().map(|(key, order)| (key.clone(), order)).collect();
-        results
+
+        let orders = checker.orders().map(|(key, order)| (key.clone(), order)).collect();
+        LinearizationResults { orders, conflicts }
+    }
+
+    /// Finds a minimal set of operations on `key` that have no valid order, given the index of the
+    /// call event that the checker rejected.
+    fn find_conflict(&self, key: &Key, rejected_index: usize) -> BTreeSet<RequestId> {
+        let events: Vec<CallEvent> =
+            self.calls().take(rejected_index + 1).map(|call| call.event.clone()).collect();
+        conflict(&self.previous.initial_checker, &events, key)
     }
 }
 
-/// The result of the search for each key.
-#[derive(Default)]
+/// The outcome of searching for a linearization of each key's operations.
 struct LinearizationResults {
+    /// A valid order for each key, or `None` if the checker gave up on that key.
     orders: BTreeMap<Key, Option<Vec<RequestId>>>,
-    contradictory: BTreeMap<Key, BTreeSet<RequestId>>,
+    /// For each key that isn't linearizable, a minimal set of operations with no valid order.
+    conflicts: BTreeMap<Key, BTreeSet<RequestId>>,
 }
 
 impl LinearizationResults {
-    /// The result for one key, as indexes of its bars.
+    /// Looks up the result for one key, converting request IDs to indexes into `bars`.
     fn status(&self, key: &Key, bars: &[Bar]) -> OperationStatus {
-        let place = |id: &RequestId| bars.iter().position(|bar| bar.id == id.0);
-        let order = match self.orders.get(key) {
-            Some(Some(order)) => order.iter().filter_map(place).collect(),
-            Some(None) if !self.contradictory.contains_key(key) => {
-                return OperationStatus::Undecided;
-            }
-            Some(None) | None => Vec::new(),
+        let bar_index = |id: &RequestId| bars.iter().position(|bar| bar.id == id.0);
+
+        let search_result = self.orders.get(key);
+        let checker_gave_up = matches!(search_result, Some(None));
+        let order = match search_result {
+            Some(Some(ordered_ids)) => ordered_ids.iter().filter_map(bar_index).collect(),
+            _ => Vec::new(),
         };
-        match self.contradictory.get(key) {
-            Some(ids) => {
-                let bars = ids.iter().filter_map(place).collect();
-                OperationStatus::Contradictory { bars, others: order }
-            }
-            None => OperationStatus::Ordered(order),
+
+        if let Some(conflicting_ids) = self.conflicts.get(key) {
+            let conflicting_bars = conflicting_ids.iter().filter_map(bar_index).collect();
+            OperationStatus::Contradictory { bars: conflicting_bars, others: order }
+        } else if checker_gave_up {
+            OperationStatus::Undecided
+        } else {
+            OperationStatus::Ordered(order)
         }
     }
 }
 
-fn bar(id: RequestId, client: ClientId, operation: &Operation, at: Time) -> Bar {
-    let label = match operation {
-        Operation::Read { .. } => "get …".to_string(),
-        Operation::Write(Command::Set { value, .. }) => format!("set {value}"),
-        Operation::Write(Command::Delete { .. }) => "delete".to_string(),
-        Operation::Write(Command::Cas { old, new, .. }) => format!("cas {old} {new}"),
-        Operation::Change(_) => operation.to_string(),
-    };
-    Bar {
-        id: id.0,
-        client: client.into(),
-        operation: operation.to_string(),
-        label,
-        began: at,
-        ended: None,
-        answer: None,
-        is_unknown: false,
-        is_judged: operation.ordered_key().is_some(),
-        is_write: matches!(operation, Operation::Write(_)),
-        row: 0,
-        effect: None,
+impl KeyHistory {
+    /// Lays out one key's bars in rows, and marks where each operation could have taken effect.
+    fn new(key: &Key, mut bars: Vec<Bar>, results: &LinearizationResults, now: Time) -> Self {
+        bars.sort_by_key(|bar| (bar.began, bar.id));
+        let rows = assign_rows(&mut bars, now);
+
+        let status = results.status(key, &bars);
+        match &status {
+            OperationStatus::Ordered(order)
+            | OperationStatus::Contradictory { others: order, .. } => {
+                assign_effect_times(&mut bars, order, now);
+            }
+            OperationStatus::Undecided => {}
+        }
+
+        Self { key: key.to_string(), bars, rows, status }
     }
 }
 
 impl Bar {
-    fn end(&mut self, answer: &Answer, at: Time) {
-        self.ended = Some(at);
-        self.answer = Some(answer.to_string());
-        let is_lost = matches!(answer, Answer::Outcome(Outcome::Expired(_) | Outcome::Forgotten));
-        self.is_unknown = is_lost || !answer.has_come();
-        self.label = match answer {
-            _ if self.is_unknown => format!("{} ?", self.label.trim_end_matches(" …")),
-            Answer::Value(Some(value)) => format!("get → {value}"),
-            Answer::Value(None) => "get → nothing".to_string(),
-            Answer::Outcome(Outcome::Mismatch(_) | Outcome::NotFound) => {
-                format!("{} ✕", self.label)
-            }
-            _ => std::mem::take(&mut self.label),
+    /// Creates the bar for an operation that has been invoked but hasn't completed yet.
+    fn pending(id: RequestId, client: ClientId, operation: &Operation, began: Time) -> Self {
+        let label = match operation {
+            Operation::Read { .. } => "get …".to_string(),
+            Operation::Write(Command::Set { value, .. }) => format!("set {value}"),
+            Operation::Write(Command::Delete { .. }) => "delete".to_string(),
+            Operation::Write(Command::Cas { old, new, .. }) => format!("cas {old} {new}"),
+            Operation::Change(_) => operation.to_string(),
         };
-    }
 
-    /// The latest time at which it could have taken effect.
-    fn open_until(&self, now: Time) -> Time {
-        self.ended.filter(|_| !self.is_unknown).unwrap_or(now)
-    }
-}
-
-/// Puts each bar into the first row that is free when it begins. Returns the number of rows.
-fn set_in_rows(bars: &mut [Bar], now: Time) -> usize {
-    let mut free_from: Vec<Time> = Vec::new();
-    for bar in bars {
-        let until = bar.ended.unwrap_or(now) + Duration::from_micros(1);
-        bar.row = free_from.iter().position(|free| *free <= bar.began).unwrap_or(free_from.len());
-        match free_from.get_mut(bar.row) {
-            Some(free) => *free = until,
-            None => free_from.push(until),
+        Self {
+            id: id.0,
+            client: client.into(),
+            operation: operation.to_string(),
+            label,
+            began,
+            ended: None,
+            answer: None,
+            is_unknown: false,
+            is_judged: operation.ordered_key().is_some(),
+            is_write: matches!(operation, Operation::Write(_)),
+            row: 0,
+            effect: None,
         }
     }
-    free_from.len()
+
+    /// Ends the bar, and updates its label to show the result of the operation.
+    fn complete(&mut self, answer: &Answer, at: Time) {
+        self.ended = Some(at);
+        self.answer = Some(answer.to_string());
+
+        // Even if a response arrives, the cluster may no longer know how the request turned out.
+        let is_outcome_lost =
+            matches!(answer, Answer::Outcome(Outcome::Expired(_) | Outcome::Forgotten));
+        self.is_unknown = is_outcome_lost || !answer.has_come();
+        if self.is_unknown {
+            self.label = format!("{} ?", self.label.trim_end_matches(" …"));
+            return;
+        }
+
+        match answer {
+            Answer::Value(Some(value)) => self.label = format!("get → {value}"),
+            Answer::Value(None) => self.label = "get → nothing".to_string(),
+            Answer::Outcome(Outcome::Mismatch(_) | Outcome::NotFound) => self.label += " ✕",
+            _ => {}
+        }
+    }
+
+    /// The latest time at which the operation could have taken effect. If it's still pending or its
+    /// outcome is unknown, that's `now`.
+    fn latest_effect_time(&self, now: Time) -> Time {
+        match self.ended {
+            Some(ended) if !self.is_unknown => ended,
+            _ => now,
+        }
+    }
 }
 
-/// Gives each operation of an order an instant at which it could have taken effect: between its
-/// invocation and its end, in ascending order.
-fn set_effects(bars: &mut [Bar], order: &[usize], now: Time) {
-    let mut latest: Vec<Time> = order.iter().map(|place| bars[*place].open_until(now)).collect();
-    for place in (1..latest.len()).rev() {
-        latest[place - 1] = latest[place - 1].min(latest[place]);
+/// Puts each bar in the first row that's free when it begins, so that no two bars overlap. The bars
+/// must be sorted by start time. Returns the number of rows.
+fn assign_rows(bars: &mut [Bar], now: Time) -> usize {
+    let mut row_free_at: Vec<Time> = Vec::new();
+
+    for bar in bars {
+        // The extra microsecond keeps bars in the same row from touching.
+        let after_bar = bar.ended.unwrap_or(now) + Duration::from_micros(1);
+
+        if let Some(row) = row_free_at.iter().position(|free_at| *free_at <= bar.began) {
+            bar.row = row;
+            row_free_at[row] = after_bar;
+        } else {
+            bar.row = row_free_at.len();
+            row_free_at.push(after_bar);
+        }
     }
-    let mut before = Time::ZERO;
-    for (place, latest_here) in latest.iter().enumerate() {
-        let earliest = bars[order[place]].began.max(before);
-        // Leave room for later operations with the same deadline.
-        let soon = order[place..].iter().take_while(|later| bars[**later].began <= *latest_here);
-        let room = latest_here.since(earliest);
-        before = earliest + room / (soon.count() as u64 + 1);
-        bars[order[place]].effect = Some(before);
+    row_free_at.len()
+}
+
+/// Picks a time at which each operation in a linearization could have taken effect. Each time falls
+/// within the operation's bar, and the times follow `order`, which holds indexes into `bars`.
+fn assign_effect_times(bars: &mut [Bar], order: &[usize], now: Time) {
+    // An operation has to take effect before it ends, and before any operation after it ends.
+    let mut deadlines: Vec<Time> =
+        order.iter().map(|&index| bars[index].latest_effect_time(now)).collect();
+    for rank in (1..deadlines.len()).rev() {
+        deadlines[rank - 1] = deadlines[rank - 1].min(deadlines[rank]);
+    }
+
+    let mut previous_effect = Time::ZERO;
+    for (rank, &index) in order.iter().enumerate() {
+        let earliest = bars[index].began.max(previous_effect);
+        let deadline = deadlines[rank];
+
+        // Share the available time evenly with the next operations that could also fall within it.
+        let sharing_count =
+            order[rank..].iter().take_while(|&&other| bars[other].began <= deadline).count();
+        let effect = earliest + deadline.since(earliest) / (sharing_count as u64 + 1);
+
+        bars[index].effect = Some(effect);
+        previous_effect = effect;
     }
 }
 

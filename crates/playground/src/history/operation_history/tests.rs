@@ -50,7 +50,7 @@ fn check(history: &KeyHistory, now: Time) {
     let mut last = Time::ZERO;
     for bar in order.iter().map(|place| &history.bars[*place]) {
         let effect = bar.effect.unwrap();
-        assert!(bar.began <= effect && effect <= bar.open_until(now), "{bar:?}");
+        assert!(bar.began <= effect && effect <= bar.latest_effect_time(now), "{bar:?}");
         assert!(last <= effect, "{bar:?} is behind one at {last}");
         last = effect;
     }
