@@ -1,99 +1,139 @@
-//! Finds the activity in a cluster that decides the automatic speed.
+//! Classifies what a cluster is doing, which determines the automatic speed.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::{AppendResult, Message, Node, NodeId, Role};
 use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, RequestTrace, Server, Status};
 
-use super::situation::{contenders, manual_requests};
+use super::situation::{has_manual_request, manual_requests, viable_candidates};
 use super::{quorum, requests};
 use crate::view::Shape;
 
-/// The real time that a message is in flight in a lesson, or between programs.
+// Each of these constants is the real time that a message takes to cross the screen.
+
+/// In a lesson, or between nodes that run programs.
 const SLOW_FLIGHT: RealTime = RealTime::from_millis(1_300);
 
-/// The same while the first write is replicated.
+/// While the user's first write is being replicated.
 const FIRST_WRITE_FLIGHT: RealTime = RealTime::from_millis(1_000);
 
-/// The same in an election, and while a node catches up.
+/// During an election, or while a node is catching up.
 const USUAL_FLIGHT: RealTime = RealTime::from_millis(850);
 
-/// The same between nodes for any other request.
+/// Between nodes, for any request but the first write.
 const QUICK_FLIGHT: RealTime = RealTime::from_millis(520);
 
-/// The same to and from a client, and under a background workload.
+/// To or from a client, or under a background workload.
 const BRIEF_FLIGHT: RealTime = RealTime::from_millis(300);
 
+/// What a cluster is doing, as far as the playback speed is concerned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Activity {
-    /// Messages of a story are in flight. Each should take this real time.
+    /// Messages worth watching are in flight, and each should take this much real time.
     Messages(RealTime),
-    /// Nothing happens until an election timer runs out.
+    /// Nothing will happen until an election timer runs out.
     ElectionTimer,
-    /// Nothing happens until a client retries or gives up.
+    /// Nothing will happen until a client retries or gives up.
     ClientTimer,
-    /// Nothing but heartbeats, and attempts that can't succeed.
+    /// There are only heartbeats and attempts that can't succeed.
     Idle,
 }
 
 impl Activity {
-    /// A waiting lesson may be about attempts that fail, so it shows them all.
+    /// Finds the most interesting thing that the cluster is doing.
     pub(super) fn of(cluster: &Cluster, is_lesson_waiting: bool, is_first_write: bool) -> Self {
-        let is_busy = cluster.workload().is_some();
-        let shows_all = is_lesson_waiting || cluster.has_programs();
-        let flight_time = if shows_all {
+        let has_workload = cluster.workload().is_some();
+
+        // A lesson may be about attempts that fail, and we can't predict which of a program's
+        // attempts will succeed. In both cases, show them all.
+        let shows_every_attempt = is_lesson_waiting || cluster.has_programs();
+        if shows_every_attempt {
             let mut flights = cluster.network().flights();
-            flights.any(|flight| is_interesting(flight, cluster, is_busy)).then_some(SLOW_FLIGHT)
-        } else {
-            story_flight_time(cluster, is_first_write)
-        };
-        let can_elect = || {
-            quorum::working_leader(cluster).is_none() && quorum::best_reach(cluster).lacks() == 0
-        };
-        match flight_time {
-            Some(flight_time) => Self::Messages(flight_time),
-            None if !shows_all && can_elect() => Self::ElectionTimer,
-            None if !is_lesson_waiting && manual_requests(cluster).next().is_some() => {
-                Self::ClientTimer
+            if flights.any(|flight| is_interesting(flight, cluster, has_workload)) {
+                return Self::Messages(SLOW_FLIGHT);
             }
-            None if is_busy => Self::Messages(BRIEF_FLIGHT),
-            None => Self::Idle,
+        } else if let Some(flight_time) = longest_flight_time(cluster, is_first_write) {
+            return Self::Messages(flight_time);
+        } else if quorum::working_leader(cluster).is_none() && quorum::majority_exists(cluster) {
+            return Self::ElectionTimer;
+        }
+
+        if !is_lesson_waiting && has_manual_request(cluster) {
+            Self::ClientTimer
+        } else if has_workload {
+            Self::Messages(BRIEF_FLIGHT)
+        } else {
+            Self::Idle
         }
     }
 }
 
-/// The real time for the slowest message in flight that moves a story on.
-fn story_flight_time(cluster: &Cluster, is_first_write: bool) -> Option<RealTime> {
-    let is_busy = cluster.workload().is_some();
-    let contenders = contenders(cluster);
-    let has_leader = quorum::working_leader(cluster).is_some();
-    let can_succeed =
-        |request: &&RequestTrace| has_leader && requests::shortfall(cluster, request).is_none();
-    let request = manual_requests(cluster).filter(can_succeed).last();
-    let replication = match request {
-        None => USUAL_FLIGHT,
-        Some(request) if is_first_write && requests::is_replicating(request) => FIRST_WRITE_FLIGHT,
-        Some(_) => QUICK_FLIGHT,
-    };
-    let is_followed = |id| request.is_some_and(|request| request.id == id);
-    let flight_time = |flight: &Flight| match &flight.body {
-        Body::Request(sent) => (is_by_hand(&flight.from) && sent.attempt == 1
-            || is_followed(sent.id))
-        .then_some(BRIEF_FLIGHT),
-        Body::Answer(answer) => is_followed(answer.id).then_some(BRIEF_FLIGHT),
-        Body::Raft(envelope) if is_about_votes(&envelope.message) => {
-            let counts = contenders.contains(&envelope.from) || contenders.contains(&envelope.to);
-            counts.then_some(USUAL_FLIGHT)
+/// The real time to allow for the most important message in flight, or `None` if no message is
+/// worth slowing down for.
+fn longest_flight_time(cluster: &Cluster, is_first_write: bool) -> Option<RealTime> {
+    let focus = Focus::of(cluster, is_first_write);
+    cluster.network().flights().filter_map(|flight| focus.flight_time(cluster, flight)).max()
+}
+
+/// The election and the request that the viewer is following.
+struct Focus<'a> {
+    /// The candidates that can still win.
+    candidates: Vec<NodeId>,
+    /// The newest manual request that can succeed.
+    request: Option<&'a RequestTrace>,
+    /// The real time to allow for each replication message.
+    replication_time: RealTime,
+}
+
+impl<'a> Focus<'a> {
+    fn of(cluster: &'a Cluster, is_first_write: bool) -> Self {
+        let has_leader = quorum::working_leader(cluster).is_some();
+        let can_succeed =
+            |request: &&RequestTrace| has_leader && requests::shortfall(cluster, request).is_none();
+        let request = manual_requests(cluster).filter(can_succeed).last();
+
+        let replication_time = match request {
+            None => USUAL_FLIGHT,
+            Some(request) if is_first_write && requests::is_replicating(request) => {
+                FIRST_WRITE_FLIGHT
+            }
+            Some(_) => QUICK_FLIGHT,
+        };
+        Self { candidates: viable_candidates(cluster), request, replication_time }
+    }
+
+    /// The real time that a message should take, or `None` if it isn't worth slowing down for.
+    fn flight_time(&self, cluster: &Cluster, flight: &Flight) -> Option<RealTime> {
+        let is_followed = |id| self.request.is_some_and(|request| request.id == id);
+
+        match &flight.body {
+            Body::Request(sent) => {
+                // Always show a manual request setting out, even if it can't succeed.
+                let is_new_manual_request = is_manual_client(&flight.from) && sent.attempt == 1;
+                (is_new_manual_request || is_followed(sent.id)).then_some(BRIEF_FLIGHT)
+            }
+            Body::Answer(answer) => is_followed(answer.id).then_some(BRIEF_FLIGHT),
+            Body::Raft(envelope) if is_about_votes(&envelope.message) => {
+                let involves_candidate = self.candidates.contains(&envelope.from)
+                    || self.candidates.contains(&envelope.to);
+                involves_candidate.then_some(USUAL_FLIGHT)
+            }
+            Body::Raft(envelope) => {
+                let will_arrive = flight.lost.is_none()
+                    && quorum::status(cluster, envelope.to) == Status::Running;
+                (will_arrive && self.follows_replication(cluster, flight))
+                    .then_some(self.replication_time)
+            }
+            Body::Program(_) => None,
         }
-        Body::Raft(envelope) => {
-            let arrives =
-                flight.lost.is_none() && quorum::status(cluster, envelope.to) == Status::Running;
-            let counts = is_interesting(flight, cluster, is_busy && request.is_none())
-                || request.is_some_and(requests::is_confirming);
-            (arrives && counts).then_some(replication)
-        }
-        Body::Program(_) => None,
-    };
-    cluster.network().flights().filter_map(flight_time).max()
+    }
+
+    /// Whether a replication message matters to the viewer. Even a heartbeat does if the leader is
+    /// using it to confirm a read.
+    fn follows_replication(&self, cluster: &Cluster, flight: &Flight) -> bool {
+        let is_background_traffic = cluster.workload().is_some() && self.request.is_none();
+        is_interesting(flight, cluster, is_background_traffic)
+            || self.request.is_some_and(requests::is_confirming)
+    }
 }
 
 fn is_about_votes(message: &Message) -> bool {
@@ -104,50 +144,52 @@ fn is_about_votes(message: &Message) -> bool {
     )
 }
 
-/// Whether this message is interesting to a viewer. Under a workload, only elections and the
-/// messages of manually driven clients are.
-fn is_interesting(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
+/// Whether a message is worth watching. Heartbeats never are. Under a background workload, only
+/// elections and the messages of manual clients are.
+fn is_interesting(flight: &Flight, cluster: &Cluster, has_workload: bool) -> bool {
     let envelope = match &flight.body {
         Body::Raft(envelope) => envelope,
-        Body::Program(_) => return is_interesting_of_program(flight, cluster, is_busy),
+        Body::Program(_) => return is_interesting_of_program(flight, cluster, has_workload),
         Body::Request(_) | Body::Answer(_) => {
-            return [flight.from, flight.to].iter().any(is_by_hand);
+            return [flight.from, flight.to].iter().any(is_manual_client);
         }
     };
+
     match &envelope.message {
         Message::PreVote { .. }
         | Message::PreVoteResponse { .. }
         | Message::RequestVote { .. }
         | Message::RequestVoteResponse { .. }
         | Message::TimeoutNow => true,
-        Message::AppendEntries { entries, .. } => !is_busy && !entries.is_empty(),
-        Message::InstallSnapshot { .. } | Message::InstallSnapshotResponse { .. } => !is_busy,
+        Message::AppendEntries { entries, .. } => !has_workload && !entries.is_empty(),
+        Message::InstallSnapshot { .. } | Message::InstallSnapshotResponse { .. } => !has_workload,
         Message::AppendEntriesResponse { result, .. } => {
-            !is_busy && is_news(result, envelope.from, envelope.to, cluster)
+            !has_workload && is_news(result, envelope.from, envelope.to, cluster)
         }
     }
 }
 
 /// Like `is_interesting`, for a program's message. Acknowledgments and messages of unknown types
-/// may be heartbeats, so they count only while the user waits for an answer.
+/// may be heartbeats, so they count only while the user is waiting for a response.
 #[inline(never)]
-fn is_interesting_of_program(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
+fn is_interesting_of_program(flight: &Flight, cluster: &Cluster, has_workload: bool) -> bool {
     match Shape::of(&flight.body) {
         Shape::VoteRequest | Shape::VoteGranted | Shape::VoteRefused | Shape::Handover => true,
         Shape::Heartbeat => false,
         Shape::AppendOk | Shape::Message => {
-            !is_busy && cluster.request_traces().any(|request| request.client.is_by_hand())
+            !has_workload && cluster.request_traces().any(|request| request.client.is_by_hand())
         }
-        _ => !is_busy,
+        _ => !has_workload,
     }
 }
 
-fn is_by_hand(end: &Endpoint) -> bool {
-    matches!(end, Endpoint::Client(client) if client.is_by_hand())
+/// Whether this is a client that a person controls, rather than a node or part of a workload.
+fn is_manual_client(endpoint: &Endpoint) -> bool {
+    matches!(endpoint, Endpoint::Client(client) if client.is_by_hand())
 }
 
-/// Whether a follower's response is more than a heartbeat reply: a rejection, or a higher match
-/// index.
+/// Whether a follower's response tells the leader something new, unlike a routine reply to a
+/// heartbeat. That's the case for a rejection or a higher match index.
 pub(crate) fn is_news(
     result: &AppendResult,
     follower: NodeId,

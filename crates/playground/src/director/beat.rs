@@ -1,4 +1,4 @@
-//! A beat: one sentence of a story.
+//! Defines a beat, which is a single caption together with what it highlights.
 
 use kvorum_determinism::lists::and_list;
 use kvorum_raft::{NodeId, Position};
@@ -8,24 +8,25 @@ use kvorum_sim::cluster::RequestId;
 use super::claim::Claim;
 use crate::view::{MessageEnd, Subject};
 
-/// One sentence of a story, as the caption shows it.
+/// A single caption, such as "n1 wins a majority and becomes leader of term 2."
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Beat {
     pub kind: BeatKind,
     pub text: String,
-    /// The node that it is mainly about.
+    /// The node that the caption is mainly about.
     pub node: Option<NodeId>,
     /// The parts of the picture to highlight while this sentence is on screen.
     pub subject: Subject,
-    /// If the text begins with a client: that client, and the rest of the text.
+    /// If the text begins with a client's name, this holds the client and the rest of the text.
     pub of_client: Option<(MessageEnd, String)>,
-    /// The log entry that it is about.
+    /// The log entry that the caption is about.
     pub(super) entry: Option<Position>,
+    /// The statements that must hold for the caption to be true.
     pub(super) claims: Vec<Claim>,
     pub(super) about: About,
 }
 
-/// The part of a node's state that a beat speaks of.
+/// The part of a node's state that a beat is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum About {
     Role,
@@ -34,10 +35,10 @@ pub(super) enum About {
     Commit,
 }
 
-/// The subject of a beat.
+/// The event or state that a beat describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BeatKind {
-    /// A majority is connected, and waits for an election timer.
+    /// A majority is connected and is waiting for an election timeout.
     NoLeader,
     /// A node has timed out and is checking whether it could win.
     PreVote,
@@ -51,22 +52,22 @@ pub enum BeatKind {
     ElectionRepeated,
     /// A new leader is replicating its no-op entry.
     NoOp,
-    /// A request travels to the leader, maybe by way of a node that redirects it.
+    /// A request is on its way to the leader, possibly via a redirect.
     Sending,
     /// The leader needs a majority for a write or a membership change.
     Replicating,
     /// The leader needs a majority for a read.
     Confirming,
-    /// A new node copies the log.
+    /// A new node is copying the log.
     Joining,
-    /// A request went to a node that does not run.
+    /// A request went to a node that isn't running.
     Unanswered,
     Retry,
     /// A request can't reach a majority.
     Stuck,
-    /// A read or an old entry waits for a write of the leader's own term.
+    /// A read or an old entry is waiting for the leader to commit a write in its own term.
     AwaitsWrite,
-    /// The user chooses the next timer or message.
+    /// The cluster is in manual mode, where the user chooses the next timer or message.
     ByHand,
     /// A request was made while the cluster is paused.
     Paused,
@@ -96,9 +97,9 @@ pub enum BeatKind {
     SteppedDown,
     /// A node has learned of a later term.
     Follows,
-    /// A client has stopped waiting for an answer.
+    /// A client has stopped waiting for a response.
     GaveUp,
-    /// The death of a leader, in the words of the event log.
+    /// The leader has crashed. The text is quoted from the event log.
     LeaderDied,
     RuleSwitched,
     /// A step that is possible only because a rule is off.
@@ -120,27 +121,31 @@ pub enum BeatKind {
     Healed,
     /// Pre-vote or check-quorum was turned on or off.
     ExtensionSwitched,
-    /// A fault or an answer that has no story, in the words of the event log.
+    /// A fault or response with no caption of its own. The text usually comes from the event log.
     Event,
     /// Feedback on the user's last input.
     Remark,
 
-    /// A step of the protocol that has no story, in the words of the event log.
+    /// A protocol step with no caption of its own. The text is quoted from the event log.
     Step,
 }
 
-/// How important a beat is; the least important first.
+/// How important a beat is, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
-    /// Describes the present state, so it never waits for its turn.
+    /// A description of the current state. These are never queued.
     Situation,
+    /// A routine protocol step, which any newer beat removes from the queue.
     Step,
+    /// An ordinary event. Only the latest one stays in the queue.
     Event,
-    /// The point of a story. At the automatic speed, the cluster waits until it is shown.
-    Point,
+    /// An event that the user mustn't miss. At the automatic speed, the cluster waits until it has
+    /// been shown.
+    KeyMoment,
 }
 
 impl BeatKind {
+    /// How important beats of this kind are, which decides how they're queued and paced.
     pub(super) fn rank(self) -> Rank {
         match self {
             Self::NoLeader
@@ -179,7 +184,7 @@ impl BeatKind {
             | Self::LeaderDied
             | Self::RuleSwitched
             | Self::Breach
-            | Self::Violation => Rank::Point,
+            | Self::Violation => Rank::KeyMoment,
             Self::Saved
             | Self::Read
             | Self::Changed
@@ -196,13 +201,28 @@ impl BeatKind {
         }
     }
 
-    /// Whether it lasts only as long as one or two messages of a request.
+    /// The part of a node's state that beats of this kind are about.
+    fn about(self) -> About {
+        match self {
+            Self::Replicating
+            | Self::Discarded
+            | Self::NoOp
+            | Self::Superseded
+            | Self::MinorityWrite => About::Log,
+            Self::Committed | Self::Saved | Self::Read | Self::Changed | Self::CaughtUp => {
+                About::Commit
+            }
+            _ => About::Role,
+        }
+    }
+
+    /// Whether this is a stage of a request that lasts for only one or two messages.
     pub(super) fn is_step_of_request(self) -> bool {
         use BeatKind::{Retry, Sending, Unanswered};
         matches!(self, Sending | Unanswered | Retry)
     }
 
-    /// Whether it is the result of a story, which stays longer than other beats.
+    /// Whether this is a final outcome, which stays on screen longer than other beats.
     pub(super) fn is_result(self) -> bool {
         use BeatKind::{Changed, Discarded, GaveUp, Read, Saved, Superseded, Violation};
         matches!(self, Saved | Read | Changed | Discarded | Superseded | GaveUp | Violation)
@@ -228,19 +248,15 @@ impl BeatKind {
 }
 
 impl Beat {
+    /// Creates a beat that highlights `node` and makes no claims yet.
     pub(super) fn new(kind: BeatKind, node: Option<NodeId>, text: String) -> Self {
-        use BeatKind::{CaughtUp, Changed, Committed, Discarded, NoOp, Read, Replicating, Saved};
-        let about = match kind {
-            Replicating | Discarded | NoOp => About::Log,
-            BeatKind::Superseded | BeatKind::MinorityWrite => About::Log,
-            Committed | Saved | Read | Changed | CaughtUp => About::Commit,
-            _ => About::Role,
-        };
         let subject = Subject { nodes: node.into_iter().collect(), ..Subject::default() };
+        let about = kind.about();
         Self { kind, text, node, subject, of_client: None, entry: None, claims: Vec::new(), about }
     }
 
-    /// The question that lists the events behind it, for a node whose log has `log_len` entries.
+    /// The `why` question that lists the events leading up to this beat on the given node, whose
+    /// log has `log_len` entries.
     pub fn question(&self, NodeId(node): NodeId, log_len: u64) -> Question {
         match self.about {
             About::Vote => Question::Vote(node),
@@ -250,18 +266,19 @@ impl Beat {
         }
     }
 
-    /// Adds a statement that has to hold for as long as the beat waits or is shown.
+    /// Adds a statement that has to hold for as long as the beat is queued or on screen.
     pub(super) fn claiming(mut self, claim: Claim) -> Self {
         self.claims.push(claim);
         self
     }
 
-    /// Adds the nodes that the sentence names besides its main one.
+    /// Highlights the other nodes that the caption mentions.
     pub(super) fn with_nodes(mut self, nodes: impl IntoIterator<Item = NodeId>) -> Self {
         self.subject.add_nodes(nodes);
         self
     }
 
+    /// Sets the log entry that the caption is about, and highlights it.
     pub(super) fn with_entry(mut self, entry: Option<Position>) -> Self {
         if let Some(entry) = entry {
             self.subject.add_entry(entry);
@@ -269,11 +286,35 @@ impl Beat {
         Self { entry, ..self }
     }
 
-    /// A beat that describes the present state of a request also claims that it's still open.
+    /// Sets the request that the caption is about, and highlights its client.
     pub(super) fn with_request(mut self, id: RequestId) -> Self {
         self.subject.request = Some(id.0);
         self.subject.client = true;
-        if self.kind.rank() == Rank::Situation { self.claiming(Claim::Pending(id)) } else { self }
+
+        // A description of a request's current state becomes false once the request finishes.
+        if self.kind.rank() == Rank::Situation {
+            self.claims.push(Claim::Pending(id));
+        }
+        self
+    }
+
+    pub(super) fn is_key_moment(&self) -> bool {
+        self.kind.rank() == Rank::KeyMoment
+    }
+
+    /// Whether this beat would only repeat the news in an `earlier` one.
+    pub(super) fn repeats(&self, earlier: &Self) -> bool {
+        if self.kind != earlier.kind {
+            return false;
+        }
+
+        match self.kind {
+            // An old leader steps down and starts following, but one caption covers both.
+            BeatKind::Follows => true,
+            // Several nodes can discard the same write.
+            BeatKind::Discarded => self.reads_like(earlier),
+            _ => self.is_key_moment() && self == earlier,
+        }
     }
 
     /// Whether a reader would see no change if `other` replaced this beat. Its subject can still
@@ -285,7 +326,8 @@ impl Beat {
     }
 }
 
-/// `n1`, `n1 and n2`, `n1, n2, and n3`, `12 nodes`.
+/// Lists nodes for use in a sentence, as in `n1`, `n1 and n2`, or `n1, n2, and n3`. A long list is
+/// shortened to a count, such as `12 nodes`.
 pub(super) fn names(nodes: &[NodeId]) -> String {
     const MAX_NAMES: usize = 5;
     if (1..=MAX_NAMES).contains(&nodes.len()) {

@@ -1,33 +1,37 @@
-//! The beats that connect a broken property with the rule that was switched.
+//! Captions that link a safety violation to the rule that the user switched.
 
 use kvorum_raft::{Rule, RuleInfo, Rules};
 use kvorum_sim::cluster::Cluster;
 
 use super::beat::{Beat, BeatKind};
 
-/// The only rule that is switched in `ours` and not in `theirs`.
-fn switched(ours: Rules, theirs: Rules) -> Option<&'static RuleInfo> {
-    let mut differing =
+/// Finds the one rule that differs between `ours` and `theirs`, provided that `ours` is the side
+/// that departs from the default. If several rules differ, no single one can be blamed.
+fn only_switched_rule(ours: Rules, theirs: Rules) -> Option<&'static RuleInfo> {
+    let mut differences =
         Rule::TABLE.iter().filter(|info| ours.on(info.rule) != theirs.on(info.rule));
-    let about = differing.next()?;
-    if differing.next().is_some() {
+    let info = differences.next()?;
+    if differences.next().is_some() {
         return None;
     }
-    (ours.on(about.rule) != about.rule.on_by_default()).then_some(about)
+
+    let is_switched_in_ours = ours.on(info.rule) != info.rule.on_by_default();
+    is_switched_in_ours.then_some(info)
 }
 
-/// The beat for the first step in which the cluster differs from a branch with the rules `theirs`.
+/// The caption for the first step at which the cluster diverges from a branch that runs with
+/// `other_rules`. It names the rule that makes the difference.
 #[inline(never)]
-pub(super) fn divergence(cluster: &Cluster, theirs: Rules) -> Option<Beat> {
-    let RuleInfo { rule, guards, .. } = switched(cluster.settings().rules, theirs)?;
+pub(super) fn divergence(cluster: &Cluster, other_rules: Rules) -> Option<Beat> {
+    let RuleInfo { rule, guards, .. } = only_switched_rule(cluster.settings().rules, other_rules)?;
     let verb = if rule.on_by_default() { "breaks" } else { "follows" };
     Some(Beat::new(BeatKind::Breach, None, format!("This step {verb} the {rule} rule: {guards}.")))
 }
 
-/// The beat for a broken property, if one switched rule is to blame for it.
+/// The caption for a failed check, if exactly one rule has been switched and can be blamed for it.
 #[inline(never)]
 pub(super) fn blame(cluster: &Cluster, violation: &str) -> Option<Beat> {
-    let RuleInfo { rule, .. } = switched(cluster.settings().rules, Rules::default())?;
+    let RuleInfo { rule, .. } = only_switched_rule(cluster.settings().rules, Rules::default())?;
     let state = if rule.on_by_default() { "off" } else { "on" };
     let text = format!("With the {rule} rule {state}, a check fails. {violation}.");
     Some(Beat::new(BeatKind::Violation, None, text))

@@ -9,13 +9,16 @@ use kvorum_sim::cluster::{Cluster, RequestId, Server, Status};
 
 use super::{quorum, requests};
 
+/// A statement about the cluster that a caption depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Claim {
-    Leads(NodeId),
+    /// The node is the running leader with the highest term.
+    IsLeader(NodeId),
     /// The node considers itself the leader, even if a later term has another one.
     ActsAsLeader(NodeId),
-    DoesNotLead(NodeId),
-    Campaigns(NodeId),
+    IsNotLeader(NodeId),
+    /// The node is asking for votes or pre-votes.
+    IsCandidate(NodeId),
     /// The node is running and is still in this term.
     InTerm(NodeId, Term),
     /// No leader can reach a majority.
@@ -29,6 +32,7 @@ pub(super) enum Claim {
     /// The cluster has this many voters.
     Voters(usize),
     HasCuts(bool),
+    /// The request is still waiting for a response.
     Pending(RequestId),
     /// The client sent its latest attempt at this request to this node.
     Targets(RequestId, NodeId),
@@ -38,19 +42,21 @@ pub(super) enum Claim {
 }
 
 impl Claim {
-    /// The claim of a sentence that counts the running nodes.
+    /// Claims that the number of running nodes stays as it is now. Captions that count nodes need
+    /// this.
     pub(super) fn running_now(cluster: &Cluster) -> Self {
         Self::Running(cluster.running_nodes().count())
     }
 
+    /// Whether the statement is true of the cluster right now.
     pub(super) fn holds(self, cluster: &Cluster) -> bool {
         match self {
-            Self::Leads(node) => cluster.leader() == Some(node),
+            Self::IsLeader(node) => cluster.leader() == Some(node),
             Self::ActsAsLeader(id) => {
                 cluster.running_nodes().any(|node| node.id() == id && node.is_leader())
             }
-            Self::DoesNotLead(node) => cluster.leader() != Some(node),
-            Self::Campaigns(id) => {
+            Self::IsNotLeader(node) => cluster.leader() != Some(node),
+            Self::IsCandidate(id) => {
                 cluster.running_nodes().any(|node| node.id() == id && node.tally().is_some())
             }
             Self::InTerm(id, term) => {
@@ -58,8 +64,9 @@ impl Claim {
             }
             Self::Leaderless => quorum::working_leader(cluster).is_none(),
             Self::UpToDate(node) => {
-                let known = cluster.server(node).and_then(Server::node).map(Node::commit_index);
-                cluster.running_nodes().all(|other| Some(other.commit_index()) <= known)
+                let commit_index =
+                    cluster.server(node).and_then(Server::node).map(Node::commit_index);
+                cluster.running_nodes().all(|other| Some(other.commit_index()) <= commit_index)
             }
             Self::Status(node, status) => cluster.server(node).map(Server::status) == status,
             Self::Running(count) => cluster.running_nodes().count() == count,

@@ -1,4 +1,4 @@
-//! The partition that *Cut* makes.
+//! Chooses the two sides when the user splits the network with one click.
 
 use std::rc::Rc;
 
@@ -6,28 +6,40 @@ use kvorum_raft::NodeId;
 
 use crate::view::{NodeView, RoleView, Status};
 
-/// Whether a node counts for a majority when it runs.
+/// Whether a node counts toward a majority when it's running.
 pub(super) fn is_voter(node: &NodeView) -> bool {
     !matches!(node.role, Some(RoleView::Joining | RoleView::Learner))
 }
 
-/// Two sides. The first is the largest minority of voters: the leader, or another running node
-/// while none leads; then the nodes that don't run, so that the other side can elect a leader; then
-/// the next ones on the ring.
+/// Splits the nodes into two sides. The first is the largest possible minority of the voters, and
+/// includes the leader if there is one. The second has all the other nodes.
 pub fn partition(nodes: &[Rc<NodeView>], leader: Option<NodeId>) -> Vec<Vec<NodeId>> {
+    let chosen = choose_minority(nodes, leader);
+    let (minority, others) = nodes.iter().map(|node| node.id).partition(|id| chosen.contains(id));
+    vec![minority, others]
+}
+
+/// Picks the voters to cut off, starting with the leader, or with a running voter if there's no
+/// leader.
+fn choose_minority(nodes: &[Rc<NodeView>], leader: Option<NodeId>) -> Vec<NodeId> {
     let voters = || nodes.iter().filter(|node| is_voter(node));
-    let runs = |node: &&Rc<NodeView>| node.status == Status::Running;
-    let first = leader.or(voters().find(runs).map(|node| node.id));
-    let ring = voters().filter(|node| Some(node.id) > first).chain(voters());
-    let candidates = voters().filter(|node| !runs(node)).chain(ring).map(|node| node.id);
-    let (size, mut minority) = ((voters().count().saturating_sub(1) / 2).max(1), Vec::new());
-    for node in first.into_iter().chain(candidates) {
+    let is_running = |node: &&Rc<NodeView>| node.status == Status::Running;
+    let size = (voters().count().saturating_sub(1) / 2).max(1);
+    let first = leader.or(voters().find(is_running).map(|node| node.id));
+
+    // Stopped nodes come next, so that the other side can still elect a leader. Any remaining
+    // places go to the nodes that follow the first one around the ring.
+    let stopped = voters().filter(|node| !is_running(node));
+    let around_ring = voters().filter(|node| Some(node.id) > first).chain(voters());
+    let others = stopped.chain(around_ring).map(|node| node.id);
+
+    let mut minority = Vec::new();
+    for node in first.into_iter().chain(others) {
         if minority.len() < size && !minority.contains(&node) {
             minority.push(node);
         }
     }
-    let (minority, others) = nodes.iter().map(|node| node.id).partition(|id| minority.contains(id));
-    vec![minority, others]
+    minority
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{Cluster, FactKind, RequestTrace};
 use super::beat::{Beat, BeatKind};
 use super::claim::Claim;
 use super::requests;
-use super::situation::contenders;
+use super::situation::viable_candidates;
 
 /// How far the narration of the current election has come.
 #[derive(Clone, Copy, Debug, Default)]
@@ -36,7 +36,8 @@ enum Phase {
 }
 
 impl Election {
-    pub(super) fn note(&mut self, fact: &FactKind) {
+    /// Restarts the narration after a win or a fault, and remembers how the latest candidacy began.
+    pub(super) fn record(&mut self, fact: &FactKind) {
         match fact {
             FactKind::Fault(_) | FactKind::Server(_, Note::BecameLeader { .. }) => self.end(),
             FactKind::Server(_, Note::StoodForElection { waited, .. }) => {
@@ -53,35 +54,27 @@ impl Election {
     /// Catches up with a cluster that has no working leader. The votes get a caption of their own
     /// only if `explains_votes` is set, because they arrive too quickly at the usual pace.
     pub(super) fn advance(&mut self, cluster: &Cluster, explains_votes: bool) {
-        let contenders = contenders(cluster);
+        let candidates = viable_candidates(cluster);
         let term_of = |id| candidate_term(cluster.running_nodes().find(|node| node.id() == id)?);
-        let latest = contenders.iter().filter_map(|id| Some((*id, term_of(*id)?)));
-        let latest = latest.max_by_key(|(_, term)| *term);
-        let is_superseded = |term| latest.is_some_and(|(_, latest)| latest > term);
-        let campaign = |id, term| {
-            let rivals = cluster.running_nodes().filter(|node| candidate_term(node) == Some(term));
-            let is_supporter = |node: &Node| {
-                node.id() != id && node.current_term() == term && node.voted_for() == Some(id)
-            };
-            if rivals.count() > 1 {
-                Phase::Contested(term)
-            } else if explains_votes && cluster.running_nodes().any(is_supporter) {
-                Phase::Voting(id, term)
-            } else {
-                Phase::Candidate(id, term)
-            }
-        };
+        let newest_candidate = candidates
+            .iter()
+            .filter_map(|id| Some((*id, term_of(*id)?)))
+            .max_by_key(|(_, term)| *term);
+        let is_superseded =
+            |term| newest_candidate.is_some_and(|(_, newest_term)| newest_term > term);
+
         self.phase = match self.phase {
-            Phase::Waiting | Phase::PreVote(_) if let Some((id, term)) = latest => {
-                campaign(id, term)
+            Phase::Waiting | Phase::PreVote(_) if let Some((id, term)) = newest_candidate => {
+                campaign_phase(cluster, id, term, explains_votes)
             }
-            Phase::PreVote(id) if Claim::Campaigns(id).holds(cluster) => self.phase,
+            // Stay with the same node for as long as its pre-vote lasts.
+            Phase::PreVote(id) if Claim::IsCandidate(id).holds(cluster) => self.phase,
             Phase::Waiting | Phase::PreVote(_) => {
-                contenders.first().map_or(Phase::Waiting, |id| Phase::PreVote(*id))
+                candidates.first().map_or(Phase::Waiting, |id| Phase::PreVote(*id))
             }
             Phase::Candidate(id, term) | Phase::Voting(id, term) => {
                 if term_of(id) == Some(term) && !is_superseded(term) {
-                    campaign(id, term)
+                    campaign_phase(cluster, id, term, explains_votes)
                 } else {
                     Phase::Repeated
                 }
@@ -91,29 +84,16 @@ impl Election {
         };
     }
 
+    /// The caption for the election's current phase.
     pub(super) fn beat(self, cluster: &Cluster) -> Beat {
-        let general = |kind, text: &str| Beat::new(kind, None, text.to_string());
         match self.phase {
-            Phase::Waiting if cluster.running_nodes().all(|node| node.current_term().0 == 0) => {
-                general(
-                    BeatKind::NoLeader,
-                    "There's no leader yet, so each node waits for a random timeout.",
-                )
-                .claiming(Claim::Leaderless)
+            Phase::Waiting => {
+                let text = describe_wait_for_timeout(cluster).to_string();
+                Beat::new(BeatKind::NoLeader, None, text).claiming(Claim::Leaderless)
             }
-            Phase::Waiting if cluster.leader().is_some() => general(
-                BeatKind::NoLeader,
-                "The nodes that can't hear the leader wait for their election timers to run out.",
-            )
-            .claiming(Claim::Leaderless),
-            Phase::Waiting => general(
-                BeatKind::NoLeader,
-                "Without heartbeats from a leader, the election timers run down.",
-            )
-            .claiming(Claim::Leaderless),
             Phase::PreVote(node) => {
                 let text = format!("{node} times out and checks whether it could win an election.");
-                Beat::new(BeatKind::PreVote, Some(node), text).claiming(Claim::Campaigns(node))
+                Beat::new(BeatKind::PreVote, Some(node), text).claiming(Claim::IsCandidate(node))
             }
             Phase::Candidate(node, term) => {
                 let text = if self.began_with_timeout {
@@ -125,24 +105,24 @@ impl Election {
                         "{node} starts term {term} as a candidate and asks the others for votes."
                     )
                 };
-                Beat::new(BeatKind::Campaign, Some(node), text).claiming(Claim::Campaigns(node))
+                Beat::new(BeatKind::Campaign, Some(node), text).claiming(Claim::IsCandidate(node))
             }
             Phase::Voting(node, term) => {
                 let text =
                     format!("Votes for {node} are coming in. Each node gets one vote per term.");
                 Beat::new(BeatKind::Voting, Some(node), text).claiming(Claim::InTerm(node, term))
             }
-            Phase::Contested(term) => general(
-                BeatKind::Contested,
-                &format!(
+            Phase::Contested(term) => {
+                let text = format!(
                     "Term {term} has more than one candidate, but only one can win a majority."
-                ),
-            ),
-            Phase::Repeated => general(
-                BeatKind::ElectionRepeated,
-                "No candidate won in time, so the nodes try again in a new term.",
-            )
-            .claiming(Claim::Leaderless),
+                );
+                Beat::new(BeatKind::Contested, None, text)
+            }
+            Phase::Repeated => {
+                let text = "No candidate won in time, so the nodes try again in a new term.";
+                Beat::new(BeatKind::ElectionRepeated, None, text.to_string())
+                    .claiming(Claim::Leaderless)
+            }
         }
     }
 
@@ -159,7 +139,7 @@ impl Election {
                 let text = format!(
                     "{node} is a candidate for term {term}. Until someone wins, {label} has to wait."
                 );
-                Beat::new(BeatKind::Campaign, Some(node), text).claiming(Claim::Campaigns(node))
+                Beat::new(BeatKind::Campaign, Some(node), text).claiming(Claim::IsCandidate(node))
             }
             Phase::Contested(_) | Phase::Repeated => {
                 let text =
@@ -168,6 +148,35 @@ impl Election {
             }
         };
         beat.with_request(request.id)
+    }
+}
+
+/// Works out how far a candidate's campaign in `term` has gotten. [`Phase::Voting`] is skipped
+/// unless `explains_votes` is set.
+fn campaign_phase(cluster: &Cluster, candidate: NodeId, term: Term, explains_votes: bool) -> Phase {
+    let candidates = cluster.running_nodes().filter(|node| candidate_term(node) == Some(term));
+    if candidates.count() > 1 {
+        return Phase::Contested(term);
+    }
+
+    let is_supporter = |node: &Node| {
+        node.id() != candidate && node.current_term() == term && node.voted_for() == Some(candidate)
+    };
+    if explains_votes && cluster.running_nodes().any(is_supporter) {
+        return Phase::Voting(candidate, term);
+    }
+    Phase::Candidate(candidate, term)
+}
+
+/// Explains why the nodes are waiting for an election timeout.
+fn describe_wait_for_timeout(cluster: &Cluster) -> &'static str {
+    let is_new_cluster = cluster.running_nodes().all(|node| node.current_term().0 == 0);
+    if is_new_cluster {
+        "There's no leader yet, so each node waits for a random timeout."
+    } else if cluster.leader().is_some() {
+        "The nodes that can't hear the leader wait for their election timers to run out."
+    } else {
+        "Without heartbeats from a leader, the election timers run down."
     }
 }
 

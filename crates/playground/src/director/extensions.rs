@@ -100,10 +100,10 @@ pub(super) fn failing_elections(cluster: &Cluster) -> Option<Beat> {
     }
 
     if Extension::PreVote.is_on(cluster) {
-        let remedy = quorum::remedy(cluster);
+        let hint = quorum::repair_hint(cluster);
         let text = format!(
             "With only {agree} of {of} nodes, no pre-vote can succeed, so no one starts a new \
-             term. {remedy}"
+             term. {hint}"
         );
         return Some(Beat::new(BeatKind::NoMajority, None, text));
     }

@@ -11,12 +11,13 @@ use super::beat::names;
 use super::demonstration::{Demonstration, Guidance};
 use super::extensions::Extension;
 use super::path::{self, Suggestion};
-use super::situation::manual_requests;
+use super::situation::has_manual_request;
 use super::{Director, Scene, quorum, requests};
 
 /// How many elections have to fail before the lecturer is invited to restart the nodes.
 const MIN_FAILED_ELECTIONS: u64 = 3;
 
+/// Works out which demonstration, or which step of one, fits the cluster's current state.
 pub(crate) struct Guide<'a> {
     director: &'a Director,
     cluster: &'a Cluster,
@@ -89,11 +90,13 @@ impl<'a> Guide<'a> {
             return Some(self.when_settled(|leader| self.lost_write_step(leader, holder)));
         }
         if progress.has_unread_demo_write {
-            return Some(self.when_settled(|leader| path::read(Some(leader.id()))));
+            return Some(self.when_settled(|leader| path::suggest_read(Some(leader.id()))));
         }
         self.restore_extension_step()
     }
 
+    /// The next step of *Show rising terms*, which is to bring the nodes back once a few elections
+    /// have failed. Returns `None` if the terms aren't rising or the cause is a partition.
     fn rising_terms_step(&self) -> Option<Guidance> {
         let cluster = self.cluster;
         if Extension::PreVote.is_on(cluster) || quorum::has_cuts(cluster) {
@@ -115,13 +118,15 @@ impl<'a> Guide<'a> {
         Some(Guidance::Suggest(restart(&nodes)))
     }
 
+    /// The next step of *Show two leaders*, which is to write to the old leader, then write to the
+    /// new one, and finally heal the network.
     fn two_leaders_step(&self) -> Option<Guidance> {
         let old_leader = quorum::stranded_leader(self.cluster)?;
 
         // This write works just as well before the other side's election as after it.
         let has_uncommitted_write = last_write(old_leader.log())
             .is_some_and(|entry| Some(entry.index) > old_leader.commit_index());
-        if !has_uncommitted_write && !self.has_pending_request() {
+        if !has_uncommitted_write && !has_manual_request(self.cluster) {
             return self.suggest_write(old_leader.id()).map(Guidance::Suggest);
         }
 
@@ -145,6 +150,8 @@ impl<'a> Guide<'a> {
         self.cluster.servers().find(has_lost_write)
     }
 
+    /// The next step of *Show a lost write*. The new leader first gets a write of its own, and then
+    /// the `holder` of the lost write comes back to have it overwritten.
     fn lost_write_step(&self, leader: &Node, holder: &Server) -> Option<Suggestion> {
         if !has_written_in_term(leader) {
             return self.suggest_write(leader.id());
@@ -156,13 +163,15 @@ impl<'a> Guide<'a> {
         }
     }
 
+    /// The last step of a demonstration, which turns pre-vote or check-quorum back on.
     fn restore_extension_step(&self) -> Option<Guidance> {
         // Someone who chose Basic Raft wants the extensions to stay off.
         if self.cluster.is_paper() {
             return None;
         }
 
-        let extension = Extension::ALL.into_iter().find(|it| !it.is_on(self.cluster))?;
+        let extension =
+            Extension::ALL.into_iter().find(|extension| !extension.is_on(self.cluster))?;
         let label = format!("Turn {} back on", extension.name());
         let action = Action::Rule { rule: extension.rule(), on: true };
         Some(self.when_settled(|_| Some(Suggestion::Act(label, vec![action]))))
@@ -171,16 +180,12 @@ impl<'a> Guide<'a> {
     /// Holds a step back until there's a leader and the previous step has been fully narrated.
     fn when_settled(&self, step: impl FnOnce(&Node) -> Option<Suggestion>) -> Guidance {
         let is_narrating = self.is_playing && self.director.is_telling();
-        if is_narrating || self.has_pending_request() {
+        if is_narrating || has_manual_request(self.cluster) {
             return Guidance::Watch;
         }
 
         let suggestion = quorum::working_leader(self.cluster).and_then(step);
         suggestion.map_or(Guidance::Watch, Guidance::Suggest)
-    }
-
-    fn has_pending_request(&self) -> bool {
-        manual_requests(self.cluster).next().is_some()
     }
 
     fn suggest_write(&self, node: NodeId) -> Option<Suggestion> {
@@ -193,6 +198,7 @@ impl<'a> Guide<'a> {
         path::set_city(self.next_city(), ClientId::ONCE, Some(node))
     }
 
+    /// The next city that isn't already the key's value on any node.
     fn next_city(&self) -> &'static str {
         self.director.progress.next_unused_city(|city| {
             let mut stores = self.cluster.servers().filter_map(Server::store);

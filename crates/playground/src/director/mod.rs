@@ -8,8 +8,9 @@
 //! - Beats that describe the current state fill the gaps between events. They come from
 //!   `situation.rs`, `election.rs`, `extensions.rs`, and `requests.rs`.
 //!
-//! A beat is dropped if it's no longer true. Each beat also carries a typed subject, which tells
-//! the app what to highlight.
+//! `reading.rs` collects the beats as the run advances, and `selection.rs` decides which one to
+//! show. A beat is dropped if it's no longer true. Each beat also carries a typed subject, which
+//! tells the app what to highlight.
 //!
 //! At the *Auto* speed setting, `pace.rs` slows down for important moments and skips ahead when the
 //! nodes are only waiting for a timer. `tally.rs` tracks progress toward a majority, `reasons.rs`
@@ -38,6 +39,7 @@ mod quorum;
 mod reading;
 mod reasons;
 mod requests;
+mod selection;
 mod situation;
 mod stale;
 mod story;
@@ -51,14 +53,15 @@ use std::rc::Rc;
 
 use beat::Rank;
 use election::Election;
-use kvorum_determinism::bounded::push_bounded;
-use kvorum_determinism::time::{RealTime, Time};
+use kvorum_determinism::time::RealTime;
 use kvorum_raft::Rules;
 use kvorum_sim::cluster::Cluster;
-use pace::Pace;
+use pace::{Pace, PaceRequest};
 use path::{Path, Progress};
+use reading::ReadPosition;
 use situation::Situation;
-use story::Story;
+use story::Narrator;
+use tally::ReachedTally;
 
 use crate::history::event_log::EventLog;
 use crate::history::stale_reads::StaleReads;
@@ -79,51 +82,47 @@ pub use path::Suggestion;
 pub use story::raft_words;
 pub use tally::{Tally, TallyKind};
 
-/// The minimum time for which an event is shown.
+/// The minimum time that a beat about an event stays on screen.
 const READING_TIME: RealTime = RealTime::from_millis(2_200);
 
-/// The first sentence of each kind lasts this long for each of its letters, at the automatic speed.
-const TIME_PER_LETTER: RealTime = RealTime::from_millis(40);
-
-/// The letters of a long key or value are not read one by one.
-const MAX_LETTERS: usize = 100;
-
-/// A click within this time after a new sentence was meant for the one before.
-const REACTION_TIME: RealTime = RealTime::from_millis(700);
-
-/// The minimum time for the reason why a request is stuck.
-const STUCK_READING_TIME: RealTime = RealTime::from_millis(3_000);
-
-/// The minimum time between two descriptions of the state, so that the caption does not flicker.
+/// The minimum time between two descriptions of the state, which keeps the caption from flickering.
 const SITUATION_TIME: RealTime = RealTime::from_millis(400);
 
-/// For how long the result of a story stays, before the idle cluster is explained.
-const RESULT_TIME: RealTime = RealTime::from_millis(7_000);
+/// At the automatic speed, the first beat of each kind stays this long for each of its characters.
+const TIME_PER_CHAR: RealTime = RealTime::from_millis(40);
 
-/// For how long a lesson shows a new leader in slow motion.
+/// Characters beyond this limit add no reading time, since nobody reads all of a long key or value.
+const MAX_CHARS_READ: usize = 100;
+
+/// A click this soon after the caption changes was meant for the previous caption.
+const REACTION_TIME: RealTime = RealTime::from_millis(700);
+
+/// How long a lesson shows a new leader in slow motion.
 const LESSON_SLOW_MOTION_TIME: RealTime = RealTime::from_millis(1_500);
 
-/// The maximum number of beats that wait. The oldest is dropped first.
-const MAX_WAITING: usize = 3;
-
-/// A run at the instant that is shown.
+/// What the director can see of a run at the instant that's on screen.
 #[derive(Clone, Copy)]
 pub struct Scene<'a> {
     pub log: &'a EventLog,
     pub stale_reads: &'a StaleReads,
-    /// `None` for a real cluster.
+    /// The simulated cluster, or `None` when observing a real one.
     pub cluster: Option<&'a Cluster>,
-    /// How often the instant has jumped.
+    /// How many times playback has jumped to another instant. The director starts over after each
+    /// jump.
     pub jumps: u64,
     pub is_playing: bool,
-    /// Where the branch that is compared diverges, and its rules.
+    /// When comparing two branches, the point at which they diverge and the other branch's rules.
     pub compared: Option<(&'a BranchDivergence, Rules)>,
 }
 
 impl<'a> Scene<'a> {
-    /// The cluster, if it keeps Raft's promises.
+    /// Returns the cluster if it runs the built-in Raft with every safety rule intact. Captions
+    /// that rely on Raft's guarantees could be false for any other cluster.
     fn raft(self) -> Option<&'a Cluster> {
-        let cluster = self.cluster.filter(|cluster| !cluster.has_programs())?;
+        let cluster = self.cluster?;
+        if cluster.has_programs() {
+            return None;
+        }
         if !cluster.is_modified() {
             return Some(cluster);
         }
@@ -132,6 +131,7 @@ impl<'a> Scene<'a> {
         (self.compared.is_none() && differs_only_in_extensions(cluster)).then_some(cluster)
     }
 
+    /// Whether everything that the beat says still holds in this scene.
     fn is_true(self, beat: &Beat) -> bool {
         if beat.kind == BeatKind::Paused && self.is_playing {
             return false;
@@ -151,49 +151,55 @@ impl<'a> Scene<'a> {
     }
 }
 
-/// Follows a run, and tells its stories.
+/// Watches a run, and chooses its captions and its automatic speed.
 #[derive(Debug, Default)]
 pub struct Director {
+    /// The beat that's on screen.
     beat: Option<Beat>,
-    /// For how long the beat has been shown, and for how long it must be.
+    /// How long the current beat has been on screen, not counting pauses.
     age: RealTime,
+    /// The minimum time that the current beat should stay on screen.
     reading_time: RealTime,
-    /// For how long the cluster waits for a reader who sees this kind of beat for the first time.
+    /// How long it takes to read the current beat in full if it's the first of its kind. For any
+    /// other beat, this is zero.
     first_reading_time: RealTime,
-    /// Whether the director sets the speed, and so can wait for that reader.
+    /// Whether the director controls the speed, which lets it wait for `first_reading_time`.
     is_pacing: bool,
     /// The last beat that was shown long enough to be read, unless the user has acted since.
     previous: Option<Beat>,
-    waiting: VecDeque<Beat>,
-    story: Story,
+    /// The beats about events that are waiting to be shown, oldest first.
+    queue: VecDeque<Beat>,
+    narrator: Narrator,
     situation: Situation,
     election: Election,
-    /// The kinds of beats that were shown since the last jump. A repeated story is quicker.
-    told: Vec<BeatKind>,
+    /// The kinds of beats that were shown since the last jump. Repeats get less time.
+    shown_kinds: Vec<BeatKind>,
     /// The classic demonstrations that were started since the last jump.
     demonstrated: Vec<Demonstration>,
-    /// The last stuck request that was explained.
-    explained: Option<u64>,
-    /// The majority that was reached last, and when.
-    reached: Option<(Time, Tally)>,
+    /// The ID of the last stuck request that got a caption.
+    explained_request: Option<u64>,
+    /// The latest tally to reach a majority, unless a new request has been sent since.
+    reached_tally: Option<ReachedTally>,
     progress: Progress,
     pace: Pace,
+    /// The value of [`Scene::jumps`] in the last scene that was read.
     jumps: u64,
-    /// The number of the first line of the event log that was not read.
+    /// The number of the first unread line in the event log.
     next_line: u64,
-    /// The cluster's number of events, and whether it was playing, when the situation was read.
-    read_at: Option<(u64, bool)>,
-    /// Whether the step at which the compared branch diverges is behind.
+    /// How far the cluster had run when `situation` was computed.
+    read_position: Option<ReadPosition>,
+    /// Whether playback has reached the step at which the compared branch diverges.
     has_diverged: bool,
 }
 
 impl Director {
-    /// The beat that is shown; `None` before anything has happened.
+    /// The beat that's on screen, or `None` if nothing has happened yet.
     pub fn beat(&self) -> Option<&Beat> {
         self.beat.as_ref()
     }
 
-    /// The beat that a user who clicks now has read.
+    /// The beat that a click would refer to. If the caption has only just changed, the user was
+    /// still reacting to the previous one.
     pub fn read_beat(&self) -> Option<&Beat> {
         match &self.previous {
             Some(previous) if self.age < REACTION_TIME => Some(previous),
@@ -201,37 +207,51 @@ impl Director {
         }
     }
 
-    /// Lets `real` time pass, in which the run has come to this scene. Returns whether the page
-    /// must be drawn again.
-    pub fn follow(&mut self, scene: Scene<'_>, real: RealTime) -> bool {
-        let was_telling = self.is_telling();
+    /// Catches up with the run after `elapsed` real time. Returns whether the app needs to redraw.
+    pub fn follow(&mut self, scene: Scene<'_>, elapsed: RealTime) -> bool {
+        let was_narrating = self.is_telling();
         if scene.is_playing {
-            self.age += real;
+            self.age += elapsed;
         }
+
         self.read(scene);
         let has_new_subject = self.refresh_subject();
-        let has_new_beat = self.choose(scene);
-        has_new_beat || has_new_subject || was_telling != self.is_telling()
+        let has_new_beat = self.show_next_if_due(scene);
+
+        has_new_beat || has_new_subject || was_narrating != self.is_telling()
     }
 
-    /// Follows an input of the user. If that has done something to the cluster, its beat does not
-    /// wait.
+    /// Catches up with the run after an input from the user. If the input affected the cluster,
+    /// its beat skips the queue, so that the user gets immediate feedback.
     pub fn follow_input(&mut self, scene: Scene<'_>) {
-        self.read_at = None;
-        if scene.jumps == self.jumps && scene.log.numbers().end > self.next_line {
-            self.reading_time = RealTime::ZERO;
-            self.first_reading_time = RealTime::ZERO;
-            self.pace.restart_wait();
-            let earlier = std::mem::take(&mut self.waiting);
-            self.follow(scene, RealTime::ZERO);
-            // The points of the interrupted story come next.
-            let points = earlier.into_iter().filter(|beat| beat.kind.rank() == Rank::Point);
-            for beat in points.rev().filter(|beat| scene.can_resume(beat)) {
-                self.waiting.push_front(beat);
-            }
+        // An input can change the situation without causing an event, so force a fresh read.
+        self.read_position = None;
+
+        let has_affected_cluster =
+            scene.jumps == self.jumps && scene.log.numbers().end > self.next_line;
+        if has_affected_cluster {
+            self.interrupt(scene);
         }
+
         self.follow(scene, RealTime::ZERO);
         self.previous = None;
+    }
+
+    /// Cuts the current beat short to show the result of the user's action. Any key moments that
+    /// were already queued come next, as long as they still make sense.
+    fn interrupt(&mut self, scene: Scene<'_>) {
+        self.reading_time = RealTime::ZERO;
+        self.first_reading_time = RealTime::ZERO;
+        self.pace.restart_wait();
+
+        let interrupted = std::mem::take(&mut self.queue);
+        self.follow(scene, RealTime::ZERO);
+
+        for beat in interrupted.into_iter().rev() {
+            if beat.is_key_moment() && scene.can_resume(&beat) {
+                self.queue.push_front(beat);
+            }
+        }
     }
 
     /// Keeps *Try next* from offering this demonstration again.
@@ -239,25 +259,34 @@ impl Director {
         self.demonstrated.push(demonstration.classic());
     }
 
-    /// Shows feedback on the user's last input at once.
+    /// Immediately shows feedback on the user's last input.
     pub(crate) fn say(&mut self, scene: Scene<'_>, text: String) {
         self.read(scene);
         self.show(Beat::new(BeatKind::Remark, None, text));
         self.previous = None;
     }
 
-    /// Whether a story is still being told.
+    /// Whether the director is in the middle of narrating something, such as an election or a
+    /// request.
     pub(crate) fn is_telling(&self) -> bool {
-        // The event log's own sentences may never end.
-        let is_story = |beat: &Beat| !matches!(beat.kind, BeatKind::Event | BeatKind::Step);
-        self.situation.progress.is_some()
-            || self.awaits_first_heartbeat()
-            || self.first_telling().is_some_and(|beat| beat.kind.rank() > Rank::Step)
-            || self.waiting.iter().any(is_story)
-            || self.reading_time > SITUATION_TIME && self.unread().is_some_and(is_story)
+        if self.situation.progress.is_some() || self.awaits_first_heartbeat() {
+            return true;
+        }
+        if self.unread_first_of_kind().is_some_and(|beat| beat.kind.rank() > Rank::Step) {
+            return true;
+        }
+
+        // Beats that only quote the event log don't count, because they may never stop coming.
+        let is_narration = |beat: &Beat| !matches!(beat.kind, BeatKind::Event | BeatKind::Step);
+        if self.queue.iter().any(is_narration) {
+            return true;
+        }
+
+        !self.is_shown_briefly() && self.unread_beat().is_some_and(is_narration)
     }
 
-    /// The story of an election ends when the nodes have heard from its winner.
+    /// Whether the caption is about a new leader that some nodes have yet to hear from. The
+    /// narration of an election isn't over until they have.
     fn awaits_first_heartbeat(&self) -> bool {
         self.situation.is_leader_unheard && self.is_introducing_leader()
     }
@@ -266,75 +295,105 @@ impl Director {
         self.beat().is_some_and(|beat| matches!(beat.kind, BeatKind::Elected | BeatKind::NoOp))
     }
 
-    /// The next step of the suggested path. `nodes` replaces those of `view`; `accepts_writes` says
-    /// whether they accept our writes.
+    /// Returns the step that *Try next* should offer. Nodes are read from `nodes` rather than from
+    /// `view`, and `accepts_writes` says whether they can handle the suggested writes.
     pub fn suggest(
         &self,
         view: &View,
         nodes: &[Rc<NodeView>],
         accepts_writes: bool,
     ) -> Option<Suggestion> {
-        let leader_awaits_write = self.situation.leader_awaits_write;
-        let path =
-            Path { view, nodes, progress: self.progress, accepts_writes, leader_awaits_write };
-        path.next(view.clock.playing && self.is_telling())
+        let path = Path {
+            view,
+            nodes,
+            progress: self.progress,
+            accepts_writes,
+            leader_awaits_write: self.situation.leader_awaits_write,
+            is_narrating: view.clock.playing && self.is_telling(),
+        };
+        path.next_step()
     }
 
-    /// The short answer to *Why?*, if the beat has one.
+    /// The explanation to show when the user clicks *Why?*, if the caption has one.
     pub(crate) fn reason(&self, scene: Scene<'_>) -> Option<String> {
         reasons::reason(scene.raft()?, self.read_beat()?)
     }
 
+    /// The counts of votes and copies to show on the nodes' cards.
     pub(crate) fn tallies(&self, cluster: &Cluster) -> Vec<Tally> {
-        tally::tallies(cluster, self.reached)
+        tally::tallies(cluster, self.reached_tally)
     }
 
-    /// The automatic speed of the last tick.
+    /// The automatic speed that was chosen for the last tick.
     pub(crate) fn time_scale(&self, cluster: &Cluster) -> TimeScale {
         self.pace.time_scale(cluster)
     }
 
-    /// The automatic speed for the next [`TICK`]; `None` while the cluster must wait for the
-    /// caption. A waiting lesson has its own caption.
+    /// Chooses the automatic speed for the next [`TICK`], or returns `None` to freeze the cluster
+    /// until the captions catch up. A lesson that's waiting for an event shows its own caption, so
+    /// it's never held up.
     pub(crate) fn tick(&mut self, cluster: &Cluster, is_lesson_waiting: bool) -> Option<TimeScale> {
         self.is_pacing = !is_lesson_waiting;
-        if self.first_telling().is_some_and(|beat| self.has_successor(beat)) {
+        if self.is_pacing && self.is_caption_behind() {
             return None;
         }
-        let unread = self.unread().map(|beat| beat.kind);
-        let has_point = |kind: BeatKind| kind.rank() == Rank::Point;
-        let is_behind = self.waiting.iter().any(|beat| has_point(beat.kind))
-            || !self.waiting.is_empty() && unread.is_some_and(has_point)
-            || unread.is_some() && self.has_unexplained_candidate();
-        if is_behind && !is_lesson_waiting {
-            return None;
-        }
-        let is_slow = match unread {
-            Some(BeatKind::Elected) => !is_lesson_waiting || self.age < LESSON_SLOW_MOTION_TIME,
-            Some(kind) => kind.needs_slow_motion() && !is_lesson_waiting,
-            None => false,
+
+        let request = PaceRequest {
+            is_lesson_waiting,
+            needs_slow_motion: self.needs_slow_motion(is_lesson_waiting),
+            is_first_write: self.is_first_write(),
         };
-        let is_first_write = self.is_first_write();
-        let scale = self.pace.tick(cluster, is_lesson_waiting, is_slow, is_first_write);
-        let flights = self.first_telling().and_then(|beat| pace::flights_while_read(beat, cluster));
-        Some(
-            flights.map_or(scale, |flights| self.pace.limit(pace::reading_scale(cluster, flights))),
-        )
+        let scale = self.pace.tick(cluster, request);
+
+        // Keep the messages that a caption describes in flight while a newcomer is reading it.
+        if let Some(beat) = self.unread_first_of_kind()
+            && let Some(hops) = pace::hops_described(beat, cluster)
+        {
+            return Some(self.pace.limit(pace::reading_scale(cluster, hops)));
+        }
+        Some(scale)
     }
 
-    /// The shown beat, if it is the first of its kind and can't have been read yet.
-    fn first_telling(&self) -> Option<&Beat> {
-        if self.is_pacing && self.age < self.first_reading_time { self.beat() } else { None }
+    /// Whether the cluster has gotten ahead of the caption, so that running it any further could
+    /// make the user miss something.
+    fn is_caption_behind(&self) -> bool {
+        if self.unread_first_of_kind().is_some_and(|beat| self.is_outdated_description(beat)) {
+            return true;
+        }
+        if self.queue.iter().any(Beat::is_key_moment) {
+            return true;
+        }
+
+        let Some(unread) = self.unread_beat() else { return false };
+        let is_blocking_queue = unread.is_key_moment() && !self.queue.is_empty();
+        is_blocking_queue || self.has_unexplained_candidate()
     }
 
-    /// Whether the story has moved on from a description of the state.
-    fn has_successor(&self, shown: &Beat) -> bool {
-        let is_other = |next: &Beat| next.kind != shown.kind;
-        let is_answered = self.situation.progress.is_none() && self.situation.idle.is_none();
-        shown.kind.rank() == Rank::Situation
-            && (is_answered
-                || !self.waiting.is_empty()
-                || self.describe(Some(shown)).is_some_and(is_other))
+    /// Whether to play in slow motion while the user reads the current beat. A waiting lesson has
+    /// its own caption, so it slows down only briefly, and only for a new leader.
+    fn needs_slow_motion(&self, is_lesson_waiting: bool) -> bool {
+        let Some(beat) = self.unread_beat() else { return false };
+        let is_new_leader = beat.kind == BeatKind::Elected;
+
+        if is_lesson_waiting {
+            return is_new_leader && self.age < LESSON_SLOW_MOTION_TIME;
+        }
+        is_new_leader || beat.kind.needs_slow_motion()
+    }
+
+    /// Whether `shown` describes a state that the cluster has since moved on from.
+    fn is_outdated_description(&self, shown: &Beat) -> bool {
+        if shown.kind.rank() != Rank::Situation {
+            return false;
+        }
+
+        // The situation has nothing to say while a response is on its way to the client.
+        let is_responding = self.situation.progress.is_none() && self.situation.idle.is_none();
+        if is_responding || !self.queue.is_empty() {
+            return true;
+        }
+
+        self.next_description(Some(shown)).is_some_and(|next| next.kind != shown.kind)
     }
 
     /// Whether the viewer's first candidate has appeared and still needs its caption.
@@ -342,145 +401,47 @@ impl Director {
         let is_campaign =
             |beat: &Beat| beat.kind == BeatKind::Campaign && beat.subject.request.is_none();
         self.situation.progress.as_ref().is_some_and(is_campaign)
-            && !self.told.contains(&BeatKind::Campaign)
+            && !self.has_shown(BeatKind::Campaign)
     }
 
-    /// Forgets the speed and the time waited, after a pause or a change of the speed.
+    /// Forgets the current speed and how long the viewer has waited. Call this after the user
+    /// pauses or changes the speed.
     pub(crate) fn reset_pace(&mut self) {
         self.pace = Pace::default();
         self.is_pacing = false;
     }
 
-    fn unread(&self) -> Option<&Beat> {
-        if self.age < self.reading_time { self.beat() } else { self.first_telling() }
+    /// The current beat, if the user hasn't had time to read it yet.
+    fn unread_beat(&self) -> Option<&Beat> {
+        if self.age < self.reading_time { self.beat() } else { self.unread_first_of_kind() }
     }
 
+    /// The current beat, if it's the first of its kind and the director is still giving the user
+    /// extra time to read it.
+    fn unread_first_of_kind(&self) -> Option<&Beat> {
+        if self.is_pacing && self.age < self.first_reading_time { self.beat() } else { None }
+    }
+
+    /// Whether the current beat has only the short reading time of a routine description.
+    fn is_shown_briefly(&self) -> bool {
+        self.reading_time <= SITUATION_TIME
+    }
+
+    fn has_shown(&self, kind: BeatKind) -> bool {
+        self.shown_kinds.contains(&kind)
+    }
+
+    /// Whether the user has yet to see a write commit. The first write is explained step by step.
     fn is_first_write(&self) -> bool {
-        !self.told.contains(&BeatKind::Committed)
-    }
-
-    /// Lets a beat wait for its turn. It replaces those that it outdates.
-    fn queue(&mut self, beat: Beat) {
-        let rank = beat.kind.rank();
-        // Two nodes discard the same write, and an old leader both steps down and follows.
-        let repeats = |known: &Beat| {
-            known.kind == beat.kind
-                && match beat.kind {
-                    BeatKind::Follows => true,
-                    BeatKind::Discarded => known.reads_like(&beat),
-                    _ => rank == Rank::Point && *known == beat,
-                }
-        };
-        let is_quick_write = beat.kind == BeatKind::Committed
-            && !self.is_first_write()
-            && !self.progress.is_last_write_from_demo;
-        let discarded = self.beat().filter(|known| known.kind == BeatKind::Discarded);
-        if is_quick_write
-            || self.unread().or(discarded).into_iter().chain(&self.waiting).any(repeats)
-        {
-            return;
-        }
-        self.waiting.retain(|known| match known.kind.rank() {
-            Rank::Point => known.kind != beat.kind,
-            Rank::Event => rank != Rank::Event,
-            Rank::Step | Rank::Situation => false,
-        });
-        push_bounded(&mut self.waiting, beat, MAX_WAITING);
-    }
-
-    /// Updates what the shown sentence highlights without restarting its reading time. Returns
-    /// whether anything changed.
-    fn refresh_subject(&mut self) -> bool {
-        let Some(shown) = &mut self.beat else { return false };
-        let Situation { progress, stuck, idle, .. } = &self.situation;
-        let mut current = [progress, stuck, idle].into_iter().flatten();
-        let newer = current.find(|beat| beat.reads_like(shown) && **beat != *shown);
-        newer.map(|newer| shown.clone_from(newer)).is_some()
-    }
-
-    /// Shows the next beat if it is due. Returns whether it was.
-    fn choose(&mut self, scene: Scene<'_>) -> bool {
-        let shown = self.beat().filter(|beat| scene.is_true(beat));
-        if shown.is_some() && scene.is_playing && self.first_telling().is_some() {
-            return false;
-        }
-        let is_read = shown.is_none() || self.unread().is_none();
-        let rank = shown.map_or(Rank::Situation, |beat| beat.kind.rank());
-        let next = if let Some(next) = self.waiting.front() {
-            let gives_way = self.reading_time <= SITUATION_TIME
-                || rank == Rank::Step && next.kind.rank() == Rank::Point;
-            if is_read || gives_way { self.waiting.pop_front() } else { None }
-        } else if is_read || !scene.is_playing && rank == Rank::Situation {
-            self.describe(shown).filter(|beat| Some(*beat) != shown && scene.is_true(beat)).cloned()
-        } else {
-            None
-        };
-        let Some(next) = next else { return false };
-        self.show(next);
-        if !scene.is_playing {
-            self.previous = None;
-        }
-        true
-    }
-
-    /// The description of the state that follows `shown`, if one does.
-    fn describe(&self, shown: Option<&Beat>) -> Option<&Beat> {
-        let Situation { progress, stuck, idle, .. } = &self.situation;
-        let unexplained = stuck.as_ref().filter(|beat| beat.subject.request != self.explained);
-        let is_due = |idle: &&Beat| match shown {
-            Some(_) if self.awaits_first_heartbeat() && idle.kind != BeatKind::NoOp => false,
-            Some(shown) if shown.kind.rank() > Rank::Step && shown.kind != BeatKind::Remark => {
-                (idle.kind.is_lasting_problem() || !self.told.contains(&idle.kind))
-                    && (!shown.kind.is_result() || self.age >= RESULT_TIME)
-            }
-            _ => true,
-        };
-        let rest = match idle {
-            // While an answer is on its way, the sentence stays.
-            None => None,
-            Some(idle) if stuck.is_some() && idle.kind != BeatKind::TwoLeaders => stuck.as_ref(),
-            Some(idle) => Some(idle).filter(is_due),
-        };
-        unexplained.or(progress.as_ref()).or(rest)
-    }
-
-    fn show(&mut self, beat: Beat) {
-        // A later election skips the no-op's caption, so *Try next* may already be showing.
-        // Prolonging the story now would take that button away from under the pointer.
-        let has_skipped_no_op = self.told.contains(&BeatKind::NoOp)
-            && self.beat().is_some_and(|shown| shown.kind == BeatKind::Elected);
-        let is_after_election = self.is_introducing_leader() && !has_skipped_no_op;
-
-        if self.age >= REACTION_TIME {
-            self.previous = self.beat.take();
-        }
-        self.age = RealTime::ZERO;
-        self.first_reading_time = RealTime::ZERO;
-        let is_newly_stuck = beat.kind == BeatKind::Stuck && self.explained != beat.subject.request;
-        if is_newly_stuck {
-            self.explained = beat.subject.request;
-        }
-        self.reading_time = match beat.kind.rank() {
-            _ if is_newly_stuck => STUCK_READING_TIME,
-            // The no-op entry and the heartbeats conclude the story of an election.
-            _ if matches!(beat.kind, BeatKind::NoOp | BeatKind::Heartbeats)
-                && is_after_election =>
-            {
-                READING_TIME
-            }
-            Rank::Situation => SITUATION_TIME,
-            Rank::Step | Rank::Event | Rank::Point => READING_TIME,
-        };
-        if !self.told.contains(&beat.kind) {
-            self.told.push(beat.kind);
-            self.first_reading_time = time_to_read(&beat.text);
-        }
-        self.beat = Some(beat);
+        !self.has_shown(BeatKind::Committed)
     }
 }
 
+/// Estimates how long a newcomer needs to read a caption. Backticks are markup, so they don't
+/// count.
 fn time_to_read(text: &str) -> RealTime {
-    text.chars().filter(|letter| *letter != '`').take(MAX_LETTERS).map(|_| TIME_PER_LETTER).sum()
+    let visible_chars = text.chars().filter(|character| *character != '`');
+    visible_chars.take(MAX_CHARS_READ).map(|_| TIME_PER_CHAR).sum()
 }
 
 #[cfg(test)]

@@ -3,23 +3,28 @@
 use kvorum_determinism::time::Time;
 use kvorum_sim::cluster::{Cluster, ClusterConfig, Disk, Server};
 
-/// The number of nodes that are started in the search. This bounds its time, since a large cluster
-/// rarely has such a seed.
+/// The total number of nodes that the search may start. A large cluster rarely has a suitable seed,
+/// so the search needs a limit on its running time.
 const MAX_STARTED_NODES: u32 = 1_000;
 
-/// The first seed from `from` on whose first election has one candidate; `from` if none is near.
-pub fn seed_with_one_candidate(nodes: u32, from: u64) -> u64 {
+/// Finds the first seed, starting at `first_seed`, whose first election has a single candidate.
+/// Falls back to `first_seed` if there isn't one nearby.
+pub fn seed_with_one_candidate(nodes: u32, first_seed: u64) -> u64 {
     let attempts = MAX_STARTED_NODES / nodes.max(1);
-    let mut seeds = (0..attempts).map(|offset| from.wrapping_add(offset.into()));
-    seeds.find(|seed| has_head_start(ClusterConfig { nodes, seed: *seed })).unwrap_or(from)
+    let mut seeds = (0..attempts).map(|offset| first_seed.wrapping_add(offset.into()));
+    seeds.find(|&seed| has_head_start(ClusterConfig { nodes, seed })).unwrap_or(first_seed)
 }
 
-/// Whether the first candidate's RequestVote arrives before any other timer runs out.
+/// Whether the first candidate's RequestVote arrives before any other node times out.
 fn has_head_start(config: ClusterConfig) -> bool {
     let cluster = Cluster::new(config);
-    let ends = || cluster.servers().filter_map(Server::election_timer).map(|(_, end)| end);
-    // A round of PreVote, the write of its own vote, and the request.
-    let lead = cluster.network().default_link().latency_max * 3 + Disk::FSYNC;
-    let arrival = ends().min().unwrap_or(Time::ZERO) + lead;
-    ends().filter(|end| *end <= arrival).count() == 1
+    let deadlines =
+        || cluster.servers().filter_map(Server::election_timer).map(|(_, deadline)| deadline);
+
+    // The candidate needs a round trip for PreVote, a disk write for its own vote, and one more
+    // hop for RequestVote.
+    let campaign_time = cluster.network().default_link().latency_max * 3 + Disk::FSYNC;
+    let arrival = deadlines().min().unwrap_or(Time::ZERO) + campaign_time;
+
+    deadlines().filter(|deadline| *deadline <= arrival).count() == 1
 }

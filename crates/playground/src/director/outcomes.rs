@@ -1,5 +1,5 @@
-//! The beats about the fate of a request: its entry is committed or discarded, and its client gets
-//! an answer or gives up.
+//! Captions for how a request ends. Its entry is either committed or overwritten, and its client
+//! either gets a response or gives up.
 
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
@@ -12,21 +12,23 @@ use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId};
 use super::beat::{Beat, BeatKind, names};
 use super::claim::Claim;
 use super::quorum;
-use super::requests::{has_entry, is_failure, is_in_a_log, subject};
+use super::requests::{has_entry, is_failure, is_in_any_log, operation_label};
 
-/// The number of requests that are remembered.
+/// How many requests to remember.
 const MAX_RECORDS: usize = 32;
 
-/// The latest manual requests. The cluster forgets a request with its answer, but its entry may be
-/// discarded much later.
+/// The history of the latest manual requests. The cluster forgets a request once it has responded,
+/// but the request's entry may be overwritten much later.
 #[derive(Debug, Default)]
-pub(super) struct Outcomes(VecDeque<Record>);
+pub(super) struct Outcomes {
+    records: VecDeque<RequestRecord>,
+}
 
 #[derive(Debug)]
-struct Record {
+struct RequestRecord {
     id: RequestId,
     operation: Operation,
-    /// The entries that its attempts have created, the oldest first.
+    /// The entries that were appended for this request, oldest first. Each retry can add one.
     entries: Vec<Position>,
     /// The nodes that have overwritten one of those entries, in ascending order.
     overwritten_by: Vec<NodeId>,
@@ -35,15 +37,23 @@ struct Record {
     is_retried: bool,
 }
 
-impl Record {
+impl RequestRecord {
     fn latest_entry(&self) -> Option<Position> {
         self.entries.last().copied()
     }
 
-    /// The entry in which this request lives on after `lost` was overwritten.
+    /// The entry to highlight in the caption for this request's response.
+    fn entry_to_highlight(&self, cluster: &Cluster, kind: BeatKind) -> Option<Position> {
+        let entry = self.applied.or(self.latest_entry())?;
+
+        // Unless the write succeeded, its entry may have been overwritten everywhere.
+        (kind == BeatKind::Saved || is_in_any_log(cluster, entry)).then_some(entry)
+    }
+
+    /// The entry from a retry that keeps this request alive after `lost` was overwritten.
     fn surviving_entry(&self, cluster: &Cluster, lost: Position) -> Option<Position> {
         let mut retries = self.entries.iter().copied().filter(|entry| entry.term > lost.term);
-        self.applied.or_else(|| retries.find(|entry| is_in_a_log(cluster, *entry)))
+        self.applied.or_else(|| retries.find(|entry| is_in_any_log(cluster, *entry)))
     }
 
     /// The caption for `nodes`, which have replaced this request's `entry` with those of `leader`.
@@ -55,7 +65,7 @@ impl Record {
         leader: NodeId,
     ) -> Beat {
         let main_node = nodes.first().copied();
-        let write = subject(&self.operation);
+        let write = operation_label(&self.operation);
         let nodes_replace = match nodes {
             [node] => format!("{node} replaces"),
             [_, _] => format!("{} replace", names(nodes)),
@@ -85,10 +95,11 @@ impl Record {
 }
 
 impl Outcomes {
+    /// Adds a step to a request's history, and starts that history if the request is new.
     #[inline(never)]
-    pub(super) fn note(&mut self, id: RequestId, operation: &Operation, hop: Hop) {
-        if self.record(id).is_none() {
-            let record = Record {
+    pub(super) fn record_hop(&mut self, id: RequestId, operation: &Operation, hop: Hop) {
+        if self.find(id).is_none() {
+            let record = RequestRecord {
                 id,
                 operation: operation.clone(),
                 entries: Vec::new(),
@@ -96,24 +107,31 @@ impl Outcomes {
                 applied: None,
                 is_retried: false,
             };
-            push_bounded(&mut self.0, record, MAX_RECORDS);
+            push_bounded(&mut self.records, record, MAX_RECORDS);
         }
-        let Some(record) = self.0.iter_mut().find(|record| record.id == id) else { return };
-        record.is_retried |= is_failure(hop);
-        if let Hop::Appended { position, .. } = hop {
-            record.is_retried |= !record.entries.is_empty();
-            record.entries.push(position);
-        }
-        if let Hop::Committed { position, .. } | Hop::Repeated { position, .. } = hop {
-            record.applied = Some(position);
+        let Some(record) = self.records.iter_mut().find(|record| record.id == id) else { return };
+
+        match hop {
+            Hop::Appended { position, .. } => {
+                if !record.entries.is_empty() {
+                    record.is_retried = true;
+                }
+                record.entries.push(position);
+            }
+            Hop::Committed { position, .. } | Hop::Repeated { position, .. } => {
+                record.applied = Some(position);
+            }
+            _ if is_failure(hop) => record.is_retried = true,
+            _ => {}
         }
     }
 
-    fn record(&self, id: RequestId) -> Option<&Record> {
-        self.0.iter().find(|record| record.id == id)
+    fn find(&self, id: RequestId) -> Option<&RequestRecord> {
+        self.records.iter().find(|record| record.id == id)
     }
 
-    /// Among the entries that a node has just removed, finds one from the latest manual request.
+    /// Among the entries that a node has just removed, finds one that belongs to a manual request.
+    /// Newer requests take priority.
     #[inline(never)]
     pub(super) fn find_overwritten(
         &self,
@@ -122,24 +140,24 @@ impl Outcomes {
         removed: RangeInclusive<Index>,
     ) -> Option<Position> {
         let log = cluster.server(node)?.node()?.log();
-        let is_removed = |entry: Position| {
-            removed.contains(&entry.index)
-                && log.term_at(*removed.start()).is_some_and(|term| term > entry.term)
-        };
-        let mut entries = self.0.iter().rev().flat_map(|record| record.entries.iter().copied());
-        entries.find(|entry| is_removed(*entry))
+        let replacement_term = log.term_at(*removed.start())?;
+
+        // The term tells a removed entry apart from a retry that now has the same index.
+        let mut entries =
+            self.records.iter().rev().flat_map(|record| record.entries.iter().copied());
+        entries.find(|entry| removed.contains(&entry.index) && entry.term < replacement_term)
     }
 
-    /// The beat for a node that has overwritten `entry`. Returns `None` if other nodes are about to
-    /// do the same, so that a single caption can name them all.
+    /// The caption for a node that has overwritten `entry`. Returns `None` if other nodes are about
+    /// to do the same, so that a single caption can name them all.
     #[inline(never)]
-    pub(super) fn overwritten(
+    pub(super) fn caption_for_overwrite(
         &mut self,
         cluster: &Cluster,
         node: NodeId,
         entry: Position,
     ) -> Option<Beat> {
-        let record = self.0.iter_mut().find(|record| record.entries.contains(&entry))?;
+        let record = self.records.iter_mut().find(|record| record.entries.contains(&entry))?;
         if let Err(index) = record.overwritten_by.binary_search(&node) {
             record.overwritten_by.insert(index, node);
         }
@@ -157,111 +175,139 @@ impl Outcomes {
         Some(beat.with_nodes(nodes).with_request(record.id))
     }
 
-    /// The beat for the end of a request.
+    /// The caption for a request that has finished, whether it succeeded, failed, or timed out.
     #[inline(never)]
-    pub(super) fn answered(
+    pub(super) fn caption_for_response(
         &self,
         cluster: &Cluster,
-        (id, client): (RequestId, ClientId),
+        id: RequestId,
+        client: ClientId,
         operation: &Operation,
         answer: &Answer,
     ) -> Beat {
-        let record = self.record(id);
-        let whose = if client.is_own() { String::new() } else { format!(" from {client}") };
-        let request = format!("{}{whose}", noun_phrase(operation));
+        let record = self.find(id);
         let is_retried = record.is_some_and(|record| record.is_retried);
-        let beat = match (operation, answer) {
-            _ if let Some((kind, rest)) = client_result(operation, answer, is_retried) => {
-                let name = if client.is_own() { "You".to_string() } else { client.to_string() };
-                let beat = Beat::new(kind, None, format!("{name} {rest}"));
-                Beat { of_client: Some((client.into(), rest)), ..beat }
-            }
-            (Operation::Change(change), Answer::Changed) => changed(cluster, change),
-            (_, Answer::Unknown | Answer::Unread) => {
-                let kind = if client.is_own() { BeatKind::GaveUp } else { BeatKind::Event };
-                Beat::new(kind, None, format!("{request} timed out{}", prospect(cluster, record)))
-            }
-            _ => {
-                let text = format!("{request} got this response: {answer}.");
-                let mut beat = Beat::new(BeatKind::Event, None, text);
-                if let Operation::Change(change) = operation {
-                    beat.subject.add_change(change);
-                }
-                beat
-            }
+
+        let beat = if let Some(beat) = caption_for_result(client, operation, answer, is_retried) {
+            beat
+        } else if let (Operation::Change(change), Answer::Changed) = (operation, answer) {
+            caption_for_completed_change(cluster, change)
+        } else if matches!(answer, Answer::Unknown | Answer::Unread) {
+            caption_for_timeout(cluster, client, operation, record)
+        } else {
+            caption_for_other_response(client, operation, answer)
         };
-        let entry = record.and_then(|record| match beat.kind {
-            BeatKind::Saved => record.applied.or(record.latest_entry()),
-            _ => record
-                .applied
-                .or(record.latest_entry())
-                .filter(|entry| is_in_a_log(cluster, *entry)),
-        });
+
+        let entry = record.and_then(|record| record.entry_to_highlight(cluster, beat.kind));
         beat.with_entry(entry).with_request(id)
     }
 }
 
-/// An operation at the start of a sentence: ``The write `city = Oslo` ``.
-fn noun_phrase(operation: &Operation) -> String {
-    let noun = if matches!(operation, Operation::Write(Command::Set { .. })) {
-        "write"
-    } else {
-        "request"
-    };
-    format!("The {noun} {}", subject(operation))
+/// Names a request at the start of a sentence, as in ``The write `city = Oslo` ``. The client is
+/// mentioned unless it's the user's own.
+fn noun_phrase(client: ClientId, operation: &Operation) -> String {
+    let is_set = matches!(operation, Operation::Write(Command::Set { .. }));
+    let noun = if is_set { "write" } else { "request" };
+    let from_client = if client.is_own() { String::new() } else { format!(" from {client}") };
+    format!("The {noun} {}{from_client}", operation_label(operation))
 }
 
-/// The sentence about a finished read or write, without the client's name at its start.
-fn client_result(
+/// The caption for a read or write with an ordinary result, such as "You read `city = Oslo`."
+fn caption_for_result(
+    client: ClientId,
+    operation: &Operation,
+    answer: &Answer,
+    is_retried: bool,
+) -> Option<Beat> {
+    let (kind, text_after_name) = describe_result(operation, answer, is_retried)?;
+    let name = if client.is_own() { "You".to_string() } else { client.to_string() };
+
+    let mut beat = Beat::new(kind, None, format!("{name} {text_after_name}"));
+    beat.of_client = Some((client.into(), text_after_name));
+    Some(beat)
+}
+
+/// The caption for a request whose client stopped waiting. This is a key moment only if the client
+/// is the user's own.
+fn caption_for_timeout(
+    cluster: &Cluster,
+    client: ClientId,
+    operation: &Operation,
+    record: Option<&RequestRecord>,
+) -> Beat {
+    let kind = if client.is_own() { BeatKind::GaveUp } else { BeatKind::Event };
+    let request = noun_phrase(client, operation);
+    Beat::new(kind, None, format!("{request} timed out{}", timeout_ending(cluster, record)))
+}
+
+/// The fallback caption, which simply quotes the response.
+fn caption_for_other_response(client: ClientId, operation: &Operation, answer: &Answer) -> Beat {
+    let text = format!("{} got this response: {answer}.", noun_phrase(client, operation));
+    let mut beat = Beat::new(BeatKind::Event, None, text);
+    if let Operation::Change(change) = operation {
+        beat.subject.add_change(change);
+    }
+    beat
+}
+
+/// Describes the result of a read or write. Returns the kind of caption and the text that follows
+/// the client's name, or `None` if the response isn't an ordinary result.
+fn describe_result(
     operation: &Operation,
     answer: &Answer,
     is_retried: bool,
 ) -> Option<(BeatKind, String)> {
     let key = operation.key()?;
-    let how = if is_retried { " after a retry" } else { "" };
-    Some(match (operation, answer) {
-        (
-            Operation::Write(Command::Set { value, .. } | Command::Cas { new: value, .. }),
-            Answer::Outcome(Outcome::Written),
-        ) => {
+    let after_retry = if is_retried { " after a retry" } else { "" };
+
+    match answer {
+        Answer::Outcome(Outcome::Written) => {
+            let Operation::Write(Command::Set { value, .. } | Command::Cas { new: value, .. }) =
+                operation
+            else {
+                return None;
+            };
             let value = Word(value.as_str());
-            (
-                BeatKind::Saved,
-                format!("wrote `{key} = {value}`{how}. It's committed, so it won't be lost."),
-            )
+            let text = format!(
+                "wrote `{key} = {value}`{after_retry}. It's committed, so it won't be lost."
+            );
+            Some((BeatKind::Saved, text))
         }
-        (_, Answer::Outcome(Outcome::Deleted)) => (
-            BeatKind::Saved,
-            format!("deleted `{key}`{how}. The delete was committed like any other write."),
-        ),
-        (_, Answer::Outcome(Outcome::NotFound)) => {
-            (BeatKind::Read, format!("tried to delete `{key}`, but that key doesn't exist."))
+        Answer::Outcome(Outcome::Deleted) => {
+            let text = format!(
+                "deleted `{key}`{after_retry}. The delete was committed like any other write."
+            );
+            Some((BeatKind::Saved, text))
         }
-        (_, Answer::Value(Some(value))) => {
-            (BeatKind::Read, format!("read `{key} = {}`.", Word(value.as_str())))
+        Answer::Outcome(Outcome::NotFound) => {
+            Some((BeatKind::Read, format!("tried to delete `{key}`, but that key doesn't exist.")))
         }
-        (_, Answer::Value(None)) => {
-            (BeatKind::Read, format!("tried to read `{key}`, but that key wasn't found."))
+        Answer::Value(Some(value)) => {
+            Some((BeatKind::Read, format!("read `{key} = {}`.", Word(value.as_str()))))
         }
-        _ => return None,
-    })
+        Answer::Value(None) => {
+            Some((BeatKind::Read, format!("tried to read `{key}`, but that key wasn't found.")))
+        }
+        _ => None,
+    }
 }
 
-/// The beat for the commit of a manual write.
+/// The caption for a manual write that the leader has just committed.
 #[inline(never)]
-pub(super) fn committed(
+pub(super) fn caption_for_commit(
     leader: NodeId,
     entry: Position,
     operation: &Operation,
     copies: QuorumCount,
 ) -> Beat {
     let who = if copies.of == 1 { "The only voter" } else { "A majority" };
-    let text = format!("{who} has stored {}, so it's committed.", subject(operation));
+    let text = format!("{who} has stored {}, so it's committed.", operation_label(operation));
     Beat::new(BeatKind::Committed, Some(leader), text).with_entry(Some(entry))
 }
 
-fn changed(cluster: &Cluster, change: &Change) -> Beat {
-    let what = match change {
+/// The caption for a completed membership change, which also gives the size of the new majority.
+fn caption_for_completed_change(cluster: &Cluster, change: &Change) -> Beat {
+    let summary = match change {
         Change::Add(node) => format!("{node} has caught up and can now vote."),
         Change::Remove(node) => format!("{node} has been removed."),
         Change::Learn(node) | Change::Demote(node) => {
@@ -269,32 +315,38 @@ fn changed(cluster: &Cluster, change: &Change) -> Beat {
         }
         Change::Members(_) => "The new voters have taken over.".to_string(),
     };
+
     let voters = cluster.members().voters();
     let text = match voters.len() {
-        1 => format!("{what} The only voter is a majority by itself."),
-        count => format!("{what} A majority is now {} of {count} nodes.", majority(voters)),
+        1 => format!("{summary} The only voter is a majority by itself."),
+        count => format!("{summary} A majority is now {} of {count} nodes.", majority(voters)),
     };
+
     let mut beat = Beat::new(BeatKind::Changed, None, text).claiming(Claim::Voters(voters.len()));
     beat.subject.add_change(change);
     beat
 }
 
-/// Finishes the sentence about a request that timed out, saying whether it can still take effect.
-fn prospect(cluster: &Cluster, record: Option<&Record>) -> &'static str {
-    let is_read = record.is_some_and(|record| matches!(record.operation, Operation::Read { .. }));
-    let is_missing_from_leader = |entry: Position| {
-        quorum::working_leader(cluster).is_some_and(|leader| !leader.log().contains(Some(entry)))
-    };
-    let is_write = record.is_none_or(|record| matches!(record.operation, Operation::Write(_)));
-    match record.and_then(Record::latest_entry) {
-        None if !is_write && quorum::working_leader(cluster).is_some_and(Node::awaits_write) => {
-            " because the leader has yet to commit a write in its term."
-        }
-        _ if is_read => ", so the client gave up.",
-        Some(entry) if is_missing_from_leader(entry) => {
-            ". The new leader doesn't have it, but the client can't tell."
-        }
-        Some(_) => ", but it may still be committed later.",
-        None => ". The client can't tell whether it took effect.",
+/// Finishes the sentence "The request timed out" by saying whether it can still take effect.
+fn timeout_ending(cluster: &Cluster, record: Option<&RequestRecord>) -> &'static str {
+    let leader = quorum::working_leader(cluster);
+    let entry = record.and_then(RequestRecord::latest_entry);
+    let operation = record.map(|record| &record.operation);
+
+    // Without a no-op entry, a new leader postpones everything but writes.
+    let can_be_postponed = matches!(operation, Some(Operation::Read { .. } | Operation::Change(_)));
+    if can_be_postponed && entry.is_none() && leader.is_some_and(Node::awaits_write) {
+        return " because the leader has yet to commit a write in its term.";
+    }
+    if matches!(operation, Some(Operation::Read { .. })) {
+        return ", so the client gave up.";
+    }
+
+    if entry.is_none() {
+        ". The client can't tell whether it took effect."
+    } else if leader.is_some_and(|leader| !leader.log().contains(entry)) {
+        ". The new leader doesn't have it, but the client can't tell."
+    } else {
+        ", but it may still be committed later."
     }
 }

@@ -1,8 +1,8 @@
-//! The automatic speed: slow while a story's messages are in flight, and fast while only a timer
-//! runs.
+//! Chooses the automatic speed, which is slow while interesting messages are in flight and fast
+//! while the cluster is only waiting for a timer.
 //!
-//! When the viewer has waited for a while, playback keeps accelerating: the cluster is usually just
-//! retrying, and nobody should have to watch that for minutes.
+//! When the viewer has waited for a while, playback keeps accelerating. At that point, the cluster
+//! is usually just retrying, and nobody should have to watch that for minutes.
 
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_sim::cluster::Cluster;
@@ -10,69 +10,83 @@ use kvorum_sim::cluster::Cluster;
 use super::READING_TIME;
 use super::activity::Activity;
 use super::beat::{Beat, BeatKind};
-use super::situation::manual_requests;
+use super::situation::has_manual_request;
 use crate::view::TimeScale;
 
-/// The speed is chosen for each tick, and not for each frame, so that it does not depend on the
-/// machine.
+/// How often the speed is chosen. Choosing it once per frame would make it depend on the machine.
 pub(crate) const TICK: RealTime = RealTime::from_millis(1);
 
-/// The real time that an election timeout takes in an idle cluster, and in one that waits for it.
+/// The real time that an election timeout takes in an idle cluster.
 const IDLE_TIMEOUT_TIME: RealTime = RealTime::from_millis(3_500);
+
+/// The real time that an election timeout takes in a cluster that's waiting for an election.
 const AWAITED_TIMEOUT_TIME: RealTime = RealTime::from_millis(2_200);
 
-/// The speed at which a client's timers are skipped.
+/// The speed at which playback skips through a client's timeouts.
 const CLIENT_TIMER_SCALE: TimeScale = TimeScale::new(400);
 
-/// The usual election timeout of a Go lab, which the cluster's settings do not change.
+/// The typical election timeout of a Go lab, which ignores the cluster's settings.
 const LAB_ELECTION_TIMEOUT: Duration = Duration::from_millis(600);
 
 /// The speed takes up to this many ticks to double. Slowing down is immediate, so that the viewer
 /// misses nothing.
 const DOUBLING_TICKS: u32 = 100;
 
-/// How long the viewer waits before playback accelerates, and the real time in which the speed then
-/// doubles.
+/// How long the viewer has to wait before playback starts to accelerate.
 const WAIT_SPEEDUP_DELAY: RealTime = RealTime::from_millis(7_000);
+
+/// After that delay, the speed doubles each time this much real time passes.
 const WAIT_DOUBLING_TIME: RealTime = RealTime::from_millis(1_000);
 
+/// Limits the number of doublings, so that a very long wait can't cause an overflow.
+const MAX_WAIT_DOUBLINGS: u128 = 20;
+
+/// The state that the automatic speed carries from one tick to the next.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Pace {
-    /// The scale of the last tick.
+    /// The speed of the last tick.
     scale: Option<TimeScale>,
-    /// The activity since the cluster last changed.
+    /// The cluster's activity, which is cached until the cluster changes.
     activity: Option<Activity>,
-    /// Whether a lesson was waiting in the last tick.
+    /// Whether a lesson was waiting during the last tick.
     is_lesson_waiting: bool,
-    /// The real time that the viewer has waited for a lesson's step or for an answer.
+    /// How long the viewer has been waiting for a lesson's step or for a response.
     waited: RealTime,
 }
 
+/// What the director needs from the next tick.
+#[derive(Clone, Copy)]
+pub(super) struct PaceRequest {
+    /// Whether a lesson is waiting for something to happen in the cluster.
+    pub(super) is_lesson_waiting: bool,
+    /// Whether to play in slow motion, no matter how long the viewer has waited.
+    pub(super) needs_slow_motion: bool,
+    /// Whether the viewer has yet to see a write commit.
+    pub(super) is_first_write: bool,
+}
+
 impl Pace {
-    /// The scale of the last tick; before the first, that of an idle cluster.
+    /// The speed of the last tick. Before the first tick, this is the speed for an idle cluster.
     pub(super) fn time_scale(&self, cluster: &Cluster) -> TimeScale {
-        self.scale.unwrap_or_else(|| target(Activity::Idle, cluster))
+        self.scale.unwrap_or_else(|| scale_for(Activity::Idle, cluster))
     }
 
+    /// Makes the next tick work out the cluster's activity again.
     pub(super) fn forget_activity(&mut self) {
         self.activity = None;
     }
 
-    /// Begins the wait for an answer again. The wait for a lesson's step spans all its commands.
+    /// Resets how long the viewer has waited, unless a lesson is waiting. A lesson's step can run
+    /// several commands, and they all count as a single wait.
     pub(super) fn restart_wait(&mut self) {
         if !self.is_lesson_waiting {
             self.waited = RealTime::ZERO;
         }
     }
 
-    /// The scale for the next tick. `is_slow` asks for slow motion, however long the wait was.
-    pub(super) fn tick(
-        &mut self,
-        cluster: &Cluster,
-        is_lesson_waiting: bool,
-        is_slow: bool,
-        is_first_write: bool,
-    ) -> TimeScale {
+    /// Chooses the speed for the next tick.
+    pub(super) fn tick(&mut self, cluster: &Cluster, request: PaceRequest) -> TimeScale {
+        let PaceRequest { is_lesson_waiting, needs_slow_motion, is_first_write } = request;
         if self.is_lesson_waiting != is_lesson_waiting {
             self.is_lesson_waiting = is_lesson_waiting;
             self.forget_activity();
@@ -80,28 +94,35 @@ impl Pace {
         let activity = *self
             .activity
             .get_or_insert_with(|| Activity::of(cluster, is_lesson_waiting, is_first_write));
-        let is_waiting = is_lesson_waiting || !is_slow && manual_requests(cluster).next().is_some();
-        self.waited = if is_waiting { self.waited + TICK } else { RealTime::ZERO };
-        let wanted = if is_slow {
-            // No message that is sent now arrives before the caption is read.
+
+        let is_viewer_waiting =
+            is_lesson_waiting || (!needs_slow_motion && has_manual_request(cluster));
+        self.waited = if is_viewer_waiting { self.waited + TICK } else { RealTime::ZERO };
+
+        let target = if needs_slow_motion {
+            // At this speed, a message that's sent now can't arrive before the caption is read.
             TimeScale::passing(cluster.network().default_link().latency_min, READING_TIME)
         } else {
-            hurried(target(activity, cluster), self.waited)
+            speed_up_after_wait(scale_for(activity, cluster), self.waited)
         };
-        let scale = self.scale.map_or(wanted, |scale| wanted.min(accelerated(scale)));
+
+        // Speed up gradually, but slow down at once.
+        let scale = self.scale.map_or(target, |previous| target.min(max_next_scale(previous)));
         self.scale = Some(scale);
         scale
     }
 
-    /// Slows the last tick down to at most `max`, and returns its scale.
+    /// Caps the speed of the current tick at `max`, and returns the resulting speed.
     pub(super) fn limit(&mut self, max: TimeScale) -> TimeScale {
-        *self.scale.insert(self.scale.map_or(max, |scale| scale.min(max)))
+        let scale = self.scale.map_or(max, |scale| scale.min(max));
+        self.scale = Some(scale);
+        scale
     }
 }
 
-/// How many messages in a row a beat describes, if they would otherwise arrive before a first-time
-/// reader has finished it.
-pub(super) fn flights_while_read(beat: &Beat, cluster: &Cluster) -> Option<u64> {
+/// Returns how many consecutive network hops a beat describes, so that playback can stretch them
+/// over its reading time. Returns `None` if the beat doesn't need playback to slow down.
+pub(super) fn hops_described(beat: &Beat, cluster: &Cluster) -> Option<u64> {
     match beat.kind {
         // After a redirect, the request has to travel again.
         BeatKind::Sending if beat.node != cluster.leader() => Some(3),
@@ -113,40 +134,52 @@ pub(super) fn flights_while_read(beat: &Beat, cluster: &Cluster) -> Option<u64> 
     }
 }
 
-/// The scale at which so many messages in a row take about as long as the reading of a sentence.
-pub(super) fn reading_scale(cluster: &Cluster, flights: u64) -> TimeScale {
+/// The speed at which `hops` network hops of average latency take as long as reading a caption.
+pub(super) fn reading_scale(cluster: &Cluster, hops: u64) -> TimeScale {
     let link = cluster.network().default_link();
-    TimeScale::passing((link.latency_min + link.latency_max) * flights / 2, READING_TIME)
+    let total_latency = (link.latency_min + link.latency_max) * hops / 2;
+    TimeScale::passing(total_latency, READING_TIME)
 }
 
-/// The highest scale that can follow `scale` after one tick.
-fn accelerated(scale: TimeScale) -> TimeScale {
+/// The highest speed allowed one tick after `scale`, which keeps acceleration smooth.
+fn max_next_scale(scale: TimeScale) -> TimeScale {
     TimeScale::new(scale.get() + scale.get().div_ceil(DOUBLING_TICKS))
 }
 
-/// `scale`, increased for a viewer who has `waited` this long.
-fn hurried(scale: TimeScale, waited: RealTime) -> TimeScale {
-    let beyond = waited.saturating_sub(WAIT_SPEEDUP_DELAY).as_micros();
-    let (doubled, rest) =
-        (beyond / WAIT_DOUBLING_TIME.as_micros(), beyond % WAIT_DOUBLING_TIME.as_micros());
-    let doubled = u32::try_from(doubled.min(20)).unwrap_or_default();
-    let scale = u128::from(scale.get()) << doubled;
-    let scale = scale + scale * rest / WAIT_DOUBLING_TIME.as_micros();
-    u32::try_from(scale).map_or(TimeScale::FASTEST, TimeScale::new).min(TimeScale::FASTEST)
+/// Increases the speed for a viewer who has `waited` longer than [`WAIT_SPEEDUP_DELAY`]. The speed
+/// doubles every [`WAIT_DOUBLING_TIME`], and rises linearly in between.
+fn speed_up_after_wait(scale: TimeScale, waited: RealTime) -> TimeScale {
+    let overtime = waited.saturating_sub(WAIT_SPEEDUP_DELAY).as_micros();
+    let period = WAIT_DOUBLING_TIME.as_micros();
+
+    let doublings = u32::try_from((overtime / period).min(MAX_WAIT_DOUBLINGS)).unwrap_or_default();
+    let doubled = u128::from(scale.get()) << doublings;
+    let interpolated = doubled + doubled * (overtime % period) / period;
+
+    u32::try_from(interpolated).map_or(TimeScale::FASTEST, TimeScale::new).min(TimeScale::FASTEST)
 }
 
-/// The scale that suits this activity.
-fn target(activity: Activity, cluster: &Cluster) -> TimeScale {
+/// The speed at which this activity is comfortable to watch, given the cluster's timing.
+fn scale_for(activity: Activity, cluster: &Cluster) -> TimeScale {
     let link = cluster.network().default_link();
-    let flight = (link.latency_min + link.latency_max) / 2;
-    let settings = cluster.settings();
-    let timeout = (settings.election_timeout_min + settings.election_timeout_max) / 2;
-    let timeout = if cluster.module().is_some() { LAB_ELECTION_TIMEOUT } else { timeout };
-    let idle = TimeScale::passing(timeout, IDLE_TIMEOUT_TIME);
+    let latency = (link.latency_min + link.latency_max) / 2;
+    let election_timeout = typical_election_timeout(cluster);
+    let idle_scale = TimeScale::passing(election_timeout, IDLE_TIMEOUT_TIME);
+
     match activity {
-        Activity::Messages(flight_time) => TimeScale::passing(flight, flight_time).min(idle),
-        Activity::ElectionTimer => TimeScale::passing(timeout, AWAITED_TIMEOUT_TIME),
-        Activity::ClientTimer => CLIENT_TIMER_SCALE.max(idle),
-        Activity::Idle => idle,
+        Activity::Messages(flight_time) => TimeScale::passing(latency, flight_time).min(idle_scale),
+        Activity::ElectionTimer => TimeScale::passing(election_timeout, AWAITED_TIMEOUT_TIME),
+        Activity::ClientTimer => CLIENT_TIMER_SCALE.max(idle_scale),
+        Activity::Idle => idle_scale,
     }
+}
+
+fn typical_election_timeout(cluster: &Cluster) -> Duration {
+    let is_go_lab = cluster.module().is_some();
+    if is_go_lab {
+        return LAB_ELECTION_TIMEOUT;
+    }
+
+    let settings = cluster.settings();
+    (settings.election_timeout_min + settings.election_timeout_max) / 2
 }

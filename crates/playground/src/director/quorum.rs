@@ -3,11 +3,12 @@
 use kvorum_raft::{Node, NodeId, QuorumCount, Rule, majority};
 use kvorum_sim::cluster::{Cluster, Server, Status};
 
+/// A node's status. A node that isn't in the cluster counts as down.
 pub(super) fn status(cluster: &Cluster, node: NodeId) -> Status {
     cluster.server(node).map_or(Status::Down, Server::status)
 }
 
-/// Whether `other` runs, and can exchange messages with `node`.
+/// Whether `other` is running and can exchange messages with `node` in both directions.
 pub(crate) fn reaches(cluster: &Cluster, node: NodeId, other: NodeId) -> bool {
     let network = cluster.network();
     status(cluster, other) == Status::Running
@@ -15,7 +16,8 @@ pub(crate) fn reaches(cluster: &Cluster, node: NodeId, other: NodeId) -> bool {
         && !network.is_cut(other, node)
 }
 
-/// Counts the voters that a node reaches, including itself.
+/// Counts the voters that a node can reach, including itself. In a joint configuration, this is the
+/// count for the set of voters that's further from a majority.
 pub(super) fn reach(cluster: &Cluster, node: &Node) -> QuorumCount {
     node.agreement_of(|voter| reaches(cluster, node.id(), voter)).half_that_lacks_most()
 }
@@ -24,10 +26,12 @@ pub(super) fn has_majority(cluster: &Cluster, node: &Node) -> bool {
     reach(cluster, node).lacks() == 0
 }
 
-/// The reach of a voter that has a majority or, if none has, of the one that is closest to it.
+/// Counts the voters that the best-connected running voter can reach. The search stops at the first
+/// one that can reach a majority.
 pub(super) fn best_reach(cluster: &Cluster) -> QuorumCount {
     let voters = cluster.members().voters();
     let mut best = QuorumCount { agree: 0, needed: majority(voters), of: voters.len() };
+
     for node in cluster.running_nodes().filter(|node| node.config().is_voter(node.id())) {
         let count = reach(cluster, node);
         if count.lacks() == 0 {
@@ -40,7 +44,7 @@ pub(super) fn best_reach(cluster: &Cluster) -> QuorumCount {
     best
 }
 
-/// The latest leader, if it reaches a majority.
+/// The running leader with the highest term, provided that it can reach a majority.
 pub(super) fn working_leader(cluster: &Cluster) -> Option<&Node> {
     let leader = cluster.server(cluster.leader()?)?.node()?;
     has_majority(cluster, leader).then_some(leader)
@@ -62,13 +66,15 @@ pub(super) fn has_cuts(cluster: &Cluster) -> bool {
     cluster.network().cuts().next().is_some()
 }
 
-/// The repair that brings a cluster without a majority closer to one.
-pub(super) fn remedy(cluster: &Cluster) -> &'static str {
+/// Tells the user what to do to bring a cluster without a majority closer to having one.
+pub(super) fn repair_hint(cluster: &Cluster) -> &'static str {
     let voters = cluster.members().voters();
-    let count = |wanted| voters.iter().filter(|voter| status(cluster, **voter) == wanted).count();
-    if count(Status::Running) >= majority(voters) {
+    let voters_with_status =
+        |wanted| voters.iter().filter(|voter| status(cluster, **voter) == wanted).count();
+
+    if voters_with_status(Status::Running) >= majority(voters) {
         "Heal the network."
-    } else if count(Status::Down) > 0 {
+    } else if voters_with_status(Status::Down) > 0 {
         "Restart a node."
     } else {
         "Resume a node."

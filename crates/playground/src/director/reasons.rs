@@ -1,4 +1,4 @@
-//! The short answer to *Why?*, which explains a caption in a few sentences.
+//! The short explanations that appear when the user clicks *Why?* next to a caption.
 
 use std::rc::Rc;
 
@@ -10,10 +10,11 @@ use super::extensions::Extension;
 use super::quorum::best_reach;
 use crate::view::{NodeView, Safety, Subject};
 
-const OVERLAP: &str =
+const MAJORITIES_OVERLAP: &str =
     "Any two majorities have a node in common, which keeps them from making conflicting decisions.";
 
-/// `None` for a beat that repeats a line of the event log.
+/// Explains a caption in a few sentences. Returns `None` if there's nothing to add, as with a
+/// caption that only quotes the event log.
 #[inline(never)]
 pub(super) fn reason(cluster: &Cluster, beat: &Beat) -> Option<String> {
     let voters = cluster.members().voters();
@@ -21,39 +22,48 @@ pub(super) fn reason(cluster: &Cluster, beat: &Beat) -> Option<String> {
         1 => "the only voting node".to_string(),
         count => format!("{} of the {count} nodes", majority(voters)),
     };
-    let name = beat.node.map_or("the leader".to_string(), |node| node.to_string());
-    of_extension(cluster, beat.kind, &name, &quorum)
-        .or_else(|| of_lost_write(beat.kind, &name, &quorum))
-        .or_else(|| of_election(cluster, beat, &name, &quorum))
-        .or_else(|| of_request(cluster, beat, &name, &quorum))
-        .or_else(|| of_fault(beat.kind, &name, &quorum))
+    let node = beat.node.map_or("the leader".to_string(), |node| node.to_string());
+
+    explain_extension(cluster, beat.kind, &node, &quorum)
+        .or_else(|| explain_lost_write(beat.kind, &node, &quorum))
+        .or_else(|| explain_election(cluster, beat, &node, &quorum))
+        .or_else(|| explain_request(cluster, beat, &node, &quorum))
+        .or_else(|| explain_fault(beat.kind, &node, &quorum))
 }
 
 impl Beat {
-    /// What the answer to *Why?* is about: the caption's subject, plus the voters of a new leader
-    /// or the nodes that have stored a committed write.
+    /// What to highlight while the explanation for *Why?* is open. In addition to the caption's own
+    /// subject, this includes a new leader's voters or the nodes that have stored a committed
+    /// write.
     pub fn reason_subject(&self, nodes: &[Rc<NodeView>]) -> Subject {
-        let term = nodes.iter().find(|node| Some(node.id) == self.node).map(|node| node.term);
-        let is_named = |node: &&Rc<NodeView>| match self.kind {
-            BeatKind::Elected => Some(node.term) == term && node.voted_for == self.node,
+        let leader_term =
+            nodes.iter().find(|node| Some(node.id) == self.node).map(|node| node.term);
+        let is_mentioned = |node: &&Rc<NodeView>| match self.kind {
+            BeatKind::Elected => Some(node.term) == leader_term && node.voted_for == self.node,
             BeatKind::Committed | BeatKind::Saved => node.log.iter().any(|entry| {
                 entry.safety != Safety::InMemory
                     && self.subject.has_entry(node.id, entry.index, entry.term)
             }),
             _ => false,
         };
+
         let mut subject = self.subject.clone();
-        subject.add_nodes(nodes.iter().filter(is_named).map(|node| node.id));
+        subject.add_nodes(nodes.iter().filter(is_mentioned).map(|node| node.id));
         subject
     }
 }
 
-fn nodes_where(cluster: &Cluster, is_meant: impl Fn(&Server) -> bool) -> Vec<NodeId> {
-    cluster.servers().filter(|server| is_meant(server)).map(Server::id).collect()
+fn nodes_where(cluster: &Cluster, predicate: impl Fn(&Server) -> bool) -> Vec<NodeId> {
+    cluster.servers().filter(|server| predicate(server)).map(Server::id).collect()
 }
 
 /// Explains how pre-vote and check-quorum make the cluster differ from the one in the paper.
-fn of_extension(cluster: &Cluster, kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
+fn explain_extension(
+    cluster: &Cluster,
+    kind: BeatKind,
+    node: &str,
+    quorum: &str,
+) -> Option<String> {
     let reach = best_reach(cluster);
     let pre_votes_fail = Extension::PreVote.is_on(cluster) && reach.lacks() > 0 && reach.agree > 0;
 
@@ -85,7 +95,7 @@ fn of_extension(cluster: &Cluster, kind: BeatKind, node: &str, quorum: &str) -> 
 }
 
 /// Explains what becomes of a write that its leader couldn't get to a majority.
-fn of_lost_write(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
+fn explain_lost_write(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
     Some(match kind {
         BeatKind::MinorityWrite => format!(
             "{node} still considers itself the leader, so it accepts the write and replicates it \
@@ -114,7 +124,9 @@ fn of_lost_write(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
     })
 }
 
-fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Option<String> {
+/// Explains a caption about an election or a new leader. `node` names the node that the caption is
+/// about, and `quorum` is a phrase like "3 of the 5 nodes."
+fn explain_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Option<String> {
     Some(match beat.kind {
         BeatKind::NoLeader => "A follower waits for a heartbeat until its election timer runs \
             out. The ring on its card shows that timer. The timeouts are random, so one node \
@@ -178,7 +190,9 @@ fn of_election(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Opti
     })
 }
 
-fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Option<String> {
+/// Explains a caption about a client's request or a membership change. `node` names the node that
+/// the caption is about, and `quorum` is a phrase like "3 of the 5 nodes."
+fn explain_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Option<String> {
     Some(match beat.kind {
         BeatKind::Sending => "A client can contact any node, but only the leader accepts writes. \
             That's how all the writes end up in a single order. The other nodes redirect the \
@@ -234,22 +248,24 @@ fn of_request(cluster: &Cluster, beat: &Beat, node: &str, quorum: &str) -> Optio
         BeatKind::Changed => format!(
             "The list of voters is stored in the log, and a node starts using a new list as soon \
              as it appends that entry. This change is now committed, so elections and writes need \
-             {quorum}. {OVERLAP}"
+             {quorum}. {MAJORITIES_OVERLAP}"
         ),
         _ => return None,
     })
 }
 
-fn of_fault(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
+/// Explains a caption about a crash, a partition, or the recovery from one. `node` names the node
+/// that the caption is about, and `quorum` is a phrase like "3 of the 5 nodes."
+fn explain_fault(kind: BeatKind, node: &str, quorum: &str) -> Option<String> {
     Some(match kind {
         BeatKind::Stuck | BeatKind::NoMajority | BeatKind::Minority | BeatKind::Cut => format!(
             "Elections and writes need {quorum}. A smaller group has to wait, because it can't \
-             tell whether the others are down or are carrying on without it. {OVERLAP}"
+             tell whether the others are down or are carrying on without it. {MAJORITIES_OVERLAP}"
         ),
         BeatKind::Stopped => format!(
             "Nobody tells the other nodes that {node} has stopped, so all they notice is that its \
              messages no longer arrive. Elections and writes need {quorum}, and it doesn't matter \
-             which ones. {OVERLAP}"
+             which ones. {MAJORITIES_OVERLAP}"
         ),
         BeatKind::Returned | BeatKind::CaughtUp => format!(
             "{node} keeps its log on disk, but it misses any entries that are added while it's \

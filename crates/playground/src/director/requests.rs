@@ -1,4 +1,4 @@
-//! The beats about a request that has no answer yet.
+//! Captions for requests that are still waiting for a response.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::{ClientId, Command, Word};
@@ -9,8 +9,8 @@ use super::beat::{Beat, BeatKind};
 use super::claim::Claim;
 use super::quorum;
 
-/// An operation as the subject of a sentence: `` `city = Oslo` ``, `` `get city` ``.
-pub(super) fn subject(operation: &Operation) -> String {
+/// Formats an operation for use in a caption, as in `` `city = Oslo` `` or `` `get city` ``.
+pub(super) fn operation_label(operation: &Operation) -> String {
     match operation {
         Operation::Write(Command::Set { key, value }) => {
             format!("`{key} = {}`", Word(value.as_str()))
@@ -19,21 +19,21 @@ pub(super) fn subject(operation: &Operation) -> String {
     }
 }
 
-/// Like [`subject`], with the sender unless that is the user.
+/// Formats a request for use in a caption. The client is named unless it's the user's own.
 pub(super) fn label(request: &RequestTrace) -> String {
     match request.client {
-        client if client.is_own() => subject(&request.operation),
-        client => format!("{} from {client}", subject(&request.operation)),
+        client if client.is_own() => operation_label(&request.operation),
+        client => format!("{} from {client}", operation_label(&request.operation)),
     }
 }
 
-/// The client, at the start of a sentence.
-pub(super) fn sender(request: &RequestTrace) -> String {
+/// The name of the request's client, capitalized for the start of a sentence.
+pub(super) fn client_name(request: &RequestTrace) -> String {
     if request.client.is_own() { "The client".to_string() } else { request.client.to_string() }
 }
 
 /// Whether any node has this entry in its log, even a node that is down.
-pub(super) fn is_in_a_log(cluster: &Cluster, entry: Position) -> bool {
+pub(super) fn is_in_any_log(cluster: &Cluster, entry: Position) -> bool {
     cluster.servers().any(|server| has_entry(server, entry))
 }
 
@@ -46,13 +46,14 @@ pub(super) fn log_of(server: &Server) -> &Log {
     server.node().map_or(&server.disk().durable().log, Node::log)
 }
 
-/// The entry that a leader appended for this request most recently, unless it's gone.
-fn entry(cluster: &Cluster, request: &RequestTrace) -> Option<Position> {
-    let latest = request.hops.iter().rev().find_map(|(_, hop)| match hop {
+/// The entry that was most recently appended for this request, unless every copy of it has been
+/// overwritten.
+fn latest_entry(cluster: &Cluster, request: &RequestTrace) -> Option<Position> {
+    let entry = request.hops.iter().rev().find_map(|(_, hop)| match hop {
         Hop::Appended { position, .. } => Some(*position),
         _ => None,
-    });
-    latest.filter(|entry| is_in_a_log(cluster, *entry))
+    })?;
+    is_in_any_log(cluster, entry).then_some(entry)
 }
 
 pub(super) fn last_hop(request: &RequestTrace) -> Option<Hop> {
@@ -64,6 +65,7 @@ pub(super) fn target(request: &RequestTrace) -> Option<NodeId> {
     last_target(&request.hops)
 }
 
+/// The node to which the last attempt among these hops was sent.
 pub(super) fn last_target(hops: &[(Time, Hop)]) -> Option<NodeId> {
     hops.iter().rev().find_map(|(_, hop)| match hop {
         Hop::Sent { to, .. } => Some(*to),
@@ -71,17 +73,17 @@ pub(super) fn last_target(hops: &[(Time, Hop)]) -> Option<NodeId> {
     })
 }
 
-/// Whether this hop ends an attempt that has failed. A redirect to the leader is no failure.
+/// Whether this hop ends a failed attempt. A redirect that names the leader isn't a failure.
 pub(super) fn is_failure(hop: Hop) -> bool {
     matches!(hop, Hop::TimedOut { .. } | Hop::Redirected { leader: None, .. })
 }
 
-/// Whether a leader is asking a majority before it answers this read.
+/// Whether the leader is confirming its leadership with a majority before it serves this read.
 pub(super) fn is_confirming(request: &RequestTrace) -> bool {
     matches!(last_hop(request), Some(Hop::Confirming { .. }))
 }
 
-/// Whether a leader has appended this write to its log, and waits for copies.
+/// Whether a leader has appended this write to its log and is waiting for a majority to store it.
 pub(super) fn is_replicating(request: &RequestTrace) -> bool {
     matches!(request.operation, Operation::Write(_))
         && matches!(last_hop(request), Some(Hop::Appended { .. }))
@@ -92,10 +94,15 @@ pub(super) fn is_answered(request: &RequestTrace) -> bool {
     matches!(last_hop(request), Some(Hop::Answered { .. }))
 }
 
+/// Whether this is a stale read, which any node can serve without involving the leader.
+fn is_stale_read(request: &RequestTrace) -> bool {
+    matches!(request.operation, Operation::Read { consistency: Consistency::Stale, .. })
+}
+
 /// Whether a request depends on the outcome of the current election.
 #[inline(never)]
 pub(super) fn awaits_election(cluster: &Cluster, request: &RequestTrace) -> bool {
-    if matches!(request.operation, Operation::Read { consistency: Consistency::Stale, .. }) {
+    if is_stale_read(request) {
         return false;
     }
 
@@ -104,53 +111,64 @@ pub(super) fn awaits_election(cluster: &Cluster, request: &RequestTrace) -> bool
     request.client != ClientId::ONCE || target(request).is_some_and(is_running)
 }
 
-/// The beat for a request that was made at this instant of a paused cluster.
+/// The caption for a request in a paused cluster, if the request was made at the current instant
+/// and so hasn't gone anywhere yet.
 #[inline(never)]
-pub(super) fn paused(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
-    let is_new = request.hops.first().is_some_and(|(at, _)| *at == cluster.now());
-    is_new.then(|| {
-        let text = format!("The cluster is paused. Press Play to send {}.", label(request));
-        Beat::new(BeatKind::Paused, None, text).with_request(request.id)
-    })
+pub(super) fn caption_while_paused(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    let (sent_at, _) = request.hops.first()?;
+    if *sent_at != cluster.now() {
+        return None;
+    }
+
+    let text = format!("The cluster is paused. Press Play to send {}.", label(request));
+    Some(Beat::new(BeatKind::Paused, None, text).with_request(request.id))
 }
 
-/// The voters that a request can reach, if they are too few.
+/// If a request needs a majority but can't get one, returns the count of voters that it can reach.
 #[inline(never)]
 pub(super) fn shortfall(cluster: &Cluster, request: &RequestTrace) -> Option<QuorumCount> {
     let needs_majority = match request.operation {
         Operation::Read { consistency, .. } => consistency == Consistency::Linearizable,
         Operation::Write(_) | Operation::Change(_) => true,
     };
-    let hop = last_hop(request)?;
-    if !needs_majority || matches!(hop, Hop::Answered { .. }) {
+    if !needs_majority || is_answered(request) {
         return None;
     }
-    // Copies that were made before a fault still count.
-    let has_copy = |voter| match (hop, cluster.server(voter)) {
-        (Hop::Appended { position, .. }, Some(server)) => {
-            server.disk().durable().log.contains(Some(position))
-        }
-        _ => false,
-    };
-    let target = target(request)?;
-    let asked =
-        cluster.running_nodes().find(|node| node.id() == target && node.config().is_voter(target));
-    let count = match asked {
-        Some(node) => node
-            .agreement_of(|voter| quorum::reaches(cluster, target, voter) || has_copy(voter))
-            .half_that_lacks_most(),
-        None => quorum::best_reach(cluster),
-    };
-    (count.lacks() > 0).then_some(count)
+
+    let reachable = reachable_voters(cluster, request)?;
+    (reachable.lacks() > 0).then_some(reachable)
 }
 
-/// The beat for a request that can't reach a majority, or that waits for a write.
-#[inline(never)]
-pub(super) fn stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
-    let Some(QuorumCount { agree, of, .. }) = shortfall(cluster, request) else {
-        return awaits_write(cluster, request);
+/// Counts the voters that a request can get to through the node that it was last sent to. If that
+/// node isn't a running voter, assumes that the client will find the best-connected one.
+fn reachable_voters(cluster: &Cluster, request: &RequestTrace) -> Option<QuorumCount> {
+    let hop = last_hop(request)?;
+    let target = target(request)?;
+    let is_target_voter = |node: &&Node| node.id() == target && node.config().is_voter(target);
+    let Some(node) = cluster.running_nodes().find(is_target_voter) else {
+        return Some(quorum::best_reach(cluster));
     };
-    let entry = entry(cluster, request);
+
+    // Copies that were made before a fault still count.
+    let has_copy = |voter| {
+        let Hop::Appended { position, .. } = hop else { return false };
+        let Some(server) = cluster.server(voter) else { return false };
+        server.disk().durable().log.contains(Some(position))
+    };
+    let voters =
+        node.agreement_of(|voter| quorum::reaches(cluster, target, voter) || has_copy(voter));
+    Some(voters.half_that_lacks_most())
+}
+
+/// The caption for a request that can't make progress, either because it can't reach a majority or
+/// because the leader needs a write first. Returns `None` if the request isn't stuck.
+#[inline(never)]
+pub(super) fn caption_if_stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    let Some(QuorumCount { agree, of, .. }) = shortfall(cluster, request) else {
+        return caption_if_postponed(cluster, request);
+    };
+
+    let entry = latest_entry(cluster, request);
     let may_be_committed = entry.is_some_and(|entry| may_be_committed(cluster, entry));
     let outcome = match request.operation {
         Operation::Write(_) | Operation::Change(_) if !may_be_committed => "can't be committed",
@@ -167,7 +185,7 @@ pub(super) fn stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
             1 => format!("Only 1 of {of} nodes is reachable"),
             _ => format!("Only {agree} of {of} nodes are reachable"),
         };
-        format!("{cause}, so {label} {outcome}. {}", quorum::remedy(cluster))
+        format!("{cause}, so {label} {outcome}. {}", quorum::repair_hint(cluster))
     };
     Some(Beat::new(BeatKind::Stuck, None, text).with_request(request.id).with_entry(entry))
 }
@@ -181,197 +199,296 @@ fn may_be_committed(cluster: &Cluster, entry: Position) -> bool {
     is_index_applied && !cluster.running_nodes().any(has_committed_another)
 }
 
-/// The beat for a read that a leader without a no-op entry has put off.
-fn awaits_write(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
-    let leader = quorum::working_leader(cluster).filter(|leader| leader.awaits_write())?.id();
+/// The caption for a request that the leader has postponed until it commits an entry in its own
+/// term. This wait only lasts if no-op entries are turned off.
+fn caption_if_postponed(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    let leader = quorum::working_leader(cluster)?;
     let is_postponed = request.hops.iter().any(|(_, hop)| matches!(hop, Hop::Postponed { .. }));
-    let text = format!(
-        "{leader} can't handle {} until it commits a write in its own term. Set any key.",
-        label(request)
-    );
-    let beat = Beat::new(BeatKind::AwaitsWrite, Some(leader), text).with_request(request.id);
-    is_postponed.then(|| beat.claiming(Claim::Leads(leader)))
-}
-
-/// If the request went to a node that isn't the leader: that node, and the one it redirects to. The
-/// result stays the same until the next node has received the request.
-fn redirection(cluster: &Cluster, request: &RequestTrace) -> Option<(NodeId, Option<NodeId>)> {
-    if matches!(request.operation, Operation::Read { consistency: Consistency::Stale, .. }) {
+    if !leader.awaits_write() || !is_postponed {
         return None;
     }
+
+    let id = leader.id();
+    let text = format!(
+        "{id} can't handle {} until it commits a write in its own term. Set any key.",
+        label(request)
+    );
+    let beat = Beat::new(BeatKind::AwaitsWrite, Some(id), text).with_request(request.id);
+    Some(beat.claiming(Claim::IsLeader(id)))
+}
+
+/// A node's response to a request that only the leader can handle.
+struct Redirect {
+    from: NodeId,
+    /// The node that `from` believes is the leader, if it knows of one.
+    to: Option<NodeId>,
+}
+
+/// Finds the redirect that a request is about to get, has just gotten, or is now following.
+/// Covering all three stages keeps the caption steady until the next node receives the request.
+fn current_redirect(cluster: &Cluster, request: &RequestTrace) -> Option<Redirect> {
+    if is_stale_read(request) {
+        return None;
+    }
+
     match request.hops[..] {
-        [.., (_, Hop::Redirected { by, leader })]
-        | [.., (_, Hop::Redirected { by, leader: leader @ Some(_) }), (_, Hop::Sent { .. })] => {
-            Some((by, leader))
+        [.., (_, Hop::Redirected { by, leader })] => Some(Redirect { from: by, to: leader }),
+        [.., (_, Hop::Redirected { by, leader: Some(leader) }), (_, Hop::Sent { .. })] => {
+            Some(Redirect { from: by, to: Some(leader) })
         }
-        [.., (_, Hop::Sent { to, .. })] => {
-            Some((to, cluster.server(to)?.node().filter(|node| !node.is_leader())?.leader()))
+        // The request is still in flight, so predict how its target will respond.
+        [.., (_, Hop::Sent { to: target, .. })] => {
+            let node = cluster.server(target)?.node()?;
+            (!node.is_leader()).then(|| Redirect { from: target, to: node.leader() })
         }
         _ => None,
     }
 }
 
-fn detour(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
-    let (asked, next) = redirection(cluster, request)?;
-    let sends = format!("{} sends {} to {asked}", sender(request), subject(&request.operation));
-    let text = match next {
-        Some(next) if Some(next) == cluster.leader() => {
-            format!("{sends} and is redirected to the leader, {next}.")
-        }
-        Some(next) => format!("{sends} and is redirected to {next}."),
-        None => format!("{sends}, which isn't the leader."),
+/// The caption for a request that was sent to a node that isn't the leader.
+fn caption_if_redirected(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+    let Redirect { from, to } = current_redirect(cluster, request)?;
+    let client = client_name(request);
+    let operation = operation_label(&request.operation);
+    let opening = format!("{client} sends {operation} to {from}");
+
+    let beat_with_text = |text| {
+        Beat::new(BeatKind::Sending, Some(from), text)
+            .with_nodes(to)
+            .claiming(Claim::TargetsEither(request.id, from, to.unwrap_or(from)))
     };
-    let beat = Beat::new(BeatKind::Sending, Some(asked), text).with_nodes(next);
-    let beat = beat.claiming(Claim::TargetsEither(request.id, asked, next.unwrap_or(asked)));
-    Some(match next {
-        Some(next) if Some(next) == cluster.leader() => beat.claiming(Claim::Leads(next)),
-        Some(_) => beat,
-        None => beat.claiming(Claim::DoesNotLead(asked)),
-    })
+    let beat = match to {
+        Some(leader) if Some(leader) == cluster.leader() => {
+            let text = format!("{opening} and is redirected to the leader, {leader}.");
+            beat_with_text(text).claiming(Claim::IsLeader(leader))
+        }
+        Some(old_leader) => beat_with_text(format!("{opening} and is redirected to {old_leader}.")),
+        None => {
+            let text = format!("{opening}, which isn't the leader.");
+            beat_with_text(text).claiming(Claim::IsNotLeader(from))
+        }
+    };
+    Some(beat)
 }
 
-/// The beat for a request that was last sent to a node that isn't running.
-fn unanswered(request: &RequestTrace, target: NodeId, status: Option<Status>) -> Beat {
+/// The caption for a request that was last sent to a node that isn't running. A `status` of `None`
+/// means that the node has left the cluster.
+fn caption_for_stopped_target(
+    request: &RequestTrace,
+    target: NodeId,
+    status: Option<Status>,
+) -> Beat {
     let state = match status {
         Some(Status::Paused) => "is paused",
         Some(_) => "is down",
         None => "was removed",
     };
-    let (sender, what) = (sender(request), subject(&request.operation));
+
+    let client = client_name(request);
+    let operation = operation_label(&request.operation);
     let text = if request.client == ClientId::ONCE {
-        format!("{sender} is waiting for {target}, which {state}, and won't retry {what}.")
+        format!("{client} is waiting for {target}, which {state}, and won't retry {operation}.")
     } else {
-        format!("{sender} sent {what} to {target}, which {state}, so it will have to retry.")
+        format!("{client} sent {operation} to {target}, which {state}, so it will have to retry.")
     };
+
     Beat::new(BeatKind::Unanswered, Some(target), text)
         .claiming(Claim::Targets(request.id, target))
         .claiming(Claim::Status(target, status))
 }
 
-/// The beat for a client whose earlier attempt failed and that last sent its request to `target`.
-fn retry(cluster: &Cluster, request: &RequestTrace, target: NodeId) -> Option<Beat> {
-    let failure = request.hops.iter().rposition(|(_, hop)| is_failure(*hop))?;
-    let (failed, problem) = match request.hops[failure].1 {
+/// If an attempt at this request has failed, returns a caption that says what went wrong and what
+/// the client is doing about it. `target` is the node that the request was last sent to.
+fn caption_if_retrying(cluster: &Cluster, request: &RequestTrace, target: NodeId) -> Option<Beat> {
+    let failure_index = request.hops.iter().rposition(|(_, hop)| is_failure(*hop))?;
+    let (_, failure) = request.hops[failure_index];
+    let (failed_node, problem) = match failure {
         Hop::Redirected { by, .. } => (by, "doesn't know the leader"),
-        _ => (last_target(&request.hops[..failure])?, "didn't reply"),
+        _ => (last_target(&request.hops[..failure_index])?, "didn't reply"),
     };
-    let (action, named) = match redirection(cluster, request) {
-        _ if failure + 1 == request.hops.len() => ("will try again".to_string(), vec![]),
-        Some((asked, Some(next))) => {
-            (format!("tries {asked}, which redirects it to {next}"), vec![asked, next])
-        }
-        _ if target == failed => ("tries it again".to_string(), vec![]),
-        _ => (format!("tries {target}"), vec![]),
+
+    let mut mentioned_nodes = vec![failed_node];
+    let has_retried = failure_index + 1 < request.hops.len();
+    let reaction = if !has_retried {
+        "will try again".to_string()
+    } else if let Some(Redirect { from, to: Some(to) }) = current_redirect(cluster, request) {
+        mentioned_nodes.extend([from, to]);
+        format!("tries {from}, which redirects it to {to}")
+    } else if target == failed_node {
+        "tries it again".to_string()
+    } else {
+        format!("tries {target}")
     };
-    let client = if request.client.is_own() { "the client".to_string() } else { sender(request) };
-    let text = format!("{failed} {problem}, so {client} {action}.");
-    let beat =
-        Beat::new(BeatKind::Retry, Some(target), text).with_nodes([failed]).with_nodes(named);
+
+    let client =
+        if request.client.is_own() { "the client".to_string() } else { client_name(request) };
+    let text = format!("{failed_node} {problem}, so {client} {reaction}.");
+    let beat = Beat::new(BeatKind::Retry, Some(target), text).with_nodes(mentioned_nodes);
     Some(beat.claiming(Claim::Targets(request.id, target)))
 }
 
-/// The beat for a request in a cluster whose leader has a majority; `None` once the answer is on
-/// its way.
+/// Describes how far a request has gotten in a cluster whose leader can reach a majority. Returns
+/// `None` once the response is on its way.
 #[inline(never)]
-pub(super) fn progress(
+pub(super) fn caption_for_progress(
     cluster: &Cluster,
     leader: &Node,
     request: &RequestTrace,
     is_first_write: bool,
 ) -> Option<Beat> {
-    let hop = last_hop(request).filter(|hop| !matches!(hop, Hop::Answered { .. }))?;
+    if is_answered(request) {
+        return None;
+    }
     let target = target(request)?;
-    let has_arrived =
-        target == leader.id() && !matches!(hop, Hop::Sent { .. } | Hop::Redirected { .. });
-    let status = cluster.server(target).map(Server::status);
-    let beat = if status != Some(Status::Running) && !matches!(hop, Hop::Redirected { .. }) {
-        unanswered(request, target, status)
-    } else if !has_arrived && let Some(beat) = retry(cluster, request, target) {
-        beat
-    } else if let Some(beat) = detour(cluster, request) {
-        beat
-    } else if let Operation::Change(change) = &request.operation {
-        membership_change(cluster, leader, request, change).claiming(Claim::Leads(leader.id()))
-    } else if let Operation::Read { consistency, .. } = request.operation {
-        read(leader.id(), target, request, consistency)
-    } else {
-        write(cluster, leader, request, is_first_write, has_arrived)
-            .claiming(Claim::Leads(leader.id()))
+
+    if let Some(beat) = caption_if_delayed(cluster, leader, request, target) {
+        return Some(beat.with_request(request.id));
+    }
+
+    let is_still_leader = Claim::IsLeader(leader.id());
+    let beat = match &request.operation {
+        Operation::Change(change) => {
+            caption_for_membership_change(cluster, leader, request, change)
+                .claiming(is_still_leader)
+        }
+        Operation::Read { consistency, .. } => {
+            caption_for_read(leader.id(), target, request, *consistency)
+        }
+        Operation::Write(_) => {
+            caption_for_write(cluster, leader, request, is_first_write).claiming(is_still_leader)
+        }
     };
     Some(beat.with_request(request.id))
 }
 
-fn membership_change(
+/// The caption for a request that isn't going straight to the leader, because its `target` has
+/// stopped, an earlier attempt has failed, or it's being redirected.
+fn caption_if_delayed(
+    cluster: &Cluster,
+    leader: &Node,
+    request: &RequestTrace,
+    target: NodeId,
+) -> Option<Beat> {
+    // If the target has already redirected the client, it doesn't matter that it stopped later.
+    let status = cluster.server(target).map(Server::status);
+    let is_redirected = matches!(last_hop(request), Some(Hop::Redirected { .. }));
+    if status != Some(Status::Running) && !is_redirected {
+        return Some(caption_for_stopped_target(request, target, status));
+    }
+
+    if !has_reached_leader(request, leader)
+        && let Some(beat) = caption_if_retrying(cluster, request, target)
+    {
+        return Some(beat);
+    }
+    caption_if_redirected(cluster, request)
+}
+
+/// Whether the leader has received the request's latest attempt and hasn't turned it away.
+fn has_reached_leader(request: &RequestTrace, leader: &Node) -> bool {
+    target(request) == Some(leader.id())
+        && !matches!(last_hop(request), Some(Hop::Sent { .. } | Hop::Redirected { .. }))
+}
+
+/// The caption for a membership change that's in progress.
+fn caption_for_membership_change(
     cluster: &Cluster,
     leader: &Node,
     request: &RequestTrace,
     change: &Change,
 ) -> Beat {
+    if let Change::Add(new_node) = *change {
+        return caption_for_joining(cluster, leader, new_node);
+    }
+
     let id = leader.id();
-    let Change::Add(new) = *change else {
-        let text =
-            format!("Like a write, {} needs a majority before {id} can commit it.", label(request));
-        let mut beat = Beat::new(BeatKind::Replicating, Some(id), text);
-        beat.subject.add_change(change);
-        return beat.with_entry(entry(cluster, request));
-    };
-    let text = if quorum::reaches(cluster, id, new) {
-        format!("{new} can vote once it has copied {id}'s log.")
+    let text =
+        format!("Like a write, {} needs a majority before {id} can commit it.", label(request));
+    let mut beat = Beat::new(BeatKind::Replicating, Some(id), text);
+    beat.subject.add_change(change);
+    beat.with_entry(latest_entry(cluster, request))
+}
+
+/// The caption for a new node that has to copy the leader's log before it can vote. It highlights
+/// both logs, so that the user can watch the copy grow.
+fn caption_for_joining(cluster: &Cluster, leader: &Node, new_node: NodeId) -> Beat {
+    let leader_id = leader.id();
+    let text = if quorum::reaches(cluster, leader_id, new_node) {
+        format!("{new_node} can vote once it has copied {leader_id}'s log.")
     } else {
-        format!("{new} can't vote until {id} can reach it and send it the log.")
+        format!("{new_node} can't vote until {leader_id} can reach it and send it the log.")
     };
-    let mut beat = Beat::new(BeatKind::Joining, Some(new), text).with_nodes([id]);
-    for node in [id, new] {
+
+    let mut beat = Beat::new(BeatKind::Joining, Some(new_node), text).with_nodes([leader_id]);
+    for node in [leader_id, new_node] {
         beat.subject.add_range(node, 1, count(leader.log().last_index()));
     }
     beat
 }
 
-fn read(leader: NodeId, target: NodeId, request: &RequestTrace, consistency: Consistency) -> Beat {
-    let (sender, what) = (sender(request), subject(&request.operation));
-    let (kind, node, text) = match consistency {
+/// The caption for a read that was sent to `target`, which explains how a read with this
+/// consistency level is served.
+fn caption_for_read(
+    leader: NodeId,
+    target: NodeId,
+    request: &RequestTrace,
+    consistency: Consistency,
+) -> Beat {
+    let client = client_name(request);
+    let is_sent_to_target = Claim::Targets(request.id, target);
+
+    match consistency {
         Consistency::Linearizable => {
-            let to = if request.client.is_own() { String::new() } else { format!(" to {sender}") };
-            let text =
-                format!("Before replying{to}, {leader} confirms that it's still the leader.");
-            (BeatKind::Confirming, leader, text)
+            let to_client =
+                if request.client.is_own() { String::new() } else { format!(" to {client}") };
+            let text = format!(
+                "Before replying{to_client}, {leader} confirms that it's still the leader."
+            );
+            Beat::new(BeatKind::Confirming, Some(leader), text).claiming(Claim::IsLeader(leader))
         }
         Consistency::Lease => {
             let text = format!(
                 "While its lease lasts, {target} can reply to {} on its own.",
                 label(request)
             );
-            (BeatKind::Sending, target, text)
+            let mut beat = Beat::new(BeatKind::Sending, Some(target), text);
+            beat.subject.lease = true;
+            beat.claiming(is_sent_to_target)
         }
-        _ => (BeatKind::Sending, target, format!("{sender} sends {what} to {target}.")),
-    };
-    let mut beat = Beat::new(kind, Some(node), text);
-    beat.subject.lease = consistency == Consistency::Lease;
-    beat.claiming(match kind {
-        BeatKind::Confirming => Claim::Leads(leader),
-        _ => Claim::Targets(request.id, target),
-    })
+        _ => {
+            let operation = operation_label(&request.operation);
+            let text = format!("{client} sends {operation} to {target}.");
+            Beat::new(BeatKind::Sending, Some(target), text).claiming(is_sent_to_target)
+        }
+    }
 }
 
-fn write(
+/// The caption for a write that's in progress. The user's first write gets separate captions for
+/// sending and replicating, while later writes are summed up in one.
+fn caption_for_write(
     cluster: &Cluster,
     leader: &Node,
     request: &RequestTrace,
-    is_first: bool,
-    has_arrived: bool,
+    is_first_write: bool,
 ) -> Beat {
-    let (id, label) = (leader.id(), label(request));
-    let text = if quorum::reach(cluster, leader).of == 1 {
-        format!("{id} is the only voter, so it can commit {label} on its own.")
-    } else if !is_first {
-        format!("{id} will commit {label} once a majority has stored it.")
-    } else if has_arrived {
-        format!("{id} sends {label} to its followers and waits for a majority.")
-    } else {
-        let (sender, what) = (sender(request), subject(&request.operation));
-        let text = format!("{sender} sends {what} to the leader, {id}.");
+    let id = leader.id();
+    let is_only_voter = quorum::reach(cluster, leader).of == 1;
+
+    if is_first_write && !is_only_voter && !has_reached_leader(request, leader) {
+        let client = client_name(request);
+        let operation = operation_label(&request.operation);
+        let text = format!("{client} sends {operation} to the leader, {id}.");
         return Beat::new(BeatKind::Sending, Some(id), text)
             .claiming(Claim::Targets(request.id, id));
+    }
+
+    let write = label(request);
+    let text = if is_only_voter {
+        format!("{id} is the only voter, so it can commit {write} on its own.")
+    } else if is_first_write {
+        format!("{id} sends {write} to its followers and waits for a majority.")
+    } else {
+        format!("{id} will commit {write} once a majority has stored it.")
     };
-    Beat::new(BeatKind::Replicating, Some(id), text).with_entry(entry(cluster, request))
+    Beat::new(BeatKind::Replicating, Some(id), text).with_entry(latest_entry(cluster, request))
 }

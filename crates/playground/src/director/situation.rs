@@ -1,4 +1,4 @@
-//! The beats that describe the present state of a cluster.
+//! Captions that describe the current state of a cluster.
 
 use kvorum_raft::{Index, Node, NodeId, Payload, Position, QuorumCount, Role, count};
 use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace, Status};
@@ -8,14 +8,15 @@ use super::claim::Claim;
 use super::election::Election;
 use super::{extensions, quorum, requests};
 
-/// The beats that are true of a cluster now.
+/// The captions that could describe the cluster right now, and the facts needed to choose one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Situation {
-    /// The request or the election that is making progress.
+    /// The caption for the request or election that's in progress.
     pub(super) progress: Option<Beat>,
-    /// The latest request that can't reach a majority.
+    /// The caption for the latest request that can't make progress.
     pub(super) stuck: Option<Beat>,
-    /// The sentence for a cluster in which nothing happens. `None` while an answer is on its way.
+    /// The caption for when nothing is happening. It's `None` while a request or election is under
+    /// way, which includes the time that a response spends in flight.
     pub(super) idle: Option<Beat>,
     /// Whether the leader's first message is still on its way to a node.
     pub(super) is_leader_unheard: bool,
@@ -24,7 +25,7 @@ pub(super) struct Situation {
     pub(super) lacks_majority: bool,
 }
 
-/// The stories that the viewer hasn't seen yet, which are told step by step.
+/// Which processes the viewer has yet to see. The first time, each is explained step by step.
 #[derive(Clone, Copy)]
 pub(super) struct FirstTime {
     pub(super) write: bool,
@@ -32,10 +33,12 @@ pub(super) struct FirstTime {
 }
 
 impl Situation {
+    /// Describes the cluster's current state, and brings the narration of the `election` up to
+    /// date.
     pub(super) fn of(
         cluster: &Cluster,
         is_playing: bool,
-        first: FirstTime,
+        first_time: FirstTime,
         election: &mut Election,
     ) -> Self {
         if cluster.hold() == Hold::All {
@@ -43,52 +46,60 @@ impl Situation {
                 "The cluster is waiting for you to fire a timer or deliver a message.".to_string();
             return Self { idle: Some(Beat::new(BeatKind::ByHand, None, text)), ..Self::default() };
         }
+
         let leader = quorum::working_leader(cluster);
         if leader.is_some() {
             election.end();
         }
+
+        // Find the newest request that's stuck and the newest one that isn't.
         let mut stuck = None;
-        let mut request = None;
-        for pending in manual_requests(cluster) {
-            if !is_playing && let Some(beat) = requests::paused(cluster, pending) {
+        let mut active_request = None;
+        for request in manual_requests(cluster) {
+            if !is_playing && let Some(beat) = requests::caption_while_paused(cluster, request) {
                 return Self { progress: Some(beat), ..Self::default() };
             }
-            match requests::stuck(cluster, pending) {
+            match requests::caption_if_stuck(cluster, request) {
                 Some(beat) => stuck = Some(beat),
-                None => request = Some(pending),
+                None => active_request = Some(request),
             }
         }
 
         let situation = match leader {
-            Some(leader) => Self::with_leader(cluster, leader, request, first),
-            None => Self::without_leader(cluster, request, first, election),
+            Some(leader) => Self::with_leader(cluster, leader, active_request, first_time),
+            None => Self::without_leader(cluster, active_request, first_time, election),
         };
         Self { stuck, ..situation }
     }
 
+    /// Describes a cluster whose leader can reach a majority. The caption follows the `request` if
+    /// there is one.
     fn with_leader(
         cluster: &Cluster,
         leader: &Node,
         request: Option<&RequestTrace>,
-        first: FirstTime,
+        first_time: FirstTime,
     ) -> Self {
         if let Some(request) = request {
-            let progress = requests::progress(cluster, leader, request, first.write);
+            let progress =
+                requests::caption_for_progress(cluster, leader, request, first_time.write);
             return Self { progress, ..Self::default() };
         }
 
         Self {
-            idle: Some(idle(cluster, leader)),
-            is_leader_unheard: is_unheard(cluster, leader),
+            idle: Some(caption_for_idle(cluster, leader)),
+            is_leader_unheard: is_first_message_in_flight(cluster, leader),
             leader_awaits_write: leader.awaits_write(),
             ..Self::default()
         }
     }
 
+    /// Describes a cluster with no working leader, which either lacks a majority or is holding an
+    /// election.
     fn without_leader(
         cluster: &Cluster,
         request: Option<&RequestTrace>,
-        first: FirstTime,
+        first_time: FirstTime,
         election: &mut Election,
     ) -> Self {
         if let Some(text) = no_majority(cluster) {
@@ -99,7 +110,7 @@ impl Situation {
             return Self { idle: Some(idle), lacks_majority: true, ..Self::default() };
         }
 
-        election.advance(cluster, first.election);
+        election.advance(cluster, first_time.election);
         let progress = match request {
             // The leader replied just before it stopped leading, as it does when it's removed.
             Some(request) if requests::is_answered(request) => None,
@@ -112,13 +123,18 @@ impl Situation {
     }
 }
 
-/// The open requests of the user, of terminals and of a class, the oldest first.
+/// The pending requests that a person made, oldest first. They can come from the user, an HTTP
+/// client, or a student in a class, but not from a background workload.
 pub(super) fn manual_requests(cluster: &Cluster) -> impl Iterator<Item = &RequestTrace> {
     cluster.request_traces().filter(|request| request.client.is_by_hand())
 }
 
-/// The candidates that can get enough votes.
-pub(super) fn contenders(cluster: &Cluster) -> Vec<NodeId> {
+pub(super) fn has_manual_request(cluster: &Cluster) -> bool {
+    manual_requests(cluster).next().is_some()
+}
+
+/// The candidates that can still get enough votes to win, including those in a pre-vote.
+pub(super) fn viable_candidates(cluster: &Cluster) -> Vec<NodeId> {
     let is_hopeless = |id| {
         cluster.blocked(id).is_some_and(|blockage| matches!(blockage.on, BlockedOn::Votes { .. }))
     };
@@ -127,36 +143,80 @@ pub(super) fn contenders(cluster: &Cluster) -> Vec<NodeId> {
     candidates.map(Node::id).filter(|id| !is_hopeless(*id)).collect()
 }
 
-/// The sentences for a cluster in which no node reaches a majority; `None` if one does.
+/// Explains why no node can reach a majority and how to fix that. Returns `None` if some node can.
 pub(crate) fn no_majority(cluster: &Cluster) -> Option<String> {
-    let best @ QuorumCount { agree, needed, of } = quorum::best_reach(cluster);
-    if best.lacks() == 0 {
+    let best_reach = quorum::best_reach(cluster);
+    if best_reach.lacks() == 0 {
         return None;
     }
-    let remedy = quorum::remedy(cluster);
-    let running = cluster.running_nodes().filter(|node| node.config().is_voter(node.id())).count();
-    let state = match agree {
-        0 if cluster.servers().all(|server| server.status() == Status::Down) => {
-            return Some(format!("All nodes are down. {remedy}"));
+    let QuorumCount { agree: reachable, needed, of: total } = best_reach;
+    let hint = quorum::repair_hint(cluster);
+
+    if reachable == 0 {
+        if cluster.servers().all(|server| server.status() == Status::Down) {
+            return Some(format!("All nodes are down. {hint}"));
         }
-        0 => return Some(format!("None of the voting nodes are running. {remedy}")),
-        _ if agree < running => format!("The largest group has {agree} of {of} nodes."),
-        1 => format!("Only 1 of {of} nodes is running."),
-        _ => format!("Only {agree} of {of} nodes are running."),
+        return Some(format!("None of the voting nodes are running. {hint}"));
+    }
+
+    let running_voters = cluster.running_nodes().filter(|node| node.config().is_voter(node.id()));
+    let is_partitioned = reachable < running_voters.count();
+    let problem = if is_partitioned {
+        format!("The largest group has {reachable} of {total} nodes.")
+    } else if reachable == 1 {
+        format!("Only 1 of {total} nodes is running.")
+    } else {
+        format!("Only {reachable} of {total} nodes are running.")
     };
-    Some(format!("{state} Elections and writes need {needed}. {remedy}"))
+    Some(format!("{problem} Elections and writes need {needed}. {hint}"))
 }
 
-fn is_unheard(cluster: &Cluster, leader: &Node) -> bool {
-    let is_addressed = |node: &Node| {
-        let route = (Endpoint::Node(leader.id()), Endpoint::Node(node.id()));
-        let mut flights = cluster.network().flights();
-        flights.any(|flight| flight.lost.is_none() && (flight.from, flight.to) == route)
+/// Whether a message from the leader is on its way to a node that doesn't know about it yet.
+fn is_first_message_in_flight(cluster: &Cluster, leader: &Node) -> bool {
+    let has_incoming_message = |node: &Node| {
+        cluster.network().flights().any(|flight| {
+            flight.lost.is_none()
+                && flight.from == Endpoint::Node(leader.id())
+                && flight.to == Endpoint::Node(node.id())
+        })
     };
-    cluster.running_nodes().filter(|node| node.leader() != Some(leader.id())).any(is_addressed)
+
+    let mut unaware_nodes =
+        cluster.running_nodes().filter(|node| node.leader() != Some(leader.id()));
+    unaware_nodes.any(has_incoming_message)
 }
 
-fn idle(cluster: &Cluster, leader: &Node) -> Beat {
+/// The caption for a cluster that has a working leader and no manual request in progress.
+fn caption_for_idle(cluster: &Cluster, leader: &Node) -> Beat {
+    if let Some(beat) = caption_if_partitioned(cluster, leader) {
+        return beat;
+    }
+
+    let id = leader.id();
+    if cluster.workload().is_some() {
+        let text = format!(
+            "{id} is serving clients and commits each write once a majority has stored it."
+        );
+        return leader_beat(BeatKind::Workload, id, text);
+    }
+    if let Some(beat) = caption_if_awaiting_write(cluster, leader) {
+        return beat;
+    }
+    if cluster.servers().len() == 1 {
+        let text = format!("{id} is the only node, so it's a majority by itself.");
+        return leader_beat(BeatKind::Heartbeats, id, text);
+    }
+    if let Some(entry) = uncommitted_no_op(leader) {
+        let text = format!("{id} begins its term by sending a no-op entry to its followers.");
+        return leader_beat(BeatKind::NoOp, id, text).with_entry(Some(entry));
+    }
+
+    let text = format!("{id} sends regular heartbeats so that no one starts another election.");
+    leader_beat(BeatKind::Heartbeats, id, text)
+}
+
+/// The caption for a cluster in which some running voters are cut off from the leader's majority.
+fn caption_if_partitioned(cluster: &Cluster, leader: &Node) -> Option<Beat> {
     let id = leader.id();
     let is_cut_off = |node: &&Node| {
         leader.config().is_voter(node.id())
@@ -164,45 +224,53 @@ fn idle(cluster: &Cluster, leader: &Node) -> Beat {
             && !quorum::has_majority(cluster, node)
     };
     let minority: Vec<NodeId> = cluster.running_nodes().filter(is_cut_off).map(Node::id).collect();
-    let beat = |kind, text| Beat::new(kind, Some(id), text).claiming(Claim::Leads(id));
-    if !minority.is_empty() {
-        if let Some(old_leader) = quorum::stranded_leader(cluster) {
-            return two_leaders(old_leader, leader);
-        }
-        let cut_off = names(&minority);
-        let text = format!(
-            "{id} leads the majority, while {cut_off} can't elect a leader or commit writes."
-        );
-        beat(BeatKind::Minority, text).with_nodes(minority)
-    } else if cluster.workload().is_some() {
-        let text = format!(
-            "{id} is serving clients and commits each write once a majority has stored it."
-        );
-        beat(BeatKind::Workload, text)
-    } else if leader.awaits_write()
-        && let Some(new) = node_waiting_to_join(cluster, leader)
-    {
-        let text =
-            format!("{new} can't join until {id} commits a write in its own term. Set any key.");
-        beat(BeatKind::AwaitsWrite, text).with_nodes([new])
-    } else if leader.awaits_write() && leader.commit_index() < leader.log().last_index() {
-        let first = Index::after(leader.commit_index());
-        let text = format!(
-            "Entry {first} is from an earlier term, so {id} can only commit it along with a new write."
-        );
-        beat(BeatKind::AwaitsWrite, text).with_entry(leader.log().position(Some(first)))
-    } else if cluster.servers().len() == 1 {
-        beat(BeatKind::Heartbeats, format!("{id} is the only node, so it's a majority by itself."))
-    } else if let Some(entry) = uncommitted_no_op(leader) {
-        let text = format!("{id} begins its term by sending a no-op entry to its followers.");
-        beat(BeatKind::NoOp, text).with_entry(Some(entry))
-    } else {
-        let text = format!("{id} sends regular heartbeats so that no one starts another election.");
-        beat(BeatKind::Heartbeats, text)
+    if minority.is_empty() {
+        return None;
     }
+
+    if let Some(old_leader) = quorum::stranded_leader(cluster) {
+        return Some(caption_for_two_leaders(old_leader, leader));
+    }
+
+    let cut_off = names(&minority);
+    let text =
+        format!("{id} leads the majority, while {cut_off} can't elect a leader or commit writes.");
+    Some(leader_beat(BeatKind::Minority, id, text).with_nodes(minority))
 }
 
-fn two_leaders(old_leader: &Node, new_leader: &Node) -> Beat {
+/// The caption for a leader that can't add a node or commit an old entry until a client writes.
+/// This happens only if no-op entries are turned off.
+fn caption_if_awaiting_write(cluster: &Cluster, leader: &Node) -> Option<Beat> {
+    if !leader.awaits_write() {
+        return None;
+    }
+    let id = leader.id();
+
+    if let Some(new_node) = node_waiting_to_join(cluster, leader) {
+        let text = format!(
+            "{new_node} can't join until {id} commits a write in its own term. Set any key."
+        );
+        return Some(leader_beat(BeatKind::AwaitsWrite, id, text).with_nodes([new_node]));
+    }
+
+    if leader.commit_index() < leader.log().last_index() {
+        let index = Index::after(leader.commit_index());
+        let text = format!(
+            "Entry {index} is from an earlier term, so {id} can only commit it along with a new write."
+        );
+        let entry = leader.log().position(Some(index));
+        return Some(leader_beat(BeatKind::AwaitsWrite, id, text).with_entry(entry));
+    }
+    None
+}
+
+/// Creates a beat about the leader, which is dropped as soon as that node stops being the leader.
+fn leader_beat(kind: BeatKind, leader: NodeId, text: String) -> Beat {
+    Beat::new(kind, Some(leader), text).claiming(Claim::IsLeader(leader))
+}
+
+/// The caption for a partition with a leader on each side.
+fn caption_for_two_leaders(old_leader: &Node, new_leader: &Node) -> Beat {
     let old = old_leader.id();
     let new = new_leader.id();
     let text = format!(
@@ -213,19 +281,26 @@ fn two_leaders(old_leader: &Node, new_leader: &Node) -> Beat {
     );
     Beat::new(BeatKind::TwoLeaders, Some(new), text)
         .with_nodes([old])
-        .claiming(Claim::Leads(new))
+        .claiming(Claim::IsLeader(new))
         .claiming(Claim::ActsAsLeader(old))
         .claiming(Claim::HasCuts(true))
 }
 
+/// A running node that has been started but isn't in the leader's configuration yet.
 fn node_waiting_to_join(cluster: &Cluster, leader: &Node) -> Option<NodeId> {
     let mut nodes = cluster.running_nodes().map(Node::id);
     nodes.find(|node| !leader.config().contains(*node) && !cluster.is_removed(*node))
 }
 
+/// The position of the no-op entry that began the leader's term, if it's still the last entry in
+/// the log and hasn't been committed.
 pub(super) fn uncommitted_no_op(leader: &Node) -> Option<Position> {
-    let last =
-        leader.log().last().filter(|last| last.index.get() > count(leader.commit_index()))?;
+    let last = leader.log().last()?;
+    let is_committed = last.index.get() <= count(leader.commit_index());
+    if is_committed || last.term != leader.current_term() {
+        return None;
+    }
+
     let is_no_op = leader.log().get(last.index)?.payload == Payload::Noop;
-    (is_no_op && last.term == leader.current_term()).then_some(last)
+    is_no_op.then_some(last)
 }

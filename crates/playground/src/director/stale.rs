@@ -2,6 +2,7 @@
 
 use super::{Beat, BeatKind, Scene};
 
+/// If the beat reports a read that missed an acknowledged write, appends a warning that says so.
 pub(super) fn annotate(mut beat: Beat, scene: Scene<'_>) -> Beat {
     // Programs, real clusters, and modified Raft report a response as a plain event.
     if !matches!(beat.kind, BeatKind::Read | BeatKind::Event) {

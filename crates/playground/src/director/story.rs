@@ -1,32 +1,32 @@
-//! Turns the facts of a cluster that runs Raft with all its safety rules into beats.
+//! Writes captions for the events in a cluster that runs Raft with all of its safety rules.
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, StepDown, Term, count};
+use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, Rule, StepDown, Term, count};
 use kvorum_sim::cluster::{
-    BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, Server, Status,
+    Blockage, BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, RequestId, Server, Status,
 };
 
 use super::beat::{Beat, BeatKind, names};
 use super::claim::Claim;
 use super::extensions::{self, Extension};
 use super::outcomes::{self, Outcomes};
-use super::situation::{manual_requests, no_majority, uncommitted_no_op};
+use super::situation::{has_manual_request, manual_requests, no_majority, uncommitted_no_op};
 use super::{quorum, stranded, summary};
 use crate::history::LogLine;
 
-/// The earlier facts on which later beats depend.
+/// Turns events into captions, and remembers the earlier events that later captions depend on.
 #[derive(Debug, Default)]
-pub(super) struct Story {
+pub(super) struct Narrator {
     outcomes: Outcomes,
-    /// The copies that the latest commit has counted.
-    copies: Option<QuorumCount>,
-    /// The nodes that were in an old term when the network healed.
-    outdated: Vec<NodeId>,
-    /// The node that is catching up after a fault.
-    returned: Option<NodeId>,
-    /// The index of the last entry that the returning node had before it caught up.
-    last_known: u64,
-    /// The latest request whose copies on the minority's side have been described.
+    /// The number of copies that the leader counted for its latest commit.
+    last_commit_copies: Option<QuorumCount>,
+    /// The nodes that may still be in an old term after a fault has ended.
+    outdated_nodes: Vec<NodeId>,
+    /// The node that's catching up after a fault.
+    recovering_node: Option<NodeId>,
+    /// The index after which `recovering_node` has to catch up.
+    recovery_start_index: u64,
+    /// The latest write that has been reported as reaching only the minority's side.
     minority_request: Option<u64>,
     /// When a leader last crashed with the only copy of a write.
     unreplicated_at: Option<Time>,
@@ -35,126 +35,136 @@ pub(super) struct Story {
     restarted_at: Time,
 }
 
-impl Story {
-    /// Records the progress of a request, also in a held cluster: the beat for its end needs that.
-    pub(super) fn note_request(&mut self, fact: &FactKind) {
+impl Narrator {
+    /// Records a request's progress, which the caption for its response will need. Call this for
+    /// facts that don't go through [`Self::caption_for`], such as those in manual mode.
+    pub(super) fn record_request(&mut self, fact: &FactKind) {
         if let FactKind::Request { id, operation, hop, .. } = fact {
-            self.outcomes.note(*id, operation, *hop);
+            self.outcomes.record_hop(*id, operation, *hop);
         }
     }
 
-    /// A node catches up in the same step in which it overwrites entries. Only the overwritten
-    /// entries get a caption, so call this before [`Self::tell_recovery`].
-    pub(super) fn note_truncation(&mut self, fact: &FactKind) {
+    /// Cancels the "caught up" caption if this fact is a log truncation. A node overwrites entries
+    /// and catches up in the same step, and only the overwrite should get a caption. Call this
+    /// before [`Self::caption_for_recovery`].
+    pub(super) fn record_truncation(&mut self, fact: &FactKind) {
         if matches!(fact, FactKind::Server(_, Note::Truncated { .. })) {
-            self.returned = None;
+            self.recovering_node = None;
         }
     }
 
-    /// The beat for a line of the event log, if it has one.
-    pub(super) fn tell(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
+    /// The caption for a line of the event log, or `None` if the line isn't worth one.
+    pub(super) fn caption_for(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
+        // A line without a fact reports a violation.
         let Some(fact) = line.fact() else {
             return Some(summary::beat_with_blame(line, Some(cluster)));
         };
+
         match fact {
-            FactKind::Server(node, note) => self.tell_note(cluster, line, *node, note),
+            FactKind::Server(node, note) => self.caption_for_note(cluster, line, *node, note),
             // This partition only served to lose the write, so its end isn't worth a caption.
             FactKind::Fault(Fault::Healed) if self.unreplicated_at == Some(line.at()) => None,
-            FactKind::Fault(fault) => Some(self.tell_fault(cluster, line, fault)),
-            FactKind::Started(node) => {
-                let text = format!("{node} starts with an empty log and can't vote yet.");
-                Some(
-                    Beat::new(BeatKind::Started, Some(*node), text)
-                        .claiming(Claim::HasEmptyLog(*node)),
-                )
-            }
+            FactKind::Fault(fault) => Some(self.caption_for_fault(cluster, line, fault)),
+            FactKind::Started(node) => Some(caption_for_new_node(*node)),
             FactKind::Request { id, operation, hop, .. } => {
-                self.note_request(fact);
-                match (*hop, operation) {
-                    (Hop::Committed { by, position }, Operation::Write(_)) => Some(
-                        outcomes::committed(by, position, operation, self.copies?)
-                            .with_request(*id),
-                    ),
-                    (Hop::Appended { .. }, _) => self.tell_minority_write(cluster),
-                    (Hop::Sent { .. }, _) => stranded::retry_across_split(cluster, *id),
-                    _ => None,
-                }
+                self.record_request(fact);
+                self.caption_for_hop(cluster, *id, operation, *hop)
             }
-            FactKind::Answered { id, client, operation, answer } => client
-                .is_by_hand()
-                .then(|| self.outcomes.answered(cluster, (*id, *client), operation, answer)),
-            // The situation explains elections and a missing majority.
+            FactKind::Answered { id, client, operation, answer } => {
+                client.is_by_hand().then(|| {
+                    self.outcomes.caption_for_response(cluster, *id, *client, operation, answer)
+                })
+            }
             FactKind::Blocked(blockage) => {
-                let node = cluster.server(blockage.node)?.node()?;
-                let is_news = !matches!(blockage.on, BlockedOn::Votes { .. })
-                    && !blockage.on.awaits_write()
-                    && quorum::has_majority(cluster, node)
-                    && manual_requests(cluster).all(|request| request.operation.key().is_some())
-                    && cluster.blocked(blockage.node).as_ref() == Some(&**blockage);
-                is_news.then(|| summary::beat(line))
+                is_worth_reporting(cluster, blockage).then(|| summary::beat(line))
             }
             FactKind::Lost { loss, .. } if *loss != Loss::Dropped => None,
             FactKind::SwitchedOff(_) => None,
-            FactKind::Switched(rule, _)
-                if !cluster.is_paper()
-                    && let Some(extension) = Extension::from_rule(*rule) =>
-            {
-                Some(extensions::switched(cluster, extension))
-            }
-            // Any other switch that gets here is part of a choice between the two Rafts.
-            FactKind::Switched(..) => {
-                Some(Beat::new(BeatKind::Event, None, raft_words(cluster.is_paper()).to_string()))
-            }
+            FactKind::Switched(rule, _) => Some(caption_for_switched_rule(cluster, *rule)),
             _ => Some(summary::beat(line)),
         }
     }
 
-    /// The beat for a node that has found its leader after a fault, or has caught up with it.
-    pub(super) fn tell_recovery(&mut self, cluster: &Cluster) -> Option<Beat> {
-        if self.outdated.is_empty() && self.returned.is_none() {
+    /// The caption for a step in a request's progress, if that step is notable.
+    fn caption_for_hop(
+        &mut self,
+        cluster: &Cluster,
+        id: RequestId,
+        operation: &Operation,
+        hop: Hop,
+    ) -> Option<Beat> {
+        match hop {
+            Hop::Committed { by, position } if matches!(operation, Operation::Write(_)) => {
+                let copies = self.last_commit_copies?;
+                Some(outcomes::caption_for_commit(by, position, operation, copies).with_request(id))
+            }
+            Hop::Appended { .. } => self.caption_for_minority_write(cluster),
+            Hop::Sent { .. } => stranded::retry_across_split(cluster, id),
+            _ => None,
+        }
+    }
+
+    /// The caption for a node that has found the current leader after a fault, or has caught up
+    /// with it. Each fault gets at most one such caption.
+    pub(super) fn caption_for_recovery(&mut self, cluster: &Cluster) -> Option<Beat> {
+        if self.outdated_nodes.is_empty() && self.recovering_node.is_none() {
             return None;
         }
+
         let leader = quorum::working_leader(cluster)?;
-        let id = leader.id();
-        let mut followers = cluster.running_nodes().filter(|node| {
-            node.leader() == Some(id) && node.current_term() == leader.current_term()
-        });
-        let node = followers.find(|node| {
-            // Until its no-op entry commits, a new leader doesn't know what's committed either.
-            let has_all =
-                node.commit_index() >= leader.commit_index() && uncommitted_no_op(leader).is_none();
-            self.outdated.contains(&node.id()) || self.returned == Some(node.id()) && has_all
-        })?;
-        let (node, committed) = (node.id(), count(node.commit_index()));
-        self.returned = None;
-        let was_outdated = self.outdated.contains(&node);
-        self.outdated.clear();
-        let beat = if was_outdated {
-            let text = format!(
-                "{node} learns about term {} and starts following {id}.",
-                leader.current_term().0
-            );
-            Beat::new(BeatKind::Follows, Some(node), text)
-                .with_nodes([id])
-                .claiming(Claim::Leads(id))
-        } else {
-            let text = format!("{node} has caught up and now has every committed entry.");
-            let mut beat = Beat::new(BeatKind::CaughtUp, Some(node), text);
-            beat.subject.add_range(node, self.last_known + 1, committed);
-            beat.claiming(Claim::UpToDate(node))
-        };
-        (node != id).then_some(beat)
+        let node = cluster.running_nodes().find(|node| self.has_recovered(node, leader))?;
+        let was_outdated = self.outdated_nodes.contains(&node.id());
+        self.forget_recoveries();
+
+        // The leader has no one to follow or catch up with.
+        if node.id() == leader.id() {
+            return None;
+        }
+        if was_outdated {
+            return Some(caption_for_following(node.id(), leader));
+        }
+        Some(self.caption_for_catch_up(node))
+    }
+
+    /// Whether `node` was affected by a fault and is now back in step with the leader. An outdated
+    /// node only has to follow the leader, while a recovering one also needs its committed entries.
+    fn has_recovered(&self, node: &Node, leader: &Node) -> bool {
+        let follows_leader =
+            node.leader() == Some(leader.id()) && node.current_term() == leader.current_term();
+        if !follows_leader {
+            return false;
+        }
+        if self.outdated_nodes.contains(&node.id()) {
+            return true;
+        }
+
+        // Until its no-op entry commits, a new leader doesn't know what's committed either.
+        self.recovering_node == Some(node.id())
+            && node.commit_index() >= leader.commit_index()
+            && uncommitted_no_op(leader).is_none()
+    }
+
+    /// The caption for a node that has caught up, which highlights the entries that it had missed.
+    fn caption_for_catch_up(&self, node: &Node) -> Beat {
+        let id = node.id();
+        let text = format!("{id} has caught up and now has every committed entry.");
+
+        let mut beat = Beat::new(BeatKind::CaughtUp, Some(id), text);
+        beat.subject.add_range(id, self.recovery_start_index + 1, count(node.commit_index()));
+        beat.claiming(Claim::UpToDate(id))
     }
 
     /// Stops waiting for nodes to recover.
     pub(super) fn forget_recoveries(&mut self) {
-        self.outdated.clear();
-        self.returned = None;
+        self.outdated_nodes.clear();
+        self.recovering_node = None;
     }
 
-    fn tell_minority_write(&mut self, cluster: &Cluster) -> Option<Beat> {
+    /// The caption for a write that has spread as far as it can on the minority's side of a
+    /// partition. Each write gets this caption only once.
+    fn caption_for_minority_write(&mut self, cluster: &Cluster) -> Option<Beat> {
         // The code in `stranded` loads later, and an election mustn't wait for it.
-        if !quorum::has_cuts(cluster) || manual_requests(cluster).next().is_none() {
+        if !quorum::has_cuts(cluster) || !has_manual_request(cluster) {
             return None;
         }
 
@@ -166,7 +176,9 @@ impl Story {
         Some(beat)
     }
 
-    fn tell_note(
+    /// The caption for a protocol step that `node` has reported. Most steps are too routine for
+    /// one.
+    fn caption_for_note(
         &mut self,
         cluster: &Cluster,
         line: LogLine<'_>,
@@ -174,37 +186,27 @@ impl Story {
         note: &Note,
     ) -> Option<Beat> {
         match *note {
-            Note::BecameLeader { term, votes } => Some(elected(cluster, node, term, votes.new)),
+            Note::BecameLeader { term, votes } => {
+                Some(caption_for_new_leader(cluster, node, term, votes.new))
+            }
             Note::Committed { copies, .. } => {
-                self.copies = Some(copies.new);
+                // The caption comes later, when the request itself is reported as committed.
+                self.last_commit_copies = Some(copies.new);
                 None
             }
-            Note::Appended { .. } => self.tell_minority_write(cluster),
+            Note::Appended { .. } => self.caption_for_minority_write(cluster),
             Note::Truncated { first, last } => {
                 self.forget_recoveries();
                 match self.outcomes.find_overwritten(cluster, node, first..=last) {
-                    Some(entry) => self.outcomes.overwritten(cluster, node, entry),
+                    Some(entry) => self.outcomes.caption_for_overwrite(cluster, node, entry),
                     None => Some(summary::beat(line)),
                 }
             }
             Note::SteppedDown { led: true, why: StepDown::NoQuorum, .. } => {
-                let text = format!(
-                    "{node} hasn't heard from a majority, so it steps down. This rule is called \
-                     check-quorum."
-                );
-                // Without a majority anywhere, a stuck request's caption is more useful.
-                let is_news =
-                    quorum::majority_exists(cluster) || manual_requests(cluster).next().is_none();
-                let beat = Beat::new(BeatKind::SteppedDown, Some(node), text);
-                is_news.then(|| beat.claiming(Claim::DoesNotLead(node)))
+                caption_for_lost_quorum(cluster, node)
             }
             Note::SteppedDown { led: true, why: StepDown::HigherTerm { .. }, .. } => {
-                let term = cluster.server(node)?.node()?.current_term();
-                let text = format!("{node} hears about term {term} and steps down as leader.");
-                Some(
-                    Beat::new(BeatKind::Follows, Some(node), text)
-                        .claiming(Claim::DoesNotLead(node)),
-                )
+                caption_for_higher_term(cluster, node)
             }
             Note::TookSnapshot { .. }
             | Note::SendsSnapshot { .. }
@@ -215,44 +217,32 @@ impl Story {
         }
     }
 
-    fn tell_fault(&mut self, cluster: &Cluster, line: LogLine<'_>, fault: &Fault) -> Beat {
+    /// The caption for the start or end of a fault. When a fault ends, this also starts watching
+    /// for the affected nodes to recover.
+    fn caption_for_fault(&mut self, cluster: &Cluster, line: LogLine<'_>, fault: &Fault) -> Beat {
         match *fault {
-            Fault::Killed { node, .. } => {
-                if manual_requests(cluster).next().is_some()
-                    && let Some(beat) = stranded::unreplicated_write(cluster, node)
-                {
-                    self.unreplicated_at = Some(line.at());
-                    return beat;
-                }
-                stopped(cluster, node, Status::Down, line.is_headline())
-            }
+            Fault::Killed { node, .. } => self.caption_for_crash(cluster, line, node),
             Fault::Paused(node) => {
-                let leads = cluster.server(node).and_then(Server::leads).is_some();
-                stopped(cluster, node, Status::Paused, leads)
+                caption_for_stop(cluster, node, Status::Paused, acts_as_leader(cluster, node))
             }
-            Fault::Restarted { node, .. } | Fault::Resumed(node) => {
-                self.returned = Some(node);
-                let log = cluster.server(node).map(|server| &server.disk().durable().log);
-                self.last_known = count(log.and_then(Log::last_index));
-                if cluster.server(node).and_then(Server::leads).is_some() {
-                    self.outdated = vec![node];
-                }
-                let beat = if matches!(fault, Fault::Resumed(_)) {
-                    let text =
-                        format!("{node} resumes and handles any messages that were waiting.");
-                    Beat::new(BeatKind::Returned, Some(node), text)
-                } else {
-                    self.tell_restart(node, line.at())
-                };
-                beat.claiming(Claim::Status(node, Some(Status::Running)))
+            Fault::Restarted { node, .. } => {
+                self.expect_node_recovery(cluster, node);
+                self.caption_for_restart(node, line.at())
+                    .claiming(Claim::Status(node, Some(Status::Running)))
+            }
+            Fault::Resumed(node) => {
+                self.expect_node_recovery(cluster, node);
+                let text = format!("{node} resumes and handles any messages that were waiting.");
+                Beat::new(BeatKind::Returned, Some(node), text)
+                    .claiming(Claim::Status(node, Some(Status::Running)))
             }
             Fault::Partitioned(_) => {
                 // An earlier restart is old news by the time this split has been explained.
                 self.forget_recoveries();
-                cut(cluster)
+                caption_for_partition(cluster)
             }
             Fault::Healed => {
-                self.expect_recovery(cluster);
+                self.expect_partition_recovery(cluster);
                 let text = "The network has healed.".to_string();
                 Beat::new(BeatKind::Healed, None, text).claiming(Claim::HasCuts(false))
             }
@@ -260,7 +250,25 @@ impl Story {
         }
     }
 
-    fn tell_restart(&mut self, node: NodeId, now: Time) -> Beat {
+    /// The caption for a node that was killed. If it had the only copy of a write, the caption
+    /// focuses on that.
+    fn caption_for_crash(&mut self, cluster: &Cluster, line: LogLine<'_>, node: NodeId) -> Beat {
+        // The code in `stranded` loads later, so call it only if there's a request to report on.
+        if has_manual_request(cluster)
+            && let Some(beat) = stranded::unreplicated_write(cluster, node)
+        {
+            self.unreplicated_at = Some(line.at());
+            return beat;
+        }
+
+        // The node has already lost its role, but the log marks a leader's crash as a headline.
+        let was_leader = line.is_headline();
+        caption_for_stop(cluster, node, Status::Down, was_leader)
+    }
+
+    /// The caption for a restart. It also names any other nodes that restarted at the same instant,
+    /// because it will replace their captions.
+    fn caption_for_restart(&mut self, node: NodeId, now: Time) -> Beat {
         if self.restarted_at != now || self.restarted.contains(&node) {
             self.restarted.clear();
         }
@@ -277,86 +285,192 @@ impl Story {
         Beat::new(BeatKind::Returned, Some(node), text).with_nodes(self.restarted.clone())
     }
 
-    fn expect_recovery(&mut self, cluster: &Cluster) {
+    /// Starts watching for a restarted or resumed node to catch up.
+    fn expect_node_recovery(&mut self, cluster: &Cluster, node: NodeId) {
+        let log = cluster.server(node).map(|server| &server.disk().durable().log);
+        self.recovering_node = Some(node);
+        self.recovery_start_index = count(log.and_then(Log::last_index));
+
+        // A leader that was paused may have been replaced in the meantime.
+        if acts_as_leader(cluster, node) {
+            self.outdated_nodes = vec![node];
+        }
+    }
+
+    /// After the network heals, starts watching for the nodes that fell behind to rejoin the
+    /// leader.
+    fn expect_partition_recovery(&mut self, cluster: &Cluster) {
         let Some(leader) = quorum::working_leader(cluster) else { return };
+
         let is_outdated = |node: &&Node| node.current_term() < leader.current_term();
-        self.outdated = cluster.running_nodes().filter(is_outdated).map(Node::id).collect();
-        // An old leader gets its own caption when it steps down. Its followers would crowd that out.
+        self.outdated_nodes = cluster.running_nodes().filter(is_outdated).map(Node::id).collect();
+        // An old leader gets its own caption when it steps down, and its followers would crowd
+        // that one out.
         if cluster.running_nodes().filter(is_outdated).any(Node::is_leader) {
-            self.outdated.clear();
+            self.outdated_nodes.clear();
         }
 
-        let is_behind = |node: &&Node| node.commit_index() < leader.commit_index();
-        let behind = cluster.running_nodes().find(is_behind);
-        self.returned = behind.map(Node::id);
-        self.last_known = count(behind.and_then(Node::commit_index));
+        let lagging_node =
+            cluster.running_nodes().find(|node| node.commit_index() < leader.commit_index());
+        self.recovering_node = lagging_node.map(Node::id);
+        self.recovery_start_index = count(lagging_node.and_then(Node::commit_index));
     }
 }
 
-fn elected(cluster: &Cluster, node: NodeId, term: Term, votes: QuorumCount) -> Beat {
-    if let Some(old) = quorum::stranded_leader(cluster).map(Node::id).filter(|old| *old != node) {
-        let text = format!("{node} becomes leader of term {term}. {old} doesn't know that yet.");
+/// Whether the node considers itself the leader, even if it's paused or has been replaced.
+fn acts_as_leader(cluster: &Cluster, node: NodeId) -> bool {
+    cluster.server(node).and_then(Server::leads).is_some()
+}
+
+/// Whether a report that a node can't make progress deserves a caption of its own.
+fn is_worth_reporting(cluster: &Cluster, blockage: &Blockage) -> bool {
+    let Some(node) = cluster.server(blockage.node).and_then(Server::node) else { return false };
+
+    // The descriptions of the cluster's state already explain these problems.
+    let lacks_votes = matches!(blockage.on, BlockedOn::Votes { .. });
+    if lacks_votes || blockage.on.awaits_write() || !quorum::has_majority(cluster, node) {
+        return false;
+    }
+
+    // A membership change, which is a request without a key, has its own captions too.
+    if manual_requests(cluster).any(|request| request.operation.key().is_none()) {
+        return false;
+    }
+
+    // The problem may have cleared up since it was logged.
+    cluster.blocked(blockage.node).as_ref() == Some(blockage)
+}
+
+fn caption_for_new_node(node: NodeId) -> Beat {
+    let text = format!("{node} starts with an empty log and can't vote yet.");
+    Beat::new(BeatKind::Started, Some(node), text).claiming(Claim::HasEmptyLog(node))
+}
+
+/// The caption for a rule that was turned on or off without affecting Raft's safety.
+fn caption_for_switched_rule(cluster: &Cluster, rule: Rule) -> Beat {
+    if !cluster.is_paper()
+        && let Some(extension) = Extension::from_rule(rule)
+    {
+        return extensions::switched(cluster, extension);
+    }
+
+    // Any other switch is part of a change between Basic Raft and the default Raft.
+    Beat::new(BeatKind::Event, None, raft_words(cluster.is_paper()).to_string())
+}
+
+/// The caption for a node that was in an old term and has now heard from the current leader.
+fn caption_for_following(node: NodeId, leader: &Node) -> Beat {
+    let leader_id = leader.id();
+    let term = leader.current_term().0;
+    let text = format!("{node} learns about term {term} and starts following {leader_id}.");
+    Beat::new(BeatKind::Follows, Some(node), text)
+        .with_nodes([leader_id])
+        .claiming(Claim::IsLeader(leader_id))
+}
+
+/// The caption for a leader that check-quorum has forced to step down.
+fn caption_for_lost_quorum(cluster: &Cluster, node: NodeId) -> Option<Beat> {
+    // Without a majority anywhere, a stuck request's caption is more useful.
+    if !quorum::majority_exists(cluster) && has_manual_request(cluster) {
+        return None;
+    }
+
+    let text = format!(
+        "{node} hasn't heard from a majority, so it steps down. This rule is called check-quorum."
+    );
+    Some(Beat::new(BeatKind::SteppedDown, Some(node), text).claiming(Claim::IsNotLeader(node)))
+}
+
+/// The caption for a leader that has stepped down after seeing a higher term.
+fn caption_for_higher_term(cluster: &Cluster, node: NodeId) -> Option<Beat> {
+    let term = cluster.server(node)?.node()?.current_term();
+    let text = format!("{node} hears about term {term} and steps down as leader.");
+    Some(Beat::new(BeatKind::Follows, Some(node), text).claiming(Claim::IsNotLeader(node)))
+}
+
+/// The caption for the winner of an election. If an old leader is still active across a partition,
+/// the caption points that out.
+fn caption_for_new_leader(cluster: &Cluster, node: NodeId, term: Term, votes: QuorumCount) -> Beat {
+    if let Some(old_leader) = quorum::stranded_leader(cluster).map(Node::id)
+        && old_leader != node
+    {
+        let text =
+            format!("{node} becomes leader of term {term}. {old_leader} doesn't know that yet.");
         return Beat::new(BeatKind::Elected, Some(node), text)
-            .with_nodes([old])
-            .claiming(Claim::Leads(node))
-            .claiming(Claim::ActsAsLeader(old));
+            .with_nodes([old_leader])
+            .claiming(Claim::IsLeader(node))
+            .claiming(Claim::ActsAsLeader(old_leader));
     }
 
-    let has_values =
+    let has_data =
         cluster.servers().filter_map(Server::store).any(|store| store.entries().len() > 0);
-    let text = match (votes.of, has_values) {
-        (1, _) => format!("{node} is the only voter, so it becomes leader of term {term}."),
-        (_, false) => format!("{node} wins a majority and becomes leader of term {term}."),
-        (_, true) => {
-            format!(
-                "{node} wins a majority and becomes leader of term {term}. No committed data was lost."
-            )
-        }
+    let text = if votes.of == 1 {
+        format!("{node} is the only voter, so it becomes leader of term {term}.")
+    } else if has_data {
+        format!(
+            "{node} wins a majority and becomes leader of term {term}. No committed data was lost."
+        )
+    } else {
+        format!("{node} wins a majority and becomes leader of term {term}.")
     };
-    Beat::new(BeatKind::Elected, Some(node), text).claiming(Claim::Leads(node))
+    Beat::new(BeatKind::Elected, Some(node), text).claiming(Claim::IsLeader(node))
 }
 
-fn stopped(cluster: &Cluster, node: NodeId, status: Status, has_led: bool) -> Beat {
+/// The caption for a node that was killed or paused, which says what that means for the cluster.
+fn caption_for_stop(cluster: &Cluster, node: NodeId, status: Status, was_leader: bool) -> Beat {
     let state = if status == Status::Paused { "paused" } else { "down" };
-    let text = match no_majority(cluster) {
-        Some(rest) => format!("{node} is {state}. {rest}"),
-        None if has_led => format!("The leader, {node}, is {state}, so its heartbeats stop."),
-        None => {
-            let QuorumCount { agree, of, .. } = quorum::best_reach(cluster);
-            match of {
-                1 => format!("{node} is {state}, but the only voter can carry on without it."),
-                _ => format!("{node} is {state}, but {agree} of {of} nodes are still a majority."),
-            }
+
+    let text = if let Some(explanation) = no_majority(cluster) {
+        format!("{node} is {state}. {explanation}")
+    } else if was_leader {
+        format!("The leader, {node}, is {state}, so its heartbeats stop.")
+    } else {
+        let QuorumCount { agree, of, .. } = quorum::best_reach(cluster);
+        match of {
+            1 => format!("{node} is {state}, but the only voter can carry on without it."),
+            _ => format!("{node} is {state}, but {agree} of {of} nodes are still a majority."),
         }
     };
+
     Beat::new(BeatKind::Stopped, Some(node), text)
         .claiming(Claim::Status(node, Some(status)))
         .claiming(Claim::running_now(cluster))
 }
 
-fn cut(cluster: &Cluster) -> Beat {
-    let leader = cluster.leader().and_then(|leader| cluster.server(leader)?.node());
-    let reach = leader.map(|leader| (leader.id(), quorum::reach(cluster, leader)));
-    let rest = no_majority(cluster).unwrap_or_else(|| match reach {
-        Some((leader, count @ QuorumCount { agree, of, .. })) => match count.lacks() {
-            0 => {
-                format!("The leader, {leader}, can still reach a majority ({agree} of {of} nodes).")
-            }
-            _ if !Extension::CheckQuorum.is_on(cluster) => format!(
-                "With check-quorum off, {leader} is still the leader, but it can reach only \
-                 {agree} of {of} nodes."
-            ),
-            _ => format!("The leader, {leader}, is left with a minority ({agree} of {of} nodes)."),
-        },
-        None => "Only the side with a majority can elect a leader.".to_string(),
-    });
-    Beat::new(BeatKind::Cut, cluster.leader(), format!("The network is split. {rest}"))
+/// The caption for a new partition, which says whether the cluster can still make progress.
+fn caption_for_partition(cluster: &Cluster) -> Beat {
+    let consequence = no_majority(cluster).unwrap_or_else(|| describe_leaders_side(cluster));
+    let text = format!("The network is split. {consequence}");
+
+    Beat::new(BeatKind::Cut, cluster.leader(), text)
         .claiming(Claim::HasCuts(true))
-        .claiming(cluster.leader().map_or(Claim::Leaderless, Claim::Leads))
+        .claiming(cluster.leader().map_or(Claim::Leaderless, Claim::IsLeader))
         .claiming(Claim::running_now(cluster))
 }
 
-/// Names the Raft that the nodes run.
+/// Says whether the leader is on the majority's side of a partition. Assumes that one side does
+/// have a majority.
+fn describe_leaders_side(cluster: &Cluster) -> String {
+    let Some(leader) = cluster.leader().and_then(|id| cluster.server(id)?.node()) else {
+        return "Only the side with a majority can elect a leader.".to_string();
+    };
+
+    let id = leader.id();
+    let reachable = quorum::reach(cluster, leader);
+    let QuorumCount { agree, of, .. } = reachable;
+    if reachable.lacks() == 0 {
+        format!("The leader, {id}, can still reach a majority ({agree} of {of} nodes).")
+    } else if Extension::CheckQuorum.is_on(cluster) {
+        format!("The leader, {id}, is left with a minority ({agree} of {of} nodes).")
+    } else {
+        format!(
+            "With check-quorum off, {id} is still the leader, but it can reach only \
+             {agree} of {of} nodes."
+        )
+    }
+}
+
+/// A sentence that describes Basic Raft, which follows the paper, or else the default Raft.
 pub const fn raft_words(is_paper: bool) -> &'static str {
     if is_paper {
         "Basic Raft runs without pre-vote, check-quorum, leader stickiness, or no-op entries."

@@ -15,6 +15,7 @@ struct Proposal<'a> {
     entry: Position,
 }
 
+/// The newest manual request, if a leader has appended it and is waiting for it to commit.
 fn latest_proposal(cluster: &Cluster) -> Option<Proposal<'_>> {
     let request = manual_requests(cluster).last()?;
     let Hop::Appended { by, position } = requests::last_hop(request)? else { return None };
@@ -74,6 +75,7 @@ pub(super) fn unreplicated_write(cluster: &Cluster, crashed: NodeId) -> Option<B
     Some(beat.claiming(Claim::Status(crashed, Some(Status::Down))))
 }
 
+/// Whether any log entries that `sender` has sent are still on their way to a follower.
 fn has_entries_in_flight(cluster: &Cluster, sender: NodeId) -> bool {
     cluster.network().flights().any(|flight| {
         let Body::Raft(envelope) = &flight.body else { return false };
@@ -104,8 +106,8 @@ pub(super) fn retry_across_split(cluster: &Cluster, id: RequestId) -> Option<Bea
 
     let text = format!(
         "{} can reach both sides of the split, so it retries {} on the other side.",
-        requests::sender(request),
-        requests::subject(&request.operation)
+        requests::client_name(request),
+        requests::operation_label(&request.operation)
     );
     let beat = Beat::new(BeatKind::RetryAcrossSplit, Some(*target), text).with_request(id);
     Some(beat.claiming(Claim::HasCuts(true)))

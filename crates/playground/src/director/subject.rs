@@ -10,9 +10,11 @@ use kvorum_sim::cluster::{
 
 use crate::view::{EntryRange, Subject};
 
+/// The nodes, log entries, and other parts of the picture to highlight for a fact.
 pub(super) fn of_fact(fact: &FactKind) -> Subject {
     let mut subject = Subject::default();
     subject.add_nodes(fact.node());
+
     match fact {
         FactKind::Server(node, note) => {
             subject.add_nodes(peers(note).into_iter().flatten());
@@ -51,7 +53,8 @@ pub(super) fn of_fact(fact: &FactKind) -> Subject {
     subject
 }
 
-/// The nodes and the log index at which a property was violated.
+/// Highlights the nodes involved in a violation and, if there is one, the log index where it
+/// occurred.
 #[inline(never)]
 pub(super) fn of_violation(evidence: &Evidence) -> Subject {
     let (nodes, index) = match *evidence {
@@ -82,12 +85,14 @@ pub(super) fn of_violation(evidence: &Evidence) -> Subject {
         | Evidence::Stalled { .. }
         | Evidence::Unanswered { .. } => (Vec::new(), None),
     };
-    let column =
+
+    let index_in_every_log =
         index.map(|index| EntryRange { first: index, last: index, node: None, term: None });
-    Subject { nodes, entries: column.into_iter().collect(), ..Subject::default() }
+    Subject { nodes, entries: index_in_every_log.into_iter().collect(), ..Subject::default() }
 }
 
-/// The other nodes that take part in what a node has noted.
+/// The other nodes involved in a step that a node has reported. There are at most two, such as a
+/// rejected candidate and the rival that got the vote.
 fn peers(note: &Note) -> [Option<NodeId>; 2] {
     match *note {
         Note::AnsweredPreVote { candidate, refused: Some(why), .. }
@@ -143,6 +148,8 @@ impl Subject {
         }
     }
 
+    /// Highlights the nodes that a membership change affects, and shows each node's view of the
+    /// membership.
     pub(super) fn add_change(&mut self, change: &Change) {
         self.members = true;
         match change {
@@ -160,6 +167,7 @@ impl Subject {
         self.add_range(node, index.get(), index.get());
     }
 
+    /// Highlights the log entries and other details involved in a step that `node` has reported.
     fn add_note(&mut self, node: NodeId, note: &Note) {
         match note {
             Note::Proposed { position, .. } => self.add_entry(*position),
@@ -211,8 +219,9 @@ impl Subject {
         }
     }
 
-    fn add_blockage(&mut self, node: NodeId, on: &BlockedOn) {
-        match on {
+    /// Highlights the peers and the log entry that a blocked `node` is waiting for.
+    fn add_blockage(&mut self, node: NodeId, cause: &BlockedOn) {
+        match cause {
             BlockedOn::Disk(DiskWaiter::Vote(peer) | DiskWaiter::Answer(peer))
             | BlockedOn::LostEntries { leader: peer, .. }
             | BlockedOn::Unheard { leader: peer }
@@ -222,13 +231,16 @@ impl Subject {
             }
             BlockedOn::Disk(_) | BlockedOn::Change(_) => {}
         }
-        if let BlockedOn::Copies { of: index, .. } | BlockedOn::Change(index) = on {
+
+        if let BlockedOn::Copies { of: index, .. } | BlockedOn::Change(index) = cause {
             self.add_index(node, *index);
         }
-        self.members = matches!(on, BlockedOn::Change(_));
-        self.progress = matches!(on, BlockedOn::LostEntries { .. });
+
+        self.members = matches!(cause, BlockedOn::Change(_));
+        self.progress = matches!(cause, BlockedOn::LostEntries { .. });
     }
 
+    /// Highlights the nodes and the log entry involved in one step of a request.
     fn add_hop(&mut self, hop: Hop) {
         match hop {
             Hop::Appended { by, position }

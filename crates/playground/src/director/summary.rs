@@ -1,5 +1,8 @@
-//! Beats in the words of the event log. They serve where Raft's stories might be false: for
-//! programs, real clusters, and runs in which a rule was off.
+//! Captions that quote the event log.
+//!
+//! The narrator's captions rely on Raft's guarantees, so these are used instead for programs, real
+//! clusters, and runs in which a safety rule was off. They also cover manual mode and the events
+//! that have no caption of their own.
 
 use kvorum_raft::{Agreement, Note, ReadProof};
 use kvorum_sim::cluster::{Cluster, FactKind, Topic, client_sentence};
@@ -10,71 +13,91 @@ use super::subject;
 use crate::history::LogLine;
 use crate::view::Subject;
 
-/// The beats for these lines: the latest of each kind, in their order. A fast run has too many
-/// lines to format all.
+/// Returns a caption for the latest notable line of each kind, in log order. A fast run produces
+/// too many lines to format them all.
 pub(super) fn beats<'a>(
     lines: impl Iterator<Item = LogLine<'a>>,
     cluster: Option<&Cluster>,
 ) -> Vec<Beat> {
-    let mut latest: Vec<(BeatKind, LogLine<'_>)> = Vec::new();
+    let mut latest_by_kind: Vec<(BeatKind, LogLine<'_>)> = Vec::new();
     for line in lines {
-        let kind = kind(line);
-        if line.is_news() && !line.commits_no_op() || kind == BeatKind::Breach {
-            latest.retain(|(known, _)| *known != kind);
-            latest.push((kind, line));
+        let kind = kind_of(line);
+        let is_notable = line.is_news() && !line.commits_no_op();
+        if is_notable || kind == BeatKind::Breach {
+            latest_by_kind.retain(|(earlier_kind, _)| *earlier_kind != kind);
+            latest_by_kind.push((kind, line));
         }
     }
-    latest.into_iter().map(|(_, line)| beat_with_blame(line, cluster)).collect()
+
+    latest_by_kind.into_iter().map(|(_, line)| beat_with_blame(line, cluster)).collect()
 }
 
-/// Like [`beat`], but names the switched rule that is to blame if the line reports a violation.
+/// Like [`beat`], but if the line reports a violation, names the switched rule that caused it.
 pub(super) fn beat_with_blame(line: LogLine<'_>, cluster: Option<&Cluster>) -> Beat {
-    match cluster.and_then(|cluster| blame(cluster, &line.violation()?)) {
-        Some(blamed) => Beat { subject: subject_of(line), ..blamed },
-        None => beat(line),
+    if let Some(cluster) = cluster
+        && let Some(violation) = line.violation()
+        && let Some(blamed) = blame(cluster, &violation)
+    {
+        return Beat { subject: subject_of(line), ..blamed };
     }
+    beat(line)
 }
 
+/// Turns a line of the event log into a caption with the same wording.
 pub(super) fn beat(line: LogLine<'_>) -> Beat {
-    let about = match (line.fact(), line.topic()) {
+    let mut beat = Beat::new(kind_of(line), line.node(), line.sentence().plain);
+    beat.subject = subject_of(line);
+    beat.about = match (line.fact(), line.topic()) {
         (Some(FactKind::Server(_, Note::Voted { .. } | Note::GaveVote { .. })), _) => About::Vote,
         (_, Topic::Replication) => About::Log,
         (_, Topic::Commit | Topic::Client) => About::Commit,
         _ => About::Role,
     };
-    let request = line.fact().filter(|fact| fact.topic() == Topic::Client);
-    let of_client = request.and_then(client_sentence).map(|(client, rest)| (client.into(), rest));
-    let subject = subject_of(line);
-    Beat { subject, about, of_client, ..Beat::new(kind(line), line.node(), line.sentence().plain) }
+
+    if let Some(fact) = line.fact()
+        && fact.topic() == Topic::Client
+        && let Some((client, text_after_name)) = client_sentence(fact)
+    {
+        beat.of_client = Some((client.into(), text_after_name));
+    }
+    beat
 }
 
+/// What to highlight for a line of the event log, which reports either a fact or a violation.
 fn subject_of(line: LogLine<'_>) -> Subject {
-    let of_violation = || line.evidence().map(|evidence| subject::of_violation(&evidence));
-    line.fact().map(subject::of_fact).or_else(of_violation).unwrap_or_default()
+    if let Some(fact) = line.fact() {
+        return subject::of_fact(fact);
+    }
+    line.evidence().map(|evidence| subject::of_violation(&evidence)).unwrap_or_default()
 }
 
-fn kind(line: LogLine<'_>) -> BeatKind {
-    match line.fact() {
-        None => BeatKind::Violation,
-        Some(FactKind::Server(_, note)) if is_breach(note) => BeatKind::Breach,
-        Some(FactKind::Switched(..)) => BeatKind::RuleSwitched,
-        Some(fact) if fact.is_headline() => BeatKind::Elected,
-        Some(_) if line.is_headline() => BeatKind::LeaderDied,
-        Some(fact) => match fact.topic() {
+/// Classifies a line of the event log, which determines the priority of its caption.
+fn kind_of(line: LogLine<'_>) -> BeatKind {
+    let Some(fact) = line.fact() else { return BeatKind::Violation };
+
+    match fact {
+        FactKind::Server(_, note) if breaks_safety_rule(note) => BeatKind::Breach,
+        FactKind::Switched(..) => BeatKind::RuleSwitched,
+        // A new leader is the only fact that's a headline in itself. The event log also makes a
+        // headline of a crash if the node was the leader.
+        _ if fact.is_headline() => BeatKind::Elected,
+        _ if line.is_headline() => BeatKind::LeaderDied,
+        _ => match fact.topic() {
             Topic::Fault | Topic::Membership | Topic::Client | Topic::Program => BeatKind::Event,
             Topic::Election | Topic::Replication | Topic::Commit => BeatKind::Step,
         },
     }
 }
 
-/// Whether Raft with all its rules would not have taken this step.
-fn is_breach(note: &Note) -> bool {
-    let is_minority = |count: &Agreement| 2 * count.new.agree <= count.new.of;
+/// Whether this step was possible only because one of Raft's safety rules is off.
+fn breaks_safety_rule(note: &Note) -> bool {
+    let lacks_majority = |tally: &Agreement| 2 * tally.new.agree <= tally.new.of;
     match note {
+        // The voter's log was more up to date than the candidate's.
         Note::Voted { newer, .. } => newer.is_some(),
-        Note::BecameLeader { votes, .. } => is_minority(votes),
+        Note::BecameLeader { votes, .. } => lacks_majority(votes),
         Note::Committed { copies, own_term, on_disk, .. } => {
-            is_minority(copies) || !own_term || !on_disk
+            lacks_majority(copies) || !own_term || !on_disk
         }
         Note::ConfirmedRead { by, .. } => *by == ReadProof::None,
         _ => false,

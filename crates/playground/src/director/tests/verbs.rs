@@ -122,7 +122,7 @@ fn the_death_of_the_leader_leads_to_an_election() {
 fn a_request_after_a_failover_is_told_as_a_retry() {
     for_all_seeds(Viewer::with_city, 5, |viewer| {
         // A first telling waits for its reader, which the suggested path tests.
-        viewer.playground.director.told.extend([Unanswered, Retry]);
+        viewer.playground.director.shown_kinds.extend([Unanswered, Retry]);
         kill_leader(viewer);
         viewer.watch_for(RealTime::from_secs(3));
         viewer.act("set city Rome");
