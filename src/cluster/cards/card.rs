@@ -29,9 +29,9 @@ use yew::{
 use crate::browser::keyboard::key_press;
 use crate::cluster::cards::buttons::Buttons;
 use crate::cluster::cards::header::Head;
-use crate::cluster::cards::log_blocks::{LogSpace, log};
+use crate::cluster::cards::log_blocks::{LogSpace, log_blocks};
 use crate::cluster::cards::store::{self, LostValues};
-use crate::cluster::cards::tally::tally;
+use crate::cluster::cards::tally::tally_badge;
 use crate::cluster::cards::{click, process, program};
 use crate::model::keys::{NodeKey, node_key};
 use crate::model::layout::main_view::MainViewMessage;
@@ -257,14 +257,14 @@ pub(crate) fn Card(props: &Props) -> Html {
             { shown_side.map(side_label) }
             { disk_badge }
             { edge_badge }
-            { props.tally.map(|counts| tally(counts, props.place.width)) }
+            { props.tally.map(|tally| tally_badge(tally, props.place.width)) }
             <Head
                 node={Rc::clone(node)}
                 membership={props.membership}
                 has_tally={props.tally.is_some()}
                 density={props.density}
                 has_inspector={props.has_inspector}
-                is_mine={is_interactive}
+                {is_interactive}
                 on_inspect={props.on_inspect.clone()}
                 on_act={props.on_act.clone()}
             />
@@ -274,7 +274,7 @@ pub(crate) fn Card(props: &Props) -> Html {
                 { body_notes }
             </div>
             <div class="card-foot">
-                { log_space.map(|space| log(node, &name, space, &props.log_marks)) }
+                { log_space.map(|space| log_blocks(node, &name, space, &props.log_marks)) }
                 { footer_notes }
                 if is_interactive { { buttons(props) } }
             </div>
@@ -321,9 +321,9 @@ fn store_contents(props: &Props, lost_values: &mut LostValues) -> Html {
 
 fn program_or_process_details(node: &NodeView) -> Option<Html> {
     if let Some(program) = &node.program {
-        return Some(program::parts(node, program));
+        return Some(program::details(node, program));
     }
-    node.process.as_ref().map(|process| process::parts(node, process))
+    node.process.as_ref().map(|process| process::details(node, process))
 }
 
 /// The badge for a disk fault.
@@ -381,7 +381,7 @@ fn on_click(props: &Props) -> Callback<MouseEvent> {
     let id = props.node.id;
     callback(props.on_click.clone(), move |on_click, event: MouseEvent| {
         if let Some(target) = event.target_dyn_into::<Element>()
-            && let Some(message) = click::meaning(id, &target)
+            && let Some(message) = click::message_for(id, &target)
         {
             on_click.emit(message);
         }
@@ -459,7 +459,7 @@ fn buttons(props: &Props) -> Html {
     html! {
         <Buttons
             id={node.id}
-            offer={props.join_button_label()}
+            join_label={props.join_button_label()}
             {menu_open}
             on_act={on_act.clone()}
             on_menu={on_menu.clone()}

@@ -1,40 +1,51 @@
-//! Finds out what a click on a card means.
+//! Decides what a click on a card should do.
 
 use kvorum_raft::NodeId;
 use web_sys::Element;
 
 use crate::model::layout::main_view::{CardPart, MainViewMessage, Popup};
 
-/// A key leads to the data, a drawn part to its explanation, and the rest to the menu. Buttons have
-/// clicks of their own.
-pub(super) fn meaning(node: NodeId, target: &Element) -> Option<MainViewMessage> {
-    let within = |selector| target.closest(selector).ok().flatten();
-    if within("button").is_some() {
+/// Returns the message to send when the user clicks `target` in a node's card.
+///
+/// Clicking a key shows its data, clicking another part of the card explains that part, and
+/// clicking the background opens the node's menu.
+pub(super) fn message_for(node: NodeId, target: &Element) -> Option<MainViewMessage> {
+    let closest = |selector| target.closest(selector).ok().flatten();
+
+    // Buttons have their own click handlers.
+    if closest("button").is_some() {
         return None;
     }
-    if within(".pairs-more").is_some() {
+
+    if closest(".pairs-more").is_some() {
         return Some(MainViewMessage::ShowKey(None));
     }
-    if let Some(key) = within(".pair-key") {
+    if let Some(key) = closest(".pair-key") {
         return Some(MainViewMessage::ShowKey(key.get_attribute("title")));
     }
-    let rows = || std::iter::successors(within(".pairs li"), Element::previous_element_sibling);
-    // A card has a few rows.
-    let row = || rows().skip(1).count() as u8;
-    let part = if let Some(block) = within(".block") {
+
+    let part = if let Some(block) = closest(".block") {
         CardPart::Entry(block.get_attribute("data-entry")?.parse().ok()?)
-    } else if within(".pair-value[data-state=waiting]").is_some() {
-        CardPart::Waiting(row())
-    } else if within(".pair-value[data-state=lost]").is_some() {
+    } else if closest(".pair-value[data-state=waiting]").is_some() {
+        CardPart::Waiting(store_row_index(target))
+    } else if closest(".pair-value[data-state=lost]").is_some() {
         CardPart::Lost
-    } else if within(".pair-value").is_some() {
-        CardPart::Applied(row())
-    } else if within(".card-term").is_some() {
+    } else if closest(".pair-value").is_some() {
+        CardPart::Applied(store_row_index(target))
+    } else if closest(".card-term").is_some() {
         CardPart::Term
-    } else if within(".badge").is_some() {
+    } else if closest(".badge").is_some() {
         CardPart::Timer
     } else {
         return Some(MainViewMessage::Open(Some(Popup::Menu(node))));
     };
     Some(MainViewMessage::Open(Some(Popup::Part(node, part))))
+}
+
+/// The zero-based index of the key-value row that contains `element`.
+fn store_row_index(element: &Element) -> u8 {
+    let row = element.closest(".pairs li").ok().flatten();
+    let earlier_rows = std::iter::successors(row, Element::previous_element_sibling).skip(1);
+    // A card has only a few rows, so the count can't overflow.
+    earlier_rows.count() as u8
 }

@@ -1,11 +1,11 @@
-//! The sentence that explains a clicked part of a card.
+//! The popup that explains the part of a card that the user clicked.
 
 use std::rc::Rc;
 
 use kvorum_playground::view::{NodeView, Part};
 use kvorum_raft::NodeId;
 use kvorum_render::data::StoreRows;
-use kvorum_render::format::explanations::{applied, entry, term, timer, waiting};
+use kvorum_render::format::explanations;
 use kvorum_render::geometry::layout::Layout;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
@@ -15,6 +15,7 @@ use crate::ui::widgets::dialog::close_button;
 use crate::ui::widgets::popup::{PLACE, beside, keys};
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
+// The popup's width and estimated height in pixels, for finding it a place beside the card.
 const WIDTH: f64 = 288.0;
 const SENTENCE_HEIGHT: f64 = 84.0;
 const BUTTONS_HEIGHT: f64 = 64.0;
@@ -29,23 +30,31 @@ pub(crate) struct Props {
     pub(crate) on_close: Callback<()>,
 }
 
+/// A popup beside a card that explains one of its parts, or all of them, and links to the
+/// inspector.
 #[component]
 pub(crate) fn Explanation(props: &Props) -> Html {
+    // Focus the popup when it opens, so that Escape and the arrow keys reach it.
     use_effect_with((), |()| focus::set(PLACE));
+
     let id = props.node.id;
     let Some(card) = props.layout.node(id) else { return Html::default() };
+
     let parts = match props.part {
-        CardPart::All => all_parts(props),
+        CardPart::All => visible_parts(props),
         part => vec![part],
     };
-    let sentences: Vec<_> = parts.into_iter().filter_map(|part| sentence(props, part)).collect();
+    let sentences: Vec<_> = parts.into_iter().filter_map(|part| explain(props, part)).collect();
+
     let height = BUTTONS_HEIGHT + SENTENCE_HEIGHT * sentences.len() as f64;
     let (style, _) = beside(&props.layout, card, (WIDTH, height));
+
     let on_close = props.on_close.clone();
-    let on_details = props.on_inspect.reform(move |_| {
+    let on_inspect = props.on_inspect.reform(move |_| {
         on_close.emit(());
         id
     });
+
     html! {
         <section
             class="menu fault-card"
@@ -61,7 +70,7 @@ pub(crate) fn Explanation(props: &Props) -> Html {
                 if sentences.is_empty() { <p>{ "This is no longer on the card." }</p> }
             </div>
             <div class="fault-buttons">
-                <button type="button" class="button" onclick={on_details}>
+                <button type="button" class="button" onclick={on_inspect}>
                     { "All fields…" }
                 </button>
                 { close_button(&props.on_close) }
@@ -70,40 +79,49 @@ pub(crate) fn Explanation(props: &Props) -> Html {
     }
 }
 
-fn all_parts(Props { node, store, .. }: &Props) -> Vec<CardPart> {
+/// The parts that *How to read this card* explains, from the top of the card to the bottom.
+fn visible_parts(Props { node, store, .. }: &Props) -> Vec<CardPart> {
     let mut parts = vec![CardPart::Timer];
     if node.has(Part::Term) {
         parts.push(CardPart::Term);
     }
-    for (number, row) in (0..).zip(&store.rows) {
-        parts.push(CardPart::Applied(number));
+
+    for (row_index, row) in (0..).zip(&store.rows) {
+        parts.push(CardPart::Applied(row_index));
         if row.waiting.is_some() {
-            parts.push(CardPart::Waiting(number));
+            parts.push(CardPart::Waiting(row_index));
         }
     }
-    if let Some(last) = node.log.last() {
-        parts.push(CardPart::Entry(last.index));
+
+    if let Some(last_entry) = node.log.last() {
+        parts.push(CardPart::Entry(last_entry.index));
     }
     parts
 }
 
-fn sentence(Props { node, store, .. }: &Props, part: CardPart) -> Option<String> {
-    let row = |number: u8| store.rows.get(usize::from(number));
+/// Returns the sentence that explains `part`, or `None` if that part is no longer on the card.
+fn explain(Props { node, store, .. }: &Props, part: CardPart) -> Option<String> {
     match part {
-        CardPart::Timer => Some(timer(node)),
-        CardPart::Term => Some(term(node)),
+        CardPart::Timer => Some(explanations::timer(node)),
+        CardPart::Term => Some(explanations::term(node)),
         CardPart::Entry(index) => {
-            Some(entry(node, node.log.iter().find(|entry| entry.index == index)?))
+            let entry = node.log.iter().find(|entry| entry.index == index)?;
+            Some(explanations::entry(node, entry))
         }
-        CardPart::Applied(number) => Some(applied(node, row(number)?)),
-        // It may have been applied since the click.
-        CardPart::Waiting(number) => {
-            waiting(node, row(number)?).or_else(|| Some(applied(node, row(number)?)))
+        CardPart::Applied(row_index) => {
+            let row = store.rows.get(usize::from(row_index))?;
+            Some(explanations::applied(node, row))
+        }
+        CardPart::Waiting(row_index) => {
+            let row = store.rows.get(usize::from(row_index))?;
+            // The node may have applied the value since the user clicked it.
+            explanations::waiting(node, row).or_else(|| Some(explanations::applied(node, row)))
         }
         CardPart::Lost => Some(format!(
             "This value was in {}'s log, but a new leader overwrote it before it was applied.",
             node.id
         )),
+        // The caller expands this into individual parts.
         CardPart::All => None,
     }
 }

@@ -20,6 +20,14 @@ use crate::cluster::cards::process;
 use crate::ui::canvas::palette::hue;
 use crate::ui::widgets::icons;
 
+/// A longer role doesn't fit beside the name on a full card, so it moves to the second line.
+const MAX_ROLE_CHARS_BESIDE_NAME: usize = 9;
+
+// On a narrow card, the role and the term share a line. Beyond either of these limits, "term 12" is
+// abbreviated to "T12".
+const MAX_ROLE_LEN_BESIDE_FULL_TERM: usize = 9;
+const MAX_UNABBREVIATED_TERM: u64 = 99;
+
 #[derive(Properties)]
 pub(super) struct HeadProps {
     pub(super) node: Rc<NodeView>,
@@ -27,87 +35,65 @@ pub(super) struct HeadProps {
     pub(super) has_tally: bool,
     pub(super) density: Density,
     pub(super) has_inspector: bool,
-    pub(super) is_mine: bool,
+    /// False in the read-only half of the split view.
+    pub(super) is_interactive: bool,
     pub(super) on_inspect: Callback<NodeId>,
     pub(super) on_act: Callback<Action>,
 }
 
-/// Must compare each field of the node that the head shows.
 impl PartialEq for HeadProps {
+    /// Ignores the node's log and store, so that new entries don't re-render the header. If you
+    /// show another field of the node in the header, compare it here, or Yew won't update it.
     fn eq(&self, other: &Self) -> bool {
-        let shown = |Self { node, density, has_inspector, is_mine, .. }: &Self| {
-            let who =
-                (node.id, node.status, node.role, node.votes, node.parts(), node.failure.clone());
-            (who, node.term, node.voted_for, node.settled, (*density, *has_inspector), *is_mine)
-        };
-        shown(self) == shown(other)
-            && (self.has_tally, self.membership) == (other.has_tally, other.membership)
-            && (&self.on_inspect, &self.on_act) == (&other.on_inspect, &other.on_act)
+        let is_node_unchanged = self.node.id == other.node.id
+            && self.node.status == other.node.status
+            && self.node.role == other.node.role
+            && self.node.votes == other.node.votes
+            && self.node.parts() == other.node.parts()
+            && self.node.failure == other.node.failure
+            && self.node.term == other.node.term
+            && self.node.voted_for == other.node.voted_for
+            && self.node.settled == other.node.settled;
+
+        is_node_unchanged
+            && self.density == other.density
+            && self.has_inspector == other.has_inspector
+            && self.is_interactive == other.is_interactive
+            && self.has_tally == other.has_tally
+            && self.membership == other.membership
+            && self.on_inspect == other.on_inspect
+            && self.on_act == other.on_act
     }
 }
 
-const MAX_ROLE_CHARS_BESIDE_NAME: usize = 9;
-
+/// A card's header, with the election timer on the left and two lines of text beside it.
 #[component]
 pub(super) fn Head(props: &HeadProps) -> Html {
     let node = &props.node;
-    let name = node.id.to_string();
-    let is_full = props.density == Density::Full;
-    let outsider = outsider_words(node, props.membership);
-    let words = outsider.map_or_else(|| role_words(node), String::from);
-    let shown = match node.role {
-        _ if node.status == Status::Paused => short_words(node),
-        // The tally has the count.
-        Some(role @ RoleView::Candidate) if props.has_tally => role.to_string(),
-        _ if is_full || outsider.is_some() => words.clone(),
-        _ => short_words(node),
-    };
     let is_small = props.density.is_small();
-    let is_applied_term = node.process.as_ref().is_some_and(|process| !process.has_wire);
-    let term_title = if is_applied_term {
-        format!("The last entry that {name} applied is from term {}", node.term)
+
+    let RoleText { label, tooltip } = role_text(props);
+    let role_fits_beside_name =
+        props.density == Density::Full && label.chars().count() <= MAX_ROLE_CHARS_BESIDE_NAME;
+    let term = node.has(Part::Term).then(|| term_label(node, props.density, &label));
+    let role = Some(html! { <span class="card-role" title={tooltip}>{ label }</span> });
+
+    let (beside_name, second_line) = if is_small {
+        (term, [role, None])
+    } else if role_fits_beside_name {
+        (role, [term, vote_or_paused_role(node)])
     } else {
-        format!("{name} is in term {}", node.term)
+        (None, [role, term])
     };
-    // A full card has its role beside its name, unless the role is too long for that.
-    let is_role_first = is_full && shown.chars().count() <= MAX_ROLE_CHARS_BESIDE_NAME;
-    let is_term_short = is_small || !is_full && (shown.len() > 9 || node.term > 99);
-    let term = node.has(Part::Term).then(|| {
-        html! {
-            <span class="card-term" data-hue={hue(node.term)} title={term_title}>
-                { format!("{}{}", if is_term_short { "T" } else { "term " }, node.term) }
-            </span>
-        }
-    });
-    let role = Some(html! { <span class="card-role" title={words}>{ shown }</span> });
-    let (beside_name, second_line) = match props.density {
-        _ if is_small => (term, [role, None]),
-        _ if is_role_first => (role, [term, detail(node)]),
-        _ => (None, [role, term]),
-    };
-    let id = node.id;
-    let on_inspect = props.on_inspect.reform(move |_| id);
+
     html! {
         <div class="card-head">
-            { badge(props) }
+            { timer_badge(props) }
             <div class="card-who">
                 <div class="card-title">
-                    if props.density.is_small() || !props.has_inspector || !props.is_mine {
-                        <strong class="card-name" translate="no">{ name.clone() }</strong>
-                    } else {
-                        <button
-                            type="button"
-                            class="card-name"
-                            translate="no"
-                            onclick={on_inspect}
-                            aria-label={format!("Inspect {name}")}
-                            title={format!("Inspect {name}")}
-                        >
-                            { name.clone() }
-                        </button>
-                    }
+                    { node_name(props) }
                     { beside_name }
-                    if props.is_mine && !props.density.is_small() { { power_button(props) } }
+                    if props.is_interactive && !is_small { { power_button(props) } }
                 </div>
                 <div class="card-title">
                     { second_line.into_iter().flatten().collect::<Html>() }
@@ -117,13 +103,105 @@ pub(super) fn Head(props: &HeadProps) -> Html {
     }
 }
 
-/// The election timer around the sign of the role. The ring is empty until the painter turns it.
-fn badge(props: &HeadProps) -> Html {
-    let (node, length) = (&props.node, Fixed(RING_LENGTH).to_string());
-    let (stage, radius) =
-        (if props.is_mine { "" } else { OTHER_STAGE_PREFIX }, Fixed(signs::RING).to_string());
-    // With a gap as long as the ring, the next dash would show as a line where an empty ring ends.
+/// The node's name, as a button if clicking it can open the inspector.
+fn node_name(props: &HeadProps) -> Html {
+    let id = props.node.id;
+    let name = id.to_string();
+
+    let opens_inspector = props.has_inspector && props.is_interactive && !props.density.is_small();
+    if !opens_inspector {
+        return html! { <strong class="card-name" translate="no">{ name }</strong> };
+    }
+
+    html! {
+        <button
+            type="button"
+            class="card-name"
+            translate="no"
+            onclick={props.on_inspect.reform(move |_| id)}
+            aria-label={format!("Inspect {id}")}
+            title={format!("Inspect {id}")}
+        >
+            { name }
+        </button>
+    }
+}
+
+struct RoleText {
+    label: String,
+    tooltip: String,
+}
+
+/// Describes the node's role in full for the tooltip, and as briefly as necessary for the label.
+fn role_text(props: &HeadProps) -> RoleText {
+    let node = &props.node;
+    // A node outside the cluster shows "Not joined" or "Removed" instead of a role.
+    let non_member_text = outsider_words(node, props.membership);
+    let full_text = non_member_text.map_or_else(|| role_words(node), String::from);
+
+    let label = if node.status == Status::Paused {
+        short_role_label(node)
+    } else if node.role == Some(RoleView::Candidate) && props.has_tally {
+        // Leave out the vote count, since the tally already shows it.
+        RoleView::Candidate.to_string()
+    } else if props.density == Density::Full || non_member_text.is_some() {
+        full_text.clone()
+    } else {
+        short_role_label(node)
+    };
+    RoleText { label, tooltip: full_text }
+}
+
+/// The node's role, shortened for a card with little room.
+fn short_role_label(node: &NodeView) -> String {
+    match (node.status, node.role, vote_count(node)) {
+        // The vote count is enough, because the badge's raised hand already marks a candidate.
+        (Status::Running, Some(RoleView::Candidate), Some(votes)) => votes,
+        (Status::Running, Some(role), Some(_)) => role.to_string(),
+        (Status::Paused, ..) => "Paused".to_string(),
+        _ => role_words(node),
+    }
+}
+
+/// The node's term, as "term 12", or as "T12" if the card is short of room.
+fn term_label(node: &NodeView, density: Density, role_label: &str) -> Html {
+    let is_abbreviated = match density {
+        Density::Full => false,
+        Density::Narrow => {
+            role_label.len() > MAX_ROLE_LEN_BESIDE_FULL_TERM || node.term > MAX_UNABBREVIATED_TERM
+        }
+        Density::Brief | Density::Compact => true,
+    };
+    let prefix = if is_abbreviated { "T" } else { "term " };
+
+    // Without seeing a real node's messages, Kvorum knows only the term of its last applied entry.
+    let is_api_only = node.process.as_ref().is_some_and(|process| !process.has_wire);
+    let tooltip = if is_api_only {
+        format!("The last entry that {} applied is from term {}", node.id, node.term)
+    } else {
+        format!("{} is in term {}", node.id, node.term)
+    };
+
+    html! {
+        <span class="card-term" data-hue={hue(node.term)} title={tooltip}>
+            { format!("{prefix}{}", node.term) }
+        </span>
+    }
+}
+
+/// The role's icon inside the election timer's ring. The ring is rendered empty, and the painter
+/// then finds it by its `data-ring` attribute and animates it.
+fn timer_badge(props: &HeadProps) -> Html {
+    let node = &props.node;
+    // The split view shows each node twice, so the read-only half prefixes its ring IDs.
+    let ring_prefix = if props.is_interactive { "" } else { OTHER_STAGE_PREFIX };
+
+    let radius = Fixed(signs::RING).to_string();
+    let length = Fixed(RING_LENGTH).to_string();
+    // The gap is longer than the ring. Otherwise, the next dash would show up as a thin line at the
+    // end of an empty ring.
     let dashes = format!("{length} {}", Fixed(RING_LENGTH + 1.0));
+
     html! {
         <svg class="badge" viewBox="-18 -18 36 36" aria-hidden="true">
             <circle class="badge-track" r={radius.clone()} />
@@ -133,7 +211,7 @@ fn badge(props: &HeadProps) -> Html {
                 pathLength={length.clone()}
                 stroke-dasharray={dashes}
                 stroke-dashoffset={length}
-                data-ring={format!("{stage}{}", node.id.0)}
+                data-ring={format!("{ring_prefix}{}", node.id.0)}
                 transform="rotate(-90)"
             />
             { icons::sign(signs::role(node.status, node.role), "") }
@@ -143,57 +221,55 @@ fn badge(props: &HeadProps) -> Html {
 
 /// The text beside a full card's term. This is normally the node's vote, but a paused node shows
 /// its role here because “Paused” has taken the role's usual place.
-fn detail(node: &NodeView) -> Option<Html> {
+fn vote_or_paused_role(node: &NodeView) -> Option<Html> {
     match node.role {
         Some(role) if node.status == Status::Paused && node.has(Part::Role) => {
             Some(html! { <span class="card-role">{ role.to_string() }</span> })
         }
-        _ => node.has(Part::Vote).then(|| vote(node)),
+        _ => node.has(Part::Vote).then(|| vote_label(node)),
     }
 }
 
-/// The candidate that the node has voted for.
-fn vote(node: &NodeView) -> Html {
+/// Shows which candidate the node voted for, and whether that vote has reached its disk.
+fn vote_label(node: &NodeView) -> Html {
     if let Some(process) = &node.process {
-        return process::vote(node, process);
+        return process::vote_label(node, process);
     }
-    let unsettled = (!node.settled).then_some("memory");
+
+    let is_on_disk = node.settled;
+    let safety = if is_on_disk { None } else { Some("memory") };
     html! {
-        <span class="card-vote" data-safety={unsettled} title={vote_title(node)}>
-            { shown_vote(node).map(|vote| format!("voted for {vote}")) }
+        <span class="card-vote" data-safety={safety} title={vote_tooltip(node)}>
+            { shown_vote(node).map(|candidate| format!("voted for {candidate}")) }
         </span>
     }
 }
 
-/// The role in words for a small card.
-fn short_words(node: &NodeView) -> String {
-    match (node.status, node.role, vote_count(node)) {
-        // There is no room for the role too; the badge shows a raised hand.
-        (Status::Running, Some(RoleView::Candidate), Some(votes)) => votes,
-        (Status::Running, Some(role), Some(_)) => role.to_string(),
-        (Status::Paused, ..) => "Paused".to_string(),
-        _ => role_words(node),
+/// Describes the node's vote in its current term. A node that has no term gets no tooltip.
+fn vote_tooltip(node: &NodeView) -> String {
+    if !node.has(Part::Term) {
+        return String::new();
+    }
+
+    let term = node.term;
+    let is_on_disk = node.settled;
+    match node.voted_for {
+        Some(candidate) if is_on_disk => {
+            format!("Voted for {candidate} in term {term}, and saved the vote to disk")
+        }
+        Some(candidate) => {
+            format!("Voted for {candidate} in term {term}, but the vote isn't on disk yet")
+        }
+        None => format!("Hasn't voted in term {term}"),
     }
 }
 
-fn vote_title(node: &NodeView) -> String {
-    match (node.voted_for, node.settled) {
-        _ if !node.has(Part::Term) => String::new(),
-        (Some(vote), true) => {
-            format!("Voted for {vote} in term {}, and saved the vote to disk", node.term)
-        }
-        (Some(vote), false) => {
-            format!("Voted for {vote} in term {}, but the vote isn't on disk yet", node.term)
-        }
-        (None, _) => format!("Hasn't voted in term {}", node.term),
-    }
-}
-
+/// The *Kill* button, which becomes *Restart* while the node is down.
 fn power_button(props: &HeadProps) -> Html {
     let id = props.node.id;
-    let (verb, action) = match props.node.status {
+    let (label, action) = match props.node.status {
         Status::Down => ("Restart", Action::Restart(id)),
         Status::Running | Status::Paused => ("Kill", Action::Kill(id)),
     };
-    action_button(&props.on_act, action, verb, id, "power")
+    action_button(&props.on_act, action, label, id, "power")
 }

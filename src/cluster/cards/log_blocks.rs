@@ -1,4 +1,4 @@
-//! The end of a node's log on its card: a block for each entry, with its term.
+//! The latest log entries on a node's card. Each entry is a small block that shows its term.
 
 use std::rc::Rc;
 
@@ -16,54 +16,68 @@ use crate::ui::widgets::text::entry_words;
 /// The most entries that a card shows.
 pub(in crate::cluster) const MAX_BLOCKS: usize = 20;
 
+// Sizes in pixels, which must match the stylesheet.
+const BLOCK_GAP: f64 = 3.0;
+const BLOCK_BORDER_AND_PADDING: f64 = 11.0;
+const DIGIT_WIDTH: f64 = 6.8;
+/// A block is never narrower than it is tall.
+const MIN_BLOCK_WIDTH: f64 = 19.0;
+const CARD_BORDER_AND_PADDING: f64 = 21.0;
+const SMALL_CARD_BORDER_AND_PADDING: f64 = 12.5;
+const ELLIPSIS_WIDTH: f64 = 13.0;
+
 /// The space for log entries on a card.
 #[derive(Clone, Copy)]
 pub(crate) struct LogSpace {
-    /// The card's width without that of the buttons beside the log, in pixels.
+    /// The card's width in pixels, minus whatever shares the footer with the log.
     pub(crate) width: f64,
     pub(crate) is_small: bool,
 }
 
 impl LogSpace {
-    /// The number of blocks that fit if each has this many digits.
-    fn blocks(self, digits: u32) -> usize {
-        // Mirrors the CSS: a gap, then border, padding and digits, but never narrower than high.
-        let block = 3.0 + (11.0 + 6.8 * f64::from(digits)).max(19.0);
-        // Subtract the card's border and padding, and the ellipsis, which a small card omits.
-        let besides = if self.is_small { 12.5 } else { 21.0 + 13.0 };
-        ((self.width - besides) / block).floor().clamp(1.0, MAX_BLOCKS as f64) as usize
+    /// The number of blocks that fit, given how many digits their terms have. It's at least one.
+    fn capacity(self, term_digits: u32) -> usize {
+        let text_width = DIGIT_WIDTH * f64::from(term_digits);
+        let block_width = BLOCK_GAP + (BLOCK_BORDER_AND_PADDING + text_width).max(MIN_BLOCK_WIDTH);
+
+        // A small card doesn't show an ellipsis before the first block.
+        let reserved_width = if self.is_small {
+            SMALL_CARD_BORDER_AND_PADDING
+        } else {
+            CARD_BORDER_AND_PADDING + ELLIPSIS_WIDTH
+        };
+
+        let count = ((self.width - reserved_width) / block_width).floor();
+        count.clamp(1.0, MAX_BLOCKS as f64) as usize
     }
 }
 
-/// Renders the end of a node's log. `name` is the card's accessible name.
-pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace, marks: &LogMarks) -> Html {
-    let hidden = node.log.len().saturating_sub(room.blocks(term_digits(node)));
-    let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
-    // Blocks have no keys: when the log grows, new numbers in the same elements cost the browser
-    // less than moved elements.
-    let blocks: Html = node.log.iter().skip(hidden).map(|entry| block(entry, marks)).collect();
-    let empty_words = || {
-        if node.log_len == 0 && node.process.is_none() {
-            // A new cluster then looks the same with and without the log table.
-            ""
-        } else if !room.is_small {
-            empty_log_words(node)
-        } else if node.process.is_some() {
-            "unseen"
-        } else {
-            "empty"
-        }
-    };
+/// Renders as many of a node's latest entries as fit. `name` is the card's accessible name.
+pub(crate) fn log_blocks(
+    node: &Rc<NodeView>,
+    name: &str,
+    space: LogSpace,
+    marks: &LogMarks,
+) -> Html {
+    let hidden_count = node.log.len().saturating_sub(space.capacity(term_digits(node)));
+    // `node.log` itself holds only the end of the log.
+    let has_earlier_entries = hidden_count > 0 || node.log_len > node.log.len() as u64;
+
+    // The blocks deliberately have no Yew keys. When the log grows, it's cheaper for the browser to
+    // change the text of the existing elements than to move them.
+    let blocks: Html =
+        node.log.iter().skip(hidden_count).map(|entry| entry_block(entry, marks)).collect();
+
     html! {
         <ol
             role="list"
             class="blocks"
             aria-label={format!("Log of {name}: {}", counted(node.log_len, "entry", "entries"))}
-            onmouseover={entry_tooltip(node)}
+            onmouseover={set_tooltip_on_hover(node)}
         >
             if node.log.is_empty() {
-                <li class="blocks-empty">{ empty_words() }</li>
-            } else if is_cut && !room.is_small {
+                <li class="blocks-empty">{ empty_log_text(node, space) }</li>
+            } else if has_earlier_entries && !space.is_small {
                 <li class="blocks-more" aria-hidden="true">{ "…" }</li>
             }
             { blocks }
@@ -71,21 +85,40 @@ pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace, marks: &LogMa
     }
 }
 
-/// Sets an entry's tooltip only when the user points at it: a fast run has hundreds of entries a
-/// second.
-fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
+/// The text to show when there are no entries to display.
+fn empty_log_text(node: &NodeView, space: LogSpace) -> &'static str {
+    let is_real = node.process.is_some();
+    if node.log_len == 0 && !is_real {
+        // Show nothing, so that a new cluster's cards look the same with or without the log table.
+        ""
+    } else if !space.is_small {
+        empty_log_words(node)
+    } else if is_real {
+        "unseen"
+    } else {
+        "empty"
+    }
+}
+
+/// Sets an entry's tooltip when the user hovers over it. Formatting every tooltip in advance would
+/// be wasteful, since a fast run appends hundreds of entries per second.
+fn set_tooltip_on_hover(node: &Rc<NodeView>) -> Callback<MouseEvent> {
     let node = Rc::clone(node);
     Callback::from(move |event: MouseEvent| {
-        let Some(block) = event.target_dyn_into::<Element>() else { return };
-        let index = block.get_attribute("data-entry").and_then(|index| index.parse().ok());
-        let entry = index.and_then(|index: u64| node.log.iter().find(|entry| entry.index == index));
-        if let Some(entry) = entry {
+        if let Some(block) = event.target_dyn_into::<Element>()
+            && let Some(attribute) = block.get_attribute("data-entry")
+            && let Ok(index) = attribute.parse::<u64>()
+            && let Some(entry) = node.log.iter().find(|entry| entry.index == index)
+        {
             let _ = block.set_attribute("title", &entry_words(entry));
         }
     })
 }
 
-fn block(entry: &EntryView, marks: &LogMarks) -> Html {
+/// One log entry, labeled with its term. The stylesheet uses the `data-` attributes to color it by
+/// term and to show whether it's committed, mentioned in the caption, or in conflict with the
+/// leader.
+fn entry_block(entry: &EntryView, marks: &LogMarks) -> Html {
     html! {
         <li
             class="block"

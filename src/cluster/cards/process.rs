@@ -1,31 +1,37 @@
-//! The parts of a card that only a node of a real cluster has.
+//! The parts of a card that appear only for a node in a real cluster.
 
 use kvorum_playground::view::{NodeView, ProcessView, is_unasked};
 use kvorum_render::format::sentences::sentence;
 use kvorum_render::format::words::shown_vote;
 use yew::{Html, html};
 
-use crate::cluster::cards::program::failure;
+use crate::cluster::cards::program::failure_message;
 
-/// Its name and address in its own cluster while it has no keys, the reason why it has ended or
-/// does not answer, its commit index if no entries show it, and a problem badge.
+/// Renders what's known about a real node, including its address and any failure or problem.
 #[inline(never)]
-pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
+pub(super) fn details(node: &NodeView, process: &ProcessView) -> Html {
     let address = process.url.split_once("://").map_or("", |(_, address)| address);
     let identity = format!("{} {address}", process.name);
+
+    // The name and address fill the space that the node's keys will take once its store is known.
+    let shows_identity = node.digest.is_none() && !process.name.is_empty();
+    // If Kvorum can't see the node's messages, there are no entries to show what's committed.
+    let shows_commit_index = !process.has_wire && node.failure.is_none() && node.commit_index > 0;
+    let has_no_endpoint = is_unasked(node);
+
     html! {
         <>
-            if node.digest.is_none() && !process.name.is_empty() {
+            if shows_identity {
                 <p class="card-process" translate="no" title={identity.clone()}>
                     { identity.trim_end() }
                 </p>
             }
-            if is_unasked(node) {
+            if has_no_endpoint {
                 <p class="card-process card-unasked">{ "Not in your endpoint list." }</p>
             } else {
-                { failure(node) }
+                { failure_message(node) }
             }
-            if !process.has_wire && node.failure.is_none() && node.commit_index > 0 {
+            if shows_commit_index {
                 <dl class="card-fields">
                     <div><dt>{ "commit_index" }</dt><dd>{ node.commit_index }</dd></div>
                 </dl>
@@ -37,16 +43,23 @@ pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
     }
 }
 
-/// The node's vote, as far as it was observed.
+/// Shows a real node's vote, which Kvorum knows only if it can see the node's messages.
 #[inline(never)]
-pub(super) fn vote(node: &NodeView, process: &ProcessView) -> Html {
-    let words = shown_vote(node).map(|vote| format!("voted for {vote}"));
-    let (words, title) = match node.voted_for {
-        Some(vote) => (words, format!("Voted for {vote} in term {}", node.term)),
-        None if process.has_wire => {
-            (words, format!("Kvorum hasn't seen this node vote in term {}", node.term))
-        }
-        None => (Some("vote ?".to_string()), "This node's API doesn't report its vote".to_string()),
+pub(super) fn vote_label(node: &NodeView, process: &ProcessView) -> Html {
+    let can_see_messages = process.has_wire;
+
+    let label = if node.voted_for.is_some() || can_see_messages {
+        shown_vote(node).map(|candidate| format!("voted for {candidate}"))
+    } else {
+        Some("vote ?".to_string())
     };
-    html! { <span class="card-vote" {title}>{ words }</span> }
+    let tooltip = match node.voted_for {
+        Some(candidate) => format!("Voted for {candidate} in term {}", node.term),
+        None if can_see_messages => {
+            format!("Kvorum hasn't seen this node vote in term {}", node.term)
+        }
+        None => "This node's API doesn't report its vote".to_string(),
+    };
+
+    html! { <span class="card-vote" title={tooltip}>{ label }</span> }
 }

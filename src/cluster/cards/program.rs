@@ -1,4 +1,4 @@
-//! The parts of a card that only a node with a program has.
+//! The parts of a card that appear only for a node that runs a custom program.
 
 use kvorum_playground::view::{NodeView, ProgramView};
 use kvorum_render::format::sentences::sentence;
@@ -6,24 +6,26 @@ use yew::{Html, html};
 
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
-/// The reason why a node has failed, if it has.
-pub(super) fn failure(node: &NodeView) -> Option<Html> {
+/// Explains why the node failed, or returns `None` if it hasn't.
+pub(super) fn failure_message(node: &NodeView) -> Option<Html> {
     let failure = sentence(node.failure.as_deref()?);
     Some(
         html! { <p class="card-failure" title={failure.clone()}>{ text_with_marks(&failure) }</p> },
     )
 }
 
-/// The program's failure or else its fields, and its badge in a mixed cluster.
+/// Renders the program's fields, or the reason it failed. If other nodes run the built-in Raft, a
+/// badge sets this one apart.
 #[inline(never)]
-pub(super) fn parts(node: &NodeView, program: &ProgramView) -> Html {
+pub(super) fn details(node: &NodeView, program: &ProgramView) -> Html {
     let field = |(name, value): &(String, String)| {
         html! { <div title={format!("{name}: {value}")}><dt>{ name }</dt><dd>{ value }</dd></div> }
     };
+
     html! {
         <>
             if node.failure.is_some() {
-                { failure(node) }
+                { failure_message(node) }
             } else if !program.card.is_empty() {
                 <dl class="card-fields" translate="no">{ for program.card.iter().map(field) }</dl>
             }

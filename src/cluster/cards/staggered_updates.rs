@@ -1,9 +1,9 @@
-//! Spreads the changes of many cards over several renders.
+//! Spreads the updates of many cards over several renders.
 //!
-//! With busy clients every card has new values and entries all the time, and laying them all out
-//! takes longer than a frame. So while a large cluster plays, its cards take turns. A new role,
-//! term or status never waits. Neither does a leader, or its followers would seem to be ahead of
-//! it.
+//! When clients are busy, every card gets new values and entries all the time, and laying them all
+//! out takes longer than a frame. So while a large cluster is playing, its cards take turns. A new
+//! role, term, or status always shows up immediately. So does any change to a leader, because its
+//! followers would otherwise appear to be ahead of it.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -13,75 +13,94 @@ use kvorum_playground::view::{NodeView, RoleView};
 use kvorum_render::data::StoreRows;
 use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 
-/// The content of a card.
+/// If nothing else causes a render within this time, all cards catch up. It's longer than the frame
+/// scheduler's longest delay, so the timer doesn't fire between ordinary frames.
+const CATCH_UP_MS: u32 = 600;
+
+/// The node that a card shows, and its rows of keys and values.
 pub(in crate::cluster) type Content = (Rc<NodeView>, StoreRows);
 
-/// The contents to render now, in the order of `latest`. Without `take_turns` they are the latest
-/// ones.
+/// Returns what each card should show in this render, in the same order as `latest`. If
+/// `take_turns` is set, some cards may keep their previous contents for a few renders.
 #[yew::hook]
 pub(in crate::cluster) fn use_staggered_updates(
     latest: Vec<Content>,
     take_turns: bool,
 ) -> Vec<Content> {
-    let (turns, render) = (use_mut_ref(Turns::default), use_force_update());
+    let turns = use_mut_ref(Turns::default);
+    let rerender = use_force_update();
     if take_turns {
-        return next_turn(&turns, latest, render);
+        return next_turn(&turns, latest, rerender);
     }
+
+    // Forget the old contents and cancel the catch-up timer.
     turns.take();
     latest
 }
 
+/// Updates the cards whose turn it is, and returns what every card should show. If any card is left
+/// behind, a timer brings it up to date in case this is the last render for a while.
 #[inline(never)]
 fn next_turn(
     turns: &Rc<RefCell<Turns>>,
     latest: Vec<Content>,
-    render: UseForceUpdateHandle,
+    rerender: UseForceUpdateHandle,
 ) -> Vec<Content> {
-    /// If no render follows within this time, all cards catch up. It is longer than the frame
-    /// scheduler's longest delay.
-    const CATCH_UP_MS: u32 = 600;
-    // The timeout belongs to the turns, so it must not keep them alive.
-    let weak = Rc::downgrade(turns);
+    // `Turns` owns the timer, so a strong reference here would create a cycle.
+    let weak_turns = Rc::downgrade(turns);
     let catch_up = move || {
-        if let Some(turns) = weak.upgrade() {
+        if let Some(turns) = weak_turns.upgrade() {
+            // With no old contents to keep, every card shows its latest.
             turns.borrow_mut().shown.clear();
-            render.force_update();
+            rerender.force_update();
         }
     };
+
     let mut turns = turns.borrow_mut();
     let is_behind = turns.advance(latest);
-    turns.catch_up = is_behind.then(|| Timeout::new(CATCH_UP_MS, catch_up));
+    turns.catch_up_timer = is_behind.then(|| Timeout::new(CATCH_UP_MS, catch_up));
     turns.shown.clone()
 }
 
+/// Tracks what each card is showing and which card gets to update next.
 #[derive(Default)]
 struct Turns {
     shown: Vec<Content>,
-    /// The index of the card whose turn is next.
-    next: usize,
-    catch_up: Option<Timeout>,
+    /// The index of the card whose turn is next, modulo the number of cards.
+    next_card: usize,
+    catch_up_timer: Option<Timeout>,
 }
 
 impl Turns {
-    /// Every card has its turn within this many renders.
-    const MAX_RENDERS: usize = 8;
-    /// In each render, at least this many cards may change.
-    const MIN_CARDS: usize = 2;
+    /// Every card gets a turn within this many renders.
+    const MAX_RENDERS_PER_ROUND: usize = 8;
+    const MIN_TURNS_PER_RENDER: usize = 2;
 
-    /// Shows `latest`, except on the cards that must wait. Returns whether there are any.
+    /// Replaces the shown contents with `latest`, except on the cards that have to wait for their
+    /// turn. Returns whether any card was left behind.
     fn advance(&mut self, latest: Vec<Content>) -> bool {
-        let before = std::mem::replace(&mut self.shown, latest);
-        let (count, first) = (self.shown.len(), self.next);
-        let mut left = count.div_ceil(Self::MAX_RENDERS).max(Self::MIN_CARDS);
+        let previous = std::mem::replace(&mut self.shown, latest);
+        let card_count = self.shown.len();
+        let mut turns_left =
+            card_count.div_ceil(Self::MAX_RENDERS_PER_ROUND).max(Self::MIN_TURNS_PER_RENDER);
+
+        // Go around the cards once, starting where the previous render left off.
+        let first_card = self.next_card;
         let mut is_behind = false;
-        for index in (first..first + count).map(|index| index % count) {
-            let new = &mut self.shown[index];
-            let Some(old) = before.get(index).filter(|old| may_wait(old, new)) else { continue };
-            if left > 0 {
-                left -= 1;
-                self.next = index + 1;
+        for offset in 0..card_count {
+            let index = (first_card + offset) % card_count;
+
+            // New cards, unchanged cards, and urgent changes don't use up a turn.
+            let Some(old) = previous.get(index) else { continue };
+            if !may_wait(old, &self.shown[index]) {
+                continue;
+            }
+
+            if turns_left > 0 {
+                turns_left -= 1;
+                self.next_card = index + 1;
             } else {
-                *new = old.clone();
+                self.shown[index] = old.clone();
                 is_behind = true;
             }
         }
@@ -89,14 +108,21 @@ impl Turns {
     }
 }
 
-/// Whether a card has changed, but its node is in the same state and does not lead.
+/// Whether a card has changed in a way that can wait for its turn, such as by gaining an entry.
 fn may_wait((old, old_rows): &Content, (new, new_rows): &Content) -> bool {
-    let state = |node: &NodeView| {
-        let faults = (node.disk, node.failure.is_some());
-        (node.id, node.status, node.role, node.term, node.voted_for, node.votes, faults)
-    };
-    let leads = matches!(new.role, Some(RoleView::Leader | RoleView::OldLeader));
-    (!Rc::ptr_eq(old, new) || old_rows != new_rows) && state(old) == state(new) && !leads
+    let has_changed = !Rc::ptr_eq(old, new) || old_rows != new_rows;
+    let has_urgent_change = old.id != new.id
+        || old.status != new.status
+        || old.role != new.role
+        || old.term != new.term
+        || old.voted_for != new.voted_for
+        || old.votes != new.votes
+        || old.disk != new.disk
+        || old.failure.is_some() != new.failure.is_some();
+    // If a leader waited, its followers would appear to be ahead of it.
+    let is_leader = matches!(new.role, Some(RoleView::Leader | RoleView::OldLeader));
+
+    has_changed && !has_urgent_change && !is_leader
 }
 
 #[cfg(test)]

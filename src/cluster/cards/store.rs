@@ -6,88 +6,128 @@ use yew::{Html, html};
 
 use crate::ui::widgets::value::{direction, value};
 
-/// Remembers the waiting values of a card, to show those that a new leader has overwritten.
+/// Remembers the values that were waiting to be applied, so that a card can show which of them a
+/// new leader has overwritten.
 #[derive(Default)]
 pub(super) struct LostValues {
-    rows: Vec<KeyRow>,
-    /// Each row as it was when it lost its waiting value, and the length of the log at that time.
-    lost: Vec<(KeyRow, u64)>,
+    previous_rows: Vec<KeyRow>,
+    lost: Vec<LostValue>,
+}
+
+struct LostValue {
+    /// The row as it was just before its waiting value was overwritten.
+    row: KeyRow,
+    /// The length of the log when the loss was noticed.
+    log_len: u64,
 }
 
 impl LostValues {
-    /// A value is lost if an entry of a later term has taken its index. It is remembered until the
-    /// log changes again.
-    fn follow(&mut self, node: &NodeView, rows: &[KeyRow]) {
-        let is_replaced = |row: &KeyRow| {
-            row.waiting.as_ref().is_some_and(|((index, term), _)| {
-                node.log.iter().any(|entry| entry.index == *index && entry.term > *term)
-            })
-        };
-        self.lost.retain(|(row, length)| is_replaced(row) && *length == node.log_len);
-        let before = std::mem::replace(&mut self.rows, rows.to_vec());
-        self.lost.extend(before.into_iter().filter(is_replaced).map(|row| (row, node.log_len)));
-    }
+    /// Records the values that were overwritten since the previous render. Each one is remembered
+    /// until the log changes again.
+    fn update(&mut self, node: &NodeView, rows: &[KeyRow]) {
+        self.lost.retain(|lost| is_overwritten(&lost.row, node) && lost.log_len == node.log_len);
 
-    fn of(&self, key: &str) -> Option<&str> {
-        let (row, _) = self.lost.iter().find(|(row, _)| row.key == key)?;
-        row.waiting.as_ref()?.1.as_deref()
-    }
-}
-
-/// `name` is the card's accessible name.
-#[inline(never)]
-pub(super) fn rows(node: &NodeView, store: &StoreRows, name: &str, lost: &mut LostValues) -> Html {
-    lost.follow(node, &store.rows);
-    let (shown, more) = (&store.rows, store.more);
-    let row = |(number, row): (usize, &KeyRow)| {
-        let more = (more > 0 && number + 1 == shown.len()).then(|| {
-            html! { <span class="pairs-more" title="Show all keys">{ format!("+{more}") }</span> }
-        });
-        let lost = || Some(value(Some(lost.of(&row.key)?), "lost", "overwritten by a new leader"));
-        // Rows have no keys, and a missing part leaves an empty list in its place. So Yew changes
-        // the text of the elements that are there, which costs the browser far less than new or
-        // moved ones.
-        html! {
-            <li
-                data-latest={row.is_latest.then_some("")}
-                data-in-memory={row.is_waiting_in_memory.then_some("")}
-            >
-                <span
-                    class="pair-key"
-                    dir={direction(&row.key)}
-                    translate="no"
-                    title={row.key.clone()}
-                >
-                    { &row.key }
-                </span>
-                <span class="hidden">{ " = " }</span>
-                { applied(row).unwrap_or_default() }
-                { waiting(row).or_else(lost).unwrap_or_default() }
-                { more.unwrap_or_default() }
-            </li>
+        let previous_rows = std::mem::replace(&mut self.previous_rows, rows.to_vec());
+        for row in previous_rows {
+            if is_overwritten(&row, node) {
+                self.lost.push(LostValue { row, log_len: node.log_len });
+            }
         }
-    };
+    }
+
+    /// The overwritten value for `key`, if there is one. An overwritten delete has no value.
+    fn get(&self, key: &str) -> Option<&str> {
+        let lost = self.lost.iter().find(|lost| lost.row.key == key)?;
+        let (_position, value) = lost.row.waiting.as_ref()?;
+        value.as_deref()
+    }
+}
+
+/// Whether an entry from a later term has replaced the entry that `row` was waiting to apply.
+fn is_overwritten(row: &KeyRow, node: &NodeView) -> bool {
+    let Some(((index, term), _)) = row.waiting else { return false };
+    node.log.iter().any(|entry| entry.index == index && entry.term > term)
+}
+
+/// Renders the list of keys and values on a card. `name` is the card's accessible name.
+#[inline(never)]
+pub(super) fn rows(
+    node: &NodeView,
+    store: &StoreRows,
+    name: &str,
+    lost_values: &mut LostValues,
+) -> Html {
+    lost_values.update(node, &store.rows);
+
+    // The last row also says how many keys didn't fit.
+    let items = store.rows.iter().enumerate().map(|(index, row)| {
+        let is_last = index + 1 == store.rows.len();
+        let hidden_key_count = if is_last { store.more } else { 0 };
+        key_row(row, lost_values, hidden_key_count)
+    });
+
     html! {
-        <ul role="list" class="pairs" aria-label={format!("Store of {name}")}>
-            { for shown.iter().enumerate().map(row) }
-        </ul>
+        <ul role="list" class="pairs" aria-label={format!("Store of {name}")}>{ for items }</ul>
     }
 }
 
-fn applied(row: &KeyRow) -> Option<Html> {
-    let text = row.applied.as_deref().or(Some(row.absence.words()));
-    match row.staleness {
-        // The waiting value shows that the key is on its way.
-        _ if row.applied.is_none() && row.waiting.is_some() => None,
-        Staleness::Current if row.applied.is_none() => Some(value(text, "absent", "")),
-        Staleness::Current => Some(value(text, "applied", "")),
-        Staleness::OutOfDate => Some(value(text, "stale", "out of date")),
-        Staleness::Differs => Some(value(text, "differs", "differs from other nodes")),
+/// Renders a key and its applied value, followed by any value that's waiting or was overwritten.
+fn key_row(row: &KeyRow, lost_values: &LostValues, hidden_key_count: usize) -> Html {
+    let unapplied_value = waiting_value(row).or_else(|| lost_value(row, lost_values));
+    let more_keys = (hidden_key_count > 0).then(|| {
+        let label = format!("+{hidden_key_count}");
+        html! { <span class="pairs-more" title="Show all keys">{ label }</span> }
+    });
+
+    // The row has no Yew key, and each missing part leaves an empty placeholder. That way, Yew
+    // updates the text of existing elements, which is far cheaper than creating or moving them.
+    html! {
+        <li
+            data-latest={row.is_latest.then_some("")}
+            data-in-memory={row.is_waiting_in_memory.then_some("")}
+        >
+            <span
+                class="pair-key"
+                dir={direction(&row.key)}
+                translate="no"
+                title={row.key.clone()}
+            >
+                { &row.key }
+            </span>
+            <span class="hidden">{ " = " }</span>
+            { applied_value(row).unwrap_or_default() }
+            { unapplied_value.unwrap_or_default() }
+            { more_keys.unwrap_or_default() }
+        </li>
     }
 }
 
-fn waiting(row: &KeyRow) -> Option<Html> {
-    row.waiting
-        .as_ref()
-        .map(|(_, text)| value(text.as_deref().or(Some("delete")), "waiting", "not applied yet"))
+/// The key's value in the node's store, marked if it's out of date or differs from other nodes.
+fn applied_value(row: &KeyRow) -> Option<Html> {
+    // Don't report a key as missing when its first value is already on the way.
+    if row.applied.is_none() && row.waiting.is_some() {
+        return None;
+    }
+
+    let text = row.applied.as_deref().unwrap_or(row.absence.words());
+    let (state, description) = match row.staleness {
+        Staleness::Current if row.applied.is_none() => ("absent", ""),
+        Staleness::Current => ("applied", ""),
+        Staleness::OutOfDate => ("stale", "out of date"),
+        Staleness::Differs => ("differs", "differs from other nodes"),
+    };
+    Some(value(Some(text), state, description))
+}
+
+/// The write to this key that's in the node's log but hasn't been applied yet.
+fn waiting_value(row: &KeyRow) -> Option<Html> {
+    let (_position, new_value) = row.waiting.as_ref()?;
+    let text = new_value.as_deref().unwrap_or("delete");
+    Some(value(Some(text), "waiting", "not applied yet"))
+}
+
+/// The value for this key that a new leader overwrote before the node could apply it.
+fn lost_value(row: &KeyRow, lost_values: &LostValues) -> Option<Html> {
+    let text = lost_values.get(&row.key)?;
+    Some(value(Some(text), "lost", "overwritten by a new leader"))
 }

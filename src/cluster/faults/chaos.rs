@@ -5,7 +5,7 @@ use kvorum_playground::Input;
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
-use crate::cluster::faults::act;
+use crate::cluster::faults::action_callback;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
@@ -15,44 +15,50 @@ use crate::ui::widgets::text::marked_text::problem_alert;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    /// Parts per million, 0 while it is off.
+    /// The chaos level in parts per million, or 0 if chaos is off.
     pub(crate) level: u32,
     /// Whether any fault is active.
     pub(crate) is_broken: bool,
 }
 
+/// The *Chaos* slider, with the buttons that undo every fault and list the messages in flight.
 #[component]
 pub(crate) fn Chaos(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
-    let on_level = act(&props.session, problem.setter(), |level| {
-        Action::Chaos(chance(level).filter(|_| level > 0))
+
+    let on_level = action_callback(&props.session, problem.setter(), |percent| match percent {
+        0 => Action::Chaos(None),
+        _ => Action::Chaos(chance(percent)),
     });
-    let on_mend = {
-        let (session, problem) = (props.session.clone(), problem.setter());
+    let on_restore = {
+        let session = props.session.clone();
+        let problem = problem.setter();
         Callback::from(move |_| {
             let repairs = session.shown().repairs();
             problem.set(session.apply(Input::Together(repairs)).err());
         })
     };
+
     let level = percent(props.level);
-    let words = if level == 0 { "off".to_string() } else { format!("{level} %") };
+    let label = if level == 0 { "off".to_string() } else { format!("{level} %") };
     let hint = match (level, props.is_broken) {
         (0, false) => "Inject random faults based on this run's seed",
         (0, true) => "Existing faults remain until you restore them",
         _ => "Things will fail and recover at random",
     };
+
     html! {
         <section class="group chaos" data-on={(level > 0).to_string()}>
             <h2>{ "Faults" }</h2>
             <Permit action={Action::Chaos(None)}>
-                { single("Chaos", &CHANCES, level, &words, on_level) }
+                { single("Chaos", &CHANCES, level, &label, on_level) }
             </Permit>
             <p class="quiet">{ hint }</p>
             <div class="row">
                 <button
                     type="button"
                     class="button"
-                    onclick={on_mend}
+                    onclick={on_restore}
                     disabled={!props.is_broken}
                     title="Restore all links, restart or resume all nodes, and reset their disks, \
                         clocks, and CPUs"

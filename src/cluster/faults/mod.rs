@@ -1,7 +1,7 @@
-//! The drawer for faults: the cluster's network, its timing, its background clients.
+//! The *Faults* drawer, which controls the cluster's network, timing, and background clients.
 //!
-//! Every change is an action like any other. If the cluster refuses one, the reason appears beside
-//! the control.
+//! Every change is applied as an ordinary action. If the cluster rejects one, the reason appears
+//! below the control.
 
 pub(crate) mod chaos;
 pub(crate) mod held;
@@ -31,20 +31,27 @@ pub(crate) struct Props {
     pub(crate) network: NetworkView,
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) leader: Option<NodeId>,
+    /// The sides of the current partition.
     pub(crate) sides: Vec<Vec<NodeId>>,
+    /// Whether any link is cut.
     pub(crate) is_cut: bool,
     /// Whether any fault is active.
     pub(crate) is_broken: bool,
     pub(crate) is_open: bool,
 }
 
-/// Milliseconds.
-const TIMEOUTS: [u64; 15] =
+// The values that each slider can take.
+const ELECTION_TIMEOUTS_MS: [u64; 15] =
     [50, 75, 100, 150, 200, 250, 300, 400, 500, 600, 800, 1_000, 1_500, 2_000, 3_000];
-/// Milliseconds.
-const HEARTBEATS: [u64; 12] = [5, 10, 20, 30, 40, 50, 75, 100, 150, 200, 300, 500];
-const CLIENTS: [u64; 9] = [0, 1, 2, 3, 5, 8, 10, 15, 20];
+const HEARTBEATS_MS: [u64; 12] = [5, 10, 20, 30, 40, 50, 75, 100, 150, 200, 300, 500];
+const CLIENT_COUNTS: [u64; 9] = [0, 1, 2, 3, 5, 8, 10, 15, 20];
 
+// What the background clients do.
+const WORKLOAD_KEY_COUNT: u32 = 5;
+const WORKLOAD_WRITE_PERCENT: u64 = 50;
+const WORKLOAD_INTERVAL_MS: u64 = 100;
+
+/// The *Faults* drawer, with a section for each kind of control.
 #[component]
 pub(crate) fn Controls(props: &Props) -> Html {
     html! {
@@ -55,8 +62,8 @@ pub(crate) fn Controls(props: &Props) -> Html {
             aria-label="Faults"
             data-open={props.is_open.to_string()}
         >
-            { limits(&props.session) }
-            <Network session={props.session.clone()} network={props.network} />
+            { api_only_notice(&props.session) }
+            <NetworkControls session={props.session.clone()} network={props.network} />
             <Partition
                 session={props.session.clone()}
                 nodes={props.nodes.clone()}
@@ -70,7 +77,7 @@ pub(crate) fn Controls(props: &Props) -> Html {
                 is_broken={props.is_broken}
             />
             <TimingControls session={props.session.clone()} network={props.network} />
-            <Clients session={props.session.clone()} network={props.network} />
+            <WorkloadControls session={props.session.clone()} network={props.network} />
             <section class="group new-cluster">
                 <button
                     type="button"
@@ -85,20 +92,20 @@ pub(crate) fn Controls(props: &Props) -> Html {
     }
 }
 
-/// Explains why a cluster that is seen only through its API has no controls.
-fn limits(session: &Session) -> Html {
-    let is_asked = session.page().is_live()
+/// Explains why the controls are unavailable when Kvorum can reach a real cluster only through its
+/// API. For any other cluster, this renders a hidden placeholder.
+fn api_only_notice(session: &Session) -> Html {
+    let is_api_only = session.page().is_live()
         && session.observed().is_some_and(|observed| observed.system.is_endpoints());
-    let why = session
-        .shown()
-        .permission()
-        .filter(|_| is_asked)
-        .map(|permission| sentence(&permission.to_string()));
-    let Some(why) = why else { return html! { <div hidden=true /> } };
+    let reason = match session.shown().permission() {
+        Some(permission) if is_api_only => sentence(&permission.to_string()),
+        _ => return html! { <div hidden=true /> },
+    };
+
     html! {
         <section class="group">
             <h2>{ "API access only" }</h2>
-            <p class="quiet">{ text_with_marks(&why) }</p>
+            <p class="quiet">{ text_with_marks(&reason) }</p>
             <p class="quiet">
                 { "Kvorum can't show votes, entries, or messages because it can't see the traffic \
                    between members." }
@@ -112,106 +119,136 @@ fn limits(session: &Session) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-struct PartProps {
+struct SectionProps {
     session: Session,
     network: NetworkView,
 }
 
+/// The sliders for the network's latency, message loss, and message duplication.
 #[component]
-fn Network(props: &PartProps) -> Html {
+fn NetworkControls(SectionProps { session, network }: &SectionProps) -> Html {
     let problem = use_state(|| None::<String>);
-    let network = &props.network;
-    let (shortest, longest) = network.latency;
-    let latency = |latency| LinkChange { latency: Some(latency), ..LinkChange::default() };
-    let on_min = act(&props.session, problem.setter(), move |min: Duration| {
-        Action::Network(latency((min, min.max(longest))))
+
+    // Dragging one end of the latency range past the other moves both.
+    let (current_min, current_max) = network.latency;
+    let set_latency = |min, max| {
+        Action::Network(LinkChange { latency: Some((min, max)), ..LinkChange::default() })
+    };
+    let on_min = action_callback(session, problem.setter(), move |min: Duration| {
+        set_latency(min, min.max(current_max))
     });
-    let on_max = act(&props.session, problem.setter(), move |max: Duration| {
-        Action::Network(latency((max.min(shortest), max)))
+    let on_max = action_callback(session, problem.setter(), move |max: Duration| {
+        set_latency(max.min(current_min), max)
     });
-    let on_loss = act(&props.session, problem.setter(), |percent| {
+
+    let loss = percent(network.loss);
+    let on_loss = action_callback(session, problem.setter(), |percent| {
         Action::Network(LinkChange { loss: chance(percent), ..LinkChange::default() })
     });
-    let on_duplicate = act(&props.session, problem.setter(), |percent| {
+
+    let duplicates = percent(network.duplicate);
+    let duplicates_label = format!("{duplicates} %");
+    let on_duplicates = action_callback(session, problem.setter(), |percent| {
         Action::Network(LinkChange { duplicate: chance(percent), ..LinkChange::default() })
     });
-    let (lost, doubled) = (percent(network.loss), percent(network.duplicate));
+
     html! {
         <section class="group">
             <h2>{ "Network" }</h2>
             <Permit action={Action::Network(LinkChange::default())}>
                 { range("Latency", network.latency, &LATENCIES, &on_min, &on_max) }
-                { single("Loss", &CHANCES, lost, &format!("{lost} %"), on_loss) }
-                { single("Duplicates", &CHANCES, doubled, &format!("{doubled} %"), on_duplicate) }
+                { single("Loss", &CHANCES, loss, &format!("{loss} %"), on_loss) }
+                { single("Duplicates", &CHANCES, duplicates, &duplicates_label, on_duplicates) }
             </Permit>
             { problem_alert(problem.as_deref()) }
         </section>
     }
 }
 
+/// The sliders for the election timeout and the heartbeat interval.
 #[component]
-fn TimingControls(props: &PartProps) -> Html {
+fn TimingControls(SectionProps { session, network }: &SectionProps) -> Html {
     let problem = use_state(|| None::<String>);
-    let network = &props.network;
-    let (shortest, longest) = network.election_timeout;
-    let election = |timeouts| Timing { election: Some(timeouts), ..Timing::default() };
-    let on_min = act(&props.session, problem.setter(), move |min: Duration| {
-        Action::Timing(election((min, min.max(longest))))
+
+    // Dragging one end of the timeout range past the other moves both.
+    let timeout = network.election_timeout;
+    let (current_min, current_max) = timeout;
+    let set_timeout =
+        |min, max| Action::Timing(Timing { election: Some((min, max)), ..Timing::default() });
+    let on_min = action_callback(session, problem.setter(), move |min: Duration| {
+        set_timeout(min, min.max(current_max))
     });
-    let on_max = act(&props.session, problem.setter(), move |max: Duration| {
-        Action::Timing(election((max.min(shortest), max)))
+    let on_max = action_callback(session, problem.setter(), move |max: Duration| {
+        set_timeout(max.min(current_min), max)
     });
-    let heartbeat = act(&props.session, problem.setter(), |heartbeat| {
-        Action::Timing(Timing { heartbeat: Some(heartbeat), ..Timing::default() })
+
+    let heartbeat = network.heartbeat;
+    let heartbeat_label = format!("{} ms", heartbeat.as_millis());
+    let on_heartbeat = action_callback(session, problem.setter(), |interval| {
+        Action::Timing(Timing { heartbeat: Some(interval), ..Timing::default() })
     });
-    let beat = format!("{} ms", network.heartbeat.as_millis());
+
     html! {
         <section class="group">
             <h2>{ "Timing" }</h2>
             <Permit action={Action::Timing(Timing::default())}>
-                { range("Election timeout", network.election_timeout, &TIMEOUTS, &on_min, &on_max) }
-                { span("Heartbeat", &HEARTBEATS, network.heartbeat, &beat, &heartbeat) }
+                { range("Election timeout", timeout, &ELECTION_TIMEOUTS_MS, &on_min, &on_max) }
+                { span("Heartbeat", &HEARTBEATS_MS, heartbeat, &heartbeat_label, &on_heartbeat) }
             </Permit>
             { problem_alert(problem.as_deref()) }
         </section>
     }
 }
 
+/// The slider for the number of background clients.
 #[component]
-fn Clients(props: &PartProps) -> Html {
+fn WorkloadControls(SectionProps { session, network }: &SectionProps) -> Html {
     let problem = use_state(|| None::<String>);
     let on_change =
-        act(&props.session, problem.setter(), |clients| Action::Clients(workload(clients)));
-    let clients = props.network.workload_clients;
-    let words = match clients {
+        action_callback(session, problem.setter(), |count| Action::Clients(workload(count)));
+
+    let client_count = u64::from(network.workload_clients);
+    let label = match client_count {
         0 => "off".to_string(),
-        clients => counted(clients.into(), "client", "clients"),
+        _ => counted(client_count, "client", "clients"),
     };
+
     html! {
         <section class="group">
             <h2>{ "Clients" }</h2>
             <Permit action={Action::Clients(None)}>
-                { single("Workload", &CLIENTS, u64::from(clients), &words, on_change) }
+                { single("Workload", &CLIENT_COUNTS, client_count, &label, on_change) }
             </Permit>
             { problem_alert(problem.as_deref()) }
         </section>
     }
 }
 
-/// Clients that read and write a few keys, each a few times a second.
-fn workload(clients: u64) -> Option<Workload> {
-    let clients = u32::try_from(clients).ok().filter(|clients| *clients > 0)?;
-    let writes = chance(50).unwrap_or(Chance::NEVER);
-    let (every, reads) = (Duration::from_millis(100), Consistency::Linearizable);
-    Some(Workload { clients, keys: 5, writes, every, reads })
+/// A workload in which each client keeps reading and writing a few keys. With no clients, this
+/// returns `None`, which turns the workload off.
+fn workload(client_count: u64) -> Option<Workload> {
+    if client_count == 0 {
+        return None;
+    }
+    Some(Workload {
+        clients: u32::try_from(client_count).ok()?,
+        keys: WORKLOAD_KEY_COUNT,
+        writes: chance(WORKLOAD_WRITE_PERCENT).unwrap_or(Chance::NEVER),
+        every: Duration::from_millis(WORKLOAD_INTERVAL_MS),
+        reads: Consistency::Linearizable,
+    })
 }
 
-/// A callback that performs an action, and stores why it was refused.
-fn act<T: 'static>(
+/// Creates a callback that turns a control's value into an action and applies it. The callback sets
+/// `problem` to the reason if the cluster rejects the action, and clears it otherwise.
+fn action_callback<T: 'static>(
     session: &Session,
     problem: UseStateSetter<Option<String>>,
-    make: impl Fn(T) -> Action + 'static,
+    to_action: impl Fn(T) -> Action + 'static,
 ) -> Callback<T> {
     let session = session.clone();
-    Callback::from(move |value| problem.set(session.apply(Input::Act(make(value))).err()))
+    Callback::from(move |value| {
+        let result = session.apply(Input::Act(to_action(value)));
+        problem.set(result.err());
+    })
 }

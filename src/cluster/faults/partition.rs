@@ -1,4 +1,4 @@
-//! The sides of a partition with their nodes, and the buttons that split and heal the network.
+//! The controls that split the network into two sides and heal it again.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_playground::view::Part;
@@ -9,7 +9,7 @@ use yew::{
     use_state_eq,
 };
 
-use crate::cluster::faults::act;
+use crate::cluster::faults::action_callback;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::text::marked_text::problem_alert;
@@ -21,44 +21,44 @@ pub(crate) struct Props {
     pub(crate) leader: Option<NodeId>,
     /// The sides of the current partition.
     pub(crate) sides: Vec<Vec<NodeId>>,
+    /// Whether any link is cut.
     pub(crate) is_cut: bool,
 }
 
+/// A checkbox for each node's side, and the *Split*, *Heal all*, and *Isolate leader* buttons.
 #[component]
 pub(crate) fn Partition(props: &Props) -> Html {
-    // `None` until the user chooses. The default is the first side of the current partition, or the
-    // smaller half.
-    let chosen = use_state_eq(|| None::<SortedSet<NodeId>>);
-    {
-        let chosen = chosen.setter();
-        use_effect_with(props.sides.clone(), move |_| chosen.set(None));
-    }
+    // The nodes that the user has put on side A. The choice resets whenever the partition changes.
+    let choice = use_state_eq(|| None::<SortedSet<NodeId>>);
+    let choice_setter = choice.setter();
+    use_effect_with(props.sides.clone(), move |_| choice_setter.set(None));
     let problem = use_state(|| None::<String>);
-    let first = || match props.sides.first() {
-        Some(side) => side.iter().copied().collect(),
-        None => props.nodes.iter().take(props.nodes.len() / 2).copied().collect(),
-    };
-    let side: SortedSet<NodeId> = (*chosen).clone().unwrap_or_else(first);
-    let split = act(&props.session, problem.setter(), {
+
+    let side_a = (*choice).clone().unwrap_or_else(|| default_side_a(props));
+    let checkboxes = props.nodes.iter().map(|node| side_checkbox(*node, &side_a, choice.setter()));
+
+    let split_off = action_callback(&props.session, problem.setter(), {
         let nodes = props.nodes.clone();
-        move |side| Action::Partition(groups(&side, &nodes))
+        move |side| Action::Partition(partition_groups(&side, &nodes))
     });
-    let on_split = split.reform({
-        let side = side.clone();
-        move |_| side.clone()
+    let on_split = split_off.reform({
+        let side_a = side_a.clone();
+        move |_| side_a.clone()
     });
     let leader = props.leader;
-    let on_isolate = split.reform(move |_| leader.into_iter().collect());
-    let on_heal = act(&props.session, problem.setter(), |_| Action::Heal);
-    let choices = props.nodes.iter().map(|node| node_choice(*node, &side, chosen.setter()));
+    let on_isolate = split_off.reform(move |_| leader.into_iter().collect());
+    let on_heal = action_callback(&props.session, problem.setter(), |_| Action::Heal);
+
+    // A real cluster that doesn't report roles never has a known leader to isolate.
     let has_no_roles =
         props.session.page().is_live() && !props.session.shown().parts().has(Part::Role);
+
     html! {
         <section class="group">
             <h2>{ "Partition" }</h2>
             <fieldset class="choices">
                 <legend>{ "Choose side A (the rest form side B)" }</legend>
-                { for choices }
+                { for checkboxes }
             </fieldset>
             <div class="row">
                 <Permit action={Action::Partition(Vec::new())}>
@@ -92,26 +92,39 @@ pub(crate) fn Partition(props: &Props) -> Html {
     }
 }
 
-/// The checkbox that moves a node to side A, or away from it.
-fn node_choice(
+/// The nodes on side A until the user chooses: the first side of the current partition, or the
+/// smaller half of the cluster if there's no partition.
+fn default_side_a(props: &Props) -> SortedSet<NodeId> {
+    match props.sides.first() {
+        Some(side) => side.iter().copied().collect(),
+        None => props.nodes.iter().take(props.nodes.len() / 2).copied().collect(),
+    }
+}
+
+/// The checkbox that moves a node to or from side A.
+fn side_checkbox(
     node: NodeId,
-    side: &SortedSet<NodeId>,
-    chosen: UseStateSetter<Option<SortedSet<NodeId>>>,
+    side_a: &SortedSet<NodeId>,
+    choice: UseStateSetter<Option<SortedSet<NodeId>>>,
 ) -> Html {
-    let is_in = side.contains(&node);
-    let side = side.clone();
+    let is_on_side_a = side_a.contains(&node);
+
+    let side_a = side_a.clone();
     let onchange = Callback::from(move |_: yew::Event| {
-        let mut side = side.clone();
-        if !side.remove(&node) {
-            side.insert(node);
+        let mut new_side_a = side_a.clone();
+        if is_on_side_a {
+            new_side_a.remove(&node);
+        } else {
+            new_side_a.insert(node);
         }
-        chosen.set(Some(side));
+        choice.set(Some(new_side_a));
     });
+
     html! {
         <label key={node.0} class="choice">
             <input
                 type="checkbox"
-                checked={is_in}
+                checked={is_on_side_a}
                 {onchange}
                 aria-label={format!("{node} on side A")}
             />
@@ -120,9 +133,10 @@ fn node_choice(
     }
 }
 
-/// Side A and the other nodes. If either is empty, the result is a single group, which the cluster
-/// refuses.
-fn groups(side: &SortedSet<NodeId>, nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
-    let (a, b): (Vec<NodeId>, Vec<NodeId>) = nodes.iter().partition(|node| side.contains(node));
-    [a, b].into_iter().filter(|group| !group.is_empty()).collect()
+/// Divides the nodes into side A and everyone else. If either side is empty, the result is a single
+/// group, which the cluster rejects.
+fn partition_groups(side_a: &SortedSet<NodeId>, nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
+    let (group_a, group_b): (Vec<NodeId>, Vec<NodeId>) =
+        nodes.iter().partition(|node| side_a.contains(node));
+    [group_a, group_b].into_iter().filter(|group| !group.is_empty()).collect()
 }

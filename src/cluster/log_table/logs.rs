@@ -15,61 +15,84 @@ use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 
 use crate::browser::page;
 
+/// While the cluster is busy, new entries update the table at most this often.
 const MIN_INTERVAL_MS: f64 = 300.0;
 
 /// If nothing else causes a render within this time, the table catches up on its own.
 const CATCH_UP_MS: u32 = 600;
 
+/// Everything about the cluster that the log table shows.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Logs {
     pub(crate) nodes: Vec<Rc<NodeView>>,
-    /// The sides of a partition, or nothing if the network is whole.
+    /// The sides of a partition, or an empty list if there's no partition.
     pub(crate) sides: Vec<Vec<NodeId>>,
+    /// The AppendEntries requests that followers have rejected and not yet recovered from.
     pub(crate) failed_checks: Vec<FailedCheck>,
     /// The number of nodes that the cluster started with, for labeling the first membership change.
     pub(crate) initial_size: Option<u32>,
 }
 
 impl Logs {
+    /// Gathers what decides which entries are highlighted: the leader's log, the caption's subject,
+    /// and the failed consistency checks.
     pub(super) fn mark_sources<'a>(&'a self, subject: &'a Subject) -> MarkSources<'a> {
         let leader = current_leader(self.nodes.iter().map(Rc::as_ref));
         MarkSources { leader, subject, failed_checks: &self.failed_checks }
     }
 
-    /// Whether nothing but the entries has changed. Roles and faults must agree with the cards.
-    fn has_same_state(&self, other: &Self) -> bool {
+    /// Whether both have the same nodes, with the same statuses, roles, and partition. The table
+    /// can't lag behind on any of these, or it would contradict the cards.
+    fn has_same_node_states(&self, other: &Self) -> bool {
         let state = |node: &Rc<NodeView>| (node.id, node.status, node.role);
         self.nodes.iter().map(state).eq(other.nodes.iter().map(state)) && self.sides == other.sides
     }
 }
 
-struct Shown {
+/// The logs that the table is currently showing.
+struct ShownLogs {
     logs: Logs,
-    since_ms: f64,
-    _catch_up: Timeout,
+    updated_at_ms: f64,
+    /// Dropping the timer cancels it.
+    _catch_up_timer: Timeout,
 }
 
-/// The logs to render now. Unless `is_busy`, they're the latest ones.
+/// Returns the logs to show in this render. While `is_busy` is set, they may lag behind `latest`.
 #[yew::hook]
 pub(crate) fn use_throttled(latest: Logs, is_busy: bool) -> Logs {
-    let (shown, render) = (use_mut_ref(|| None), use_force_update());
+    let shown = use_mut_ref(|| None);
+    let rerender = use_force_update();
     if is_busy {
-        return throttle(&shown, latest, render);
+        return throttle(&shown, latest, rerender);
     }
+
+    // Forget the old logs and cancel the catch-up timer.
     shown.take();
     latest
 }
 
+/// Keeps returning the shown logs until they're [`MIN_INTERVAL_MS`] old or a node's state changes,
+/// and then replaces them with `latest`.
 #[inline(never)]
-fn throttle(shown: &RefCell<Option<Shown>>, latest: Logs, render: UseForceUpdateHandle) -> Logs {
+fn throttle(
+    shown: &RefCell<Option<ShownLogs>>,
+    latest: Logs,
+    rerender: UseForceUpdateHandle,
+) -> Logs {
     let now_ms = page::now();
-    if let Some(Shown { logs, since_ms, .. }) = &*shown.borrow()
-        && now_ms - since_ms < MIN_INTERVAL_MS
-        && logs.has_same_state(&latest)
+    if let Some(ShownLogs { logs, updated_at_ms, .. }) = &*shown.borrow()
+        && now_ms - updated_at_ms < MIN_INTERVAL_MS
+        && logs.has_same_node_states(&latest)
     {
         return logs.clone();
     }
-    let catch_up = Timeout::new(CATCH_UP_MS, move || render.force_update());
-    shown.replace(Some(Shown { logs: latest.clone(), since_ms: now_ms, _catch_up: catch_up }));
+
+    // If the renders stop, this timer shows whatever changes were skipped in the meantime.
+    let catch_up_timer = Timeout::new(CATCH_UP_MS, move || rerender.force_update());
+    shown.replace(Some(ShownLogs {
+        logs: latest.clone(),
+        updated_at_ms: now_ms,
+        _catch_up_timer: catch_up_timer,
+    }));
     latest
 }

@@ -1,5 +1,5 @@
-//! The log table as a view of its own, where you can point at an entry or walk to it with the arrow
-//! keys to read it in full.
+//! The *Logs* view, in which the log table fills the main area. Users can hover over an entry, or
+//! move to it with the arrow keys, to read it in full.
 
 use std::rc::Rc;
 
@@ -9,10 +9,17 @@ use kvorum_raft::NodeId;
 use web_sys::{Element, FocusEvent, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state_eq};
 
-use super::{LogTable, Logs, Sizes, describe, entry_at, legend, no_logs};
+use super::{EntryId, LogTable, Logs, Sizes, describe_entry, entry_containing, legend, no_logs};
 use crate::browser::{focus, page};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
+
+const PHONE_MEDIA_QUERY: &str = "(max-width: 599px)";
+
+// Sizes in pixels.
+const ROW_HEIGHT: usize = 48;
+const FONT_SIZE: usize = 14;
+const PHONE_FONT_SIZE: usize = 11;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -25,59 +32,65 @@ pub(crate) struct Props {
     pub(crate) failed_checks: Vec<FailedCheck>,
     #[prop_or_default]
     pub(crate) initial_size: Option<u32>,
-    /// The names and indexes of the board that the cluster plays.
+    /// The node names and first index to show if the cluster was set up from a blackboard.
     #[prop_or_default]
     pub(crate) naming: Option<Naming>,
 }
 
+/// The log table, followed by a description of the entry that the user last hovered over or
+/// focused.
 #[component]
 pub(crate) fn LogsView(props: &Props) -> Html {
     let Props { nodes, subject, sides, failed_checks, initial_size, naming } = props;
-    let pointed = use_state_eq(|| None::<(NodeId, u64)>);
-    if let Some(words) = no_logs(nodes) {
+    let selected = use_state_eq(|| None::<EntryId>);
+    if let Some(reason) = no_logs(nodes) {
         return html! {
-            <div class="matrix"><p class="matrix-words">{ text_with_marks(words) }</p></div>
+            <div class="matrix"><p class="matrix-words">{ text_with_marks(reason) }</p></div>
         };
     }
-    let on_point = callback(pointed.setter(), move |pointed, target: Option<Element>| {
-        if let Some(entry) = target.as_ref().and_then(entry_at) {
-            pointed.set(Some(entry));
+
+    let on_select = callback(selected.setter(), move |selected, target: Option<Element>| {
+        if let Some(entry) = target.as_ref().and_then(entry_containing) {
+            selected.set(Some(entry));
         }
     });
-    let words = (*pointed).and_then(|pointed| describe(nodes, pointed));
+    let description = (*selected).and_then(|entry| describe_entry(nodes, entry));
     let hint = "To read an entry, point at it or select it with Tab and the arrow keys.";
-    let font = if page::media_matches("(max-width: 599px)") { 11 } else { 14 };
+
+    let font = if page::media_matches(PHONE_MEDIA_QUERY) { PHONE_FONT_SIZE } else { FONT_SIZE };
     let logs = Logs {
         nodes: nodes.clone(),
         sides: sides.clone(),
         failed_checks: failed_checks.clone(),
         initial_size: *initial_size,
     };
+
     html! {
         <div
             class="matrix"
-            onkeydown={Callback::from(walk)}
-            onmouseover={on_point.reform(|event: MouseEvent| event.target_dyn_into())}
-            onfocusin={on_point.reform(|event: FocusEvent| event.target_dyn_into())}
+            onkeydown={Callback::from(move_focus)}
+            onmouseover={on_select.reform(|event: MouseEvent| event.target_dyn_into())}
+            onfocusin={on_select.reform(|event: FocusEvent| event.target_dyn_into())}
         >
             <LogTable
                 logs={logs.clone()}
                 subject={Subject { progress: naming.is_none(), ..subject.clone() }}
-                sizes={Sizes { row: 48, font }}
+                sizes={Sizes { row: ROW_HEIGHT, font }}
                 naming={naming.clone()}
                 has_buttons=true
-                pointed={pointed.map(|(node, _)| node)}
+                selected_node={selected.map(|(node, _)| node)}
             />
-            <p class="matrix-words">{ words.unwrap_or(hint.to_string()) }</p>
+            <p class="matrix-words">{ description.unwrap_or(hint.to_string()) }</p>
             { legend(&logs, subject) }
         </div>
     }
 }
 
-/// Moves the focus between entries with the arrow keys.
-fn walk(event: KeyboardEvent) {
+/// Moves focus to the neighboring entry when the user presses an arrow key.
+fn move_focus(event: KeyboardEvent) {
     let target = event.target_dyn_into::<Element>();
-    let Some((NodeId(node), index)) = target.as_ref().and_then(entry_at) else { return };
+    let Some((NodeId(node), index)) = target.as_ref().and_then(entry_containing) else { return };
+
     let (node, index) = match event.key().as_str() {
         "ArrowLeft" => (node, index.saturating_sub(1)),
         "ArrowRight" => (node, index + 1),
@@ -85,6 +98,7 @@ fn walk(event: KeyboardEvent) {
         "ArrowDown" => (node + 1, index),
         _ => return,
     };
+
     event.prevent_default();
     event.stop_propagation();
     focus::set(&format!(".matrix button[data-node=\"{node}\"][data-entry=\"{index}\"]"));

@@ -1,9 +1,9 @@
 //! The log table, with a row for each node and a column for each index.
 //!
-//! It appears beside the cards, as the *Logs* view, and beside a board that is being played. The
-//! scroller runs from right to left, so it stays at the newest entry without any script. While
-//! you're scrolled back, the columns stay as they were, so that new entries don't push the old ones
-//! away.
+//! It appears beside the cards, as the *Logs* view, and beside a cluster that was set up from a
+//! blackboard. The scroll container runs from right to left, so it stays at the newest entry
+//! without any script. While the user is scrolled back, the columns are pinned so that new entries
+//! don't push the old ones out of view.
 //!
 //! With many nodes, only the visible rows and a few around them are rendered, because fifty logs
 //! have thousands of entries and a browser is slow to lay them out.
@@ -19,6 +19,7 @@ use std::rc::Rc;
 use kvorum_board::Naming;
 use kvorum_playground::view::{NodeView, Part, Subject};
 use kvorum_raft::NodeId;
+use kvorum_render::data::log_marks::MarkSources;
 use kvorum_render::data::log_table::{Column, ColumnKind, TableLayout, TableSpace};
 use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, side_letter};
 use web_sys::{Element, Event, KeyboardEvent, MouseEvent};
@@ -27,7 +28,7 @@ use yew::{
     use_state_eq,
 };
 
-use self::row::Row;
+use self::row::{Progress, Row};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::size::use_size;
 use crate::ui::widgets::text::entry_words;
@@ -36,26 +37,30 @@ pub(crate) use self::legend::legend;
 pub(crate) use self::logs::{Logs, use_throttled};
 pub(crate) use logs_view::LogsView;
 
+/// Identifies an entry in the table by its node and its log index.
+type EntryId = (NodeId, u64);
+
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) logs: Logs,
+    /// What the current caption or lesson step is about, so that the table can highlight it.
     #[prop_or_default]
     pub(crate) subject: Subject,
     pub(crate) sizes: Sizes,
-    /// The names and indexes of the board that the cluster plays.
+    /// The node names and first index to show if the cluster was set up from a blackboard.
     #[prop_or_default]
     pub(crate) naming: Option<Naming>,
     /// Whether the entries are buttons that the arrow keys can reach.
     #[prop_or_default]
     pub(crate) has_buttons: bool,
-    /// The row that has to stay rendered because the user is pointing at it.
+    /// The node whose row must stay rendered because the user has selected one of its entries.
     #[prop_or_default]
-    pub(crate) pointed: Option<NodeId>,
+    pub(crate) selected_node: Option<NodeId>,
     #[prop_or_default]
-    pub(crate) on_click: Callback<(NodeId, u64)>,
+    pub(crate) on_click: Callback<EntryId>,
 }
 
-/// The sizes of the table's cells, in pixels. The styles read them from variables.
+/// The row height and font size in pixels. The stylesheet reads them from CSS variables.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Sizes {
     pub(crate) row: usize,
@@ -63,37 +68,71 @@ pub(crate) struct Sizes {
 }
 
 impl Sizes {
-    /// A low row has the term and the command on one line.
+    /// Whether the rows are too short to put an entry's command below its term.
     fn is_one_line(self) -> bool {
-        self.row < 3 * self.font - 2
+        let two_line_height = 3 * self.font - 2;
+        self.row < two_line_height
     }
 
-    /// The width of each of the columns for `nextIndex` and `matchIndex`. In a narrow table, their
-    /// headings wrap.
-    fn progress_width(self, table: usize) -> usize {
-        self.font * if table >= 40 * self.font { 86 } else { 60 } / 10
+    /// The width of the `nextIndex` column, and of the `matchIndex` column, in pixels. In a narrow
+    /// table, they shrink and their headings wrap.
+    fn progress_column_width(self, table_width: usize) -> usize {
+        const MIN_WIDE_TABLE_EMS: usize = 40;
+        const FULL_TENTHS_OF_EM: usize = 86;
+        const WRAPPED_TENTHS_OF_EM: usize = 60;
+
+        let is_wide_table = table_width >= MIN_WIDE_TABLE_EMS * self.font;
+        let tenths_of_em = if is_wide_table { FULL_TENTHS_OF_EM } else { WRAPPED_TENTHS_OF_EM };
+        self.font * tenths_of_em / 10
     }
 
-    fn space(self, table: usize, has_progress: bool) -> TableSpace {
-        let names = 3 * self.font + 4;
-        let progress = if has_progress { 2 * self.progress_width(table) } else { 0 };
+    /// The space that's left for entries after the node names and any progress columns.
+    fn entry_space(self, table_width: usize, has_progress_columns: bool) -> TableSpace {
+        let name_width = NAME_COLUMN_EMS * self.font + NAME_COLUMN_PADDING;
+        let progress_width =
+            if has_progress_columns { 2 * self.progress_column_width(table_width) } else { 0 };
+
         TableSpace {
-            width: table.saturating_sub(names + progress),
+            width: table_width.saturating_sub(name_width + progress_width),
             font_size: self.font,
             is_one_line: self.is_one_line(),
         }
     }
 }
 
+// The column of node names is a multiple of the font size wide, plus some padding in pixels.
+const NAME_COLUMN_EMS: usize = 3;
+const NAME_COLUMN_PADDING: usize = 4;
+
 /// The number of rows rendered above and below the visible ones, so that the arrow keys can move
 /// into them.
 const OVERSCAN_ROWS: usize = 3;
 
-/// Up to this many rows, all are rendered.
+/// A table with up to this many rows renders all of them, even those that are out of sight.
 const MAX_ROWS_ALL_RENDERED: usize = 12;
 
-/// Up to this distance from the right edge, in pixels, the table keeps following the newest entry.
+/// Within this many pixels of the right edge, the table keeps following the newest entry.
 const MAX_FOLLOWING_SCROLL: i32 = 16;
+
+/// How far the table is scrolled. It's deliberately coarse, so that scrolling re-renders the table
+/// only when another row comes into view or the columns need to be pinned or released.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct ScrollPosition {
+    top_row: usize,
+    /// Whether the user has scrolled away from the newest entry.
+    is_scrolled_back: bool,
+}
+
+impl ScrollPosition {
+    /// Reads the current position from the table's scroll container.
+    fn measure(scroller: &Element, row_height: usize) -> Self {
+        Self {
+            top_row: scroller.scroll_top().max(0) as usize / row_height,
+            // The container runs from right to left, so scrolling back makes this offset negative.
+            is_scrolled_back: scroller.scroll_left() < -MAX_FOLLOWING_SCROLL,
+        }
+    }
+}
 
 /// The table as it was when the user scrolled back.
 struct Pinned {
@@ -103,61 +142,61 @@ struct Pinned {
 }
 
 impl Pinned {
-    /// Whether these columns still make sense, which they don't after resizing or rewinding.
-    fn fits(&self, nodes: &[Rc<NodeView>], space: TableSpace) -> bool {
-        let longest = |nodes: &[Rc<NodeView>]| nodes.iter().map(|node| node.log_len).max();
-        self.space == space && longest(&self.nodes) <= longest(nodes)
+    /// Whether the pinned columns are still usable. They aren't once the table has been resized, or
+    /// once the run has been rewound to a time when the logs were shorter.
+    fn is_valid(&self, nodes: &[Rc<NodeView>], space: TableSpace) -> bool {
+        let longest_log = |nodes: &[Rc<NodeView>]| nodes.iter().map(|node| node.log_len).max();
+        self.space == space && longest_log(&self.nodes) <= longest_log(nodes)
     }
 }
 
+/// A scrollable table of every node's log. It measures itself to decide which columns and rows to
+/// render.
 #[component]
 pub(crate) fn LogTable(props: &Props) -> Html {
     let Props { logs: Logs { nodes, .. }, subject, sizes, naming, .. } = props;
     let scroller = use_node_ref();
     let size = use_state_eq(|| (0_i32, 0_i32));
     use_size(&scroller, size.setter());
-    let scroll = use_state_eq(|| (0_usize, false));
-    let on_scroll = callback((scroll.setter(), sizes.row), |(scroll, row), event: Event| {
+    let scroll = use_state_eq(ScrollPosition::default);
+    let pinned = use_mut_ref(|| None::<Pinned>);
+
+    let on_scroll = callback((scroll.setter(), sizes.row), |(scroll, row_height), event: Event| {
         if let Some(scroller) = event.target_dyn_into::<Element>() {
-            // Counting in whole rows renders the table only when another row comes into sight.
-            let top = scroller.scroll_top().max(0) as usize / row;
-            scroll.set((top, scroller.scroll_left() < -MAX_FOLLOWING_SCROLL));
+            scroll.set(ScrollPosition::measure(&scroller, *row_height));
         }
     });
     let on_click = callback(props.on_click.clone(), |on_click, event: MouseEvent| {
-        if let Some(entry) = event.target_dyn_into().as_ref().and_then(entry_at) {
+        if let Some(entry) = event.target_dyn_into().as_ref().and_then(entry_containing) {
             on_click.emit(entry);
         }
     });
-    let (top, is_scrolled) = *scroll;
-    let (width, height) = (size.0.max(0) as usize, size.1.max(0) as usize);
-    // The entries of a board have no commands worth reading.
-    let space = sizes.space(if naming.is_some() { 0 } else { width }, subject.progress);
-    let pinned = use_mut_ref(|| None::<Pinned>);
+
+    let (width, height) = *size;
+    let width = width.max(0) as usize;
+    let height = height.max(0) as usize;
+
+    // A blackboard's entries have no commands worth reading, so leave no room for wide columns.
+    let usable_width = if naming.is_some() { 0 } else { width };
+    let space = sizes.entry_space(usable_width, subject.progress);
     let mut pinned = pinned.borrow_mut();
-    pinned.take_if(|pinned| !is_scrolled || !pinned.fits(nodes, space));
-    let columns = match &*pinned {
-        Some(pinned) => Rc::clone(&pinned.columns),
-        // The prerendered first picture can't know the table's width, so it has no columns.
-        None if width == 0 => Rc::default(),
-        None => latest_columns(props, space, is_scrolled),
-    };
-    if is_scrolled && pinned.is_none() {
-        *pinned = Some(Pinned { columns: Rc::clone(&columns), space, nodes: nodes.clone() });
-    }
-    let visible = visible_rows(nodes.len(), top, height / sizes.row + 1);
-    let Sizes { row, font } = sizes;
-    let narrow = space.narrow_width();
+    let columns = choose_columns(props, width, space, scroll.is_scrolled_back, &mut pinned);
+
+    let visible = visible_rows(nodes.len(), scroll.top_row, height / sizes.row + 1);
+    let narrow_width = space.narrow_width();
     let style = format!(
-        "--row:{row}px;--font:{font}px;--narrow:{narrow}px;--progress:{}px",
-        sizes.progress_width(width)
+        "--row:{}px;--font:{}px;--narrow:{narrow_width}px;--progress:{}px",
+        sizes.row,
+        sizes.font,
+        sizes.progress_column_width(width)
     );
+
     html! {
         <div
             class="matrix-scroll"
             ref={scroller}
             onscroll={on_scroll}
-            onkeydown={Callback::from(keep_scroll_keys)}
+            onkeydown={Callback::from(reserve_arrow_keys)}
             tabindex="0"
             role="group"
             aria-label="Logs, scrollable sideways"
@@ -168,153 +207,271 @@ pub(crate) fn LogTable(props: &Props) -> Html {
                 aria-label="Logs of all nodes"
                 aria-rowcount={(nodes.len() + 1).to_string()}
                 onclick={on_click}
-                onmouseover={entry_tooltip(nodes)}
+                onmouseover={set_tooltip_on_hover(nodes)}
             >
-                <thead>{ headings(props, &columns) }</thead>
-                <tbody>{ rows(props, &visible, &columns, narrow, pinned.as_ref()) }</tbody>
+                <thead>{ heading_row(props, &columns) }</thead>
+                <tbody>
+                    { body_rows(props, &visible, &columns, narrow_width, pinned.as_ref()) }
+                </tbody>
             </table>
         </div>
     }
 }
 
-fn latest_columns(props: &Props, space: TableSpace, is_scrolled: bool) -> Rc<[Column]> {
+/// Returns the columns to show, and keeps them in `pinned` for as long as the user is scrolled
+/// back.
+fn choose_columns(
+    props: &Props,
+    table_width: usize,
+    space: TableSpace,
+    is_scrolled_back: bool,
+    pinned: &mut Option<Pinned>,
+) -> Rc<[Column]> {
+    let nodes = &props.logs.nodes;
+    if is_scrolled_back
+        && let Some(pinned) = pinned.as_ref()
+        && pinned.is_valid(nodes, space)
+    {
+        return Rc::clone(&pinned.columns);
+    }
+
+    // The table has no columns until it's measured. That also matches the prerendered HTML, which
+    // can't know the table's width.
+    let columns = if table_width == 0 {
+        Rc::default()
+    } else {
+        latest_columns(props, space, is_scrolled_back)
+    };
+
+    *pinned = if is_scrolled_back {
+        Some(Pinned { columns: Rc::clone(&columns), space, nodes: nodes.clone() })
+    } else {
+        None
+    };
+    columns
+}
+
+/// Lays out the columns for the logs as they are now.
+fn latest_columns(props: &Props, space: TableSpace, is_scrolled_back: bool) -> Rc<[Column]> {
     let nodes: Vec<&NodeView> = props.logs.nodes.iter().map(Rc::as_ref).collect();
     let marks = props.logs.mark_sources(&props.subject);
     let layout = TableLayout { nodes: &nodes, marks, initial_size: props.logs.initial_size, space };
-    layout.columns(is_scrolled || props.has_buttons).into()
+
+    // Older columns are needed only if the user has scrolled to them or can reach them by keyboard.
+    let needs_all_columns = is_scrolled_back || props.has_buttons;
+    layout.columns(needs_all_columns).into()
 }
 
-/// Describes an entry in a tooltip when the user points at it, since its cell may cut off or omit
+/// Describes an entry in a tooltip when the user hovers over it, since its cell may cut off or omit
 /// the command.
-fn entry_tooltip(nodes: &[Rc<NodeView>]) -> Callback<MouseEvent> {
+fn set_tooltip_on_hover(nodes: &[Rc<NodeView>]) -> Callback<MouseEvent> {
     callback(nodes.to_vec(), |nodes, event: MouseEvent| {
-        let block = event.target_dyn_into().and_then(|it: Element| it.closest(".block").ok()?);
-        if let Some(block) = block
-            && let Some(words) = entry_at(&block).and_then(|entry| describe(nodes, entry))
+        if let Some(target) = event.target_dyn_into::<Element>()
+            && let Ok(Some(block)) = target.closest(".block")
+            && let Some(entry) = entry_containing(&block)
+            && let Some(description) = describe_entry(nodes, entry)
         {
-            let _ = block.set_attribute("title", &words);
+            let _ = block.set_attribute("title", &description);
         }
     })
 }
 
-fn describe(nodes: &[Rc<NodeView>], (node, index): (NodeId, u64)) -> Option<String> {
-    let node = nodes.iter().find(|of| of.id == node)?;
+/// Describes an entry in full, or returns `None` if it's no longer in the node's view.
+fn describe_entry(nodes: &[Rc<NodeView>], (node_id, index): EntryId) -> Option<String> {
+    let node = nodes.iter().find(|node| node.id == node_id)?;
     let entry = node.log.iter().find(|entry| entry.index == index)?;
-    Some(format!("{}, {}", node.id, entry_words(entry)))
+    Some(format!("{node_id}, {}", entry_words(entry)))
 }
 
-/// Lets the arrow keys scroll the focused table, instead of stepping through the run.
-fn keep_scroll_keys(event: KeyboardEvent) {
-    let is_on_entry = event.target_dyn_into().as_ref().and_then(entry_at).is_some();
+/// Keeps the arrow keys from reaching the app's shortcuts, so that they scroll the focused table
+/// instead of stepping through the run. On an entry, they bubble up to [`LogsView`], which uses
+/// them to move focus.
+fn reserve_arrow_keys(event: KeyboardEvent) {
+    let is_on_entry = event.target_dyn_into().as_ref().and_then(entry_containing).is_some();
     if event.key().starts_with("Arrow") && !is_on_entry {
         event.stop_propagation();
     }
 }
 
-fn headings(Props { logs, subject, naming, .. }: &Props, columns: &[Column]) -> Html {
-    let first_index = naming.as_ref().map_or(1, |naming| naming.first_index as u64);
-    let heading = |column: &Column| match column.kind {
+/// Renders the table's headings: the log indexes, and optionally `nextIndex` and `matchIndex`.
+fn heading_row(Props { logs, subject, naming, .. }: &Props, columns: &[Column]) -> Html {
+    let index_headings: Html =
+        columns.iter().map(|column| index_heading(*column, naming.as_ref())).collect();
+    let progress_heading = |name: &'static str| {
+        let leader = logs.mark_sources(subject).leader;
+        let owner = leader.map_or("leader".to_string(), |leader| leader.id.to_string());
+        html! { <th scope="col" class="matrix-progress">{ format!("{owner}’s {name}") }</th> }
+    };
+
+    html! {
+        <tr>
+            <th scope="col">{ "index" }</th>
+            { index_headings }
+            <td class="matrix-rest" />
+            if subject.progress {
+                { progress_heading("nextIndex") }
+                { progress_heading("matchIndex") }
+            }
+        </tr>
+    }
+}
+
+/// Renders a column's heading, which is its log index or a placeholder for omitted indexes.
+fn index_heading(column: Column, naming: Option<&Naming>) -> Html {
+    match column.kind {
         ColumnKind::Gap(_) => html! { <th scope="col">{ "…" }</th> },
         ColumnKind::Earlier(last) => html! { <th scope="col">{ format!("1–{last}") }</th> },
-        // Four digits would run into the neighboring columns.
+        // Four digits would run into the neighboring columns, so show only the last two.
         ColumnKind::Narrow(index @ 1_000..) if naming.is_none() => html! {
             <th scope="col" data-entry={index.to_string()} data-short="" title={index.to_string()}>
                 { format!("…{:02}", index % 100) }
             </th>
         },
         ColumnKind::Wide(index) | ColumnKind::Narrow(index) => {
-            html! { <th scope="col" data-entry={index.to_string()}>{ index + first_index - 1 }</th> }
+            // A blackboard can number its entries from an index other than 1.
+            let first_index = naming.map_or(1, |naming| naming.first_index as u64);
+            let shown_index = index + first_index - 1;
+            html! { <th scope="col" data-entry={index.to_string()}>{ shown_index }</th> }
         }
-    };
-    let progress = |name: &'static str| {
-        let leader = logs.mark_sources(subject).leader;
-        let owner = leader.map_or("leader".to_string(), |leader| leader.id.to_string());
-        html! { <th scope="col" class="matrix-progress">{ format!("{owner}’s {name}") }</th> }
-    };
-    html! {
-        <tr>
-            <th scope="col">{ "index" }</th>
-            { columns.iter().map(heading).collect::<Html>() }
-            <td class="matrix-rest" />
-            if subject.progress { { progress("nextIndex") }{ progress("matchIndex") } }
-        </tr>
     }
 }
 
-/// The rendered rows, with spacers of the same height in place of the others.
-fn rows(
+/// Renders the rows in the `visible` range. Each run of skipped rows is replaced by one spacer of
+/// the same height, so that the scrollbar stays accurate.
+fn body_rows(
     props: &Props,
     visible: &Range<usize>,
     columns: &Rc<[Column]>,
     narrow_width: usize,
     pinned: Option<&Pinned>,
 ) -> Html {
-    let Props { logs: logs @ Logs { nodes, sides, .. }, subject, naming, .. } = props;
-    let sources = logs.mark_sources(subject);
-    let pointed = nodes.iter().position(|node| Some(node.id) == props.pointed);
-    // The neighbors are rendered too, so that the next arrow key finds its row before the scroll
-    // event arrives.
-    let is_rendered =
-        |row: usize| visible.contains(&row) || pointed.is_some_and(|at| at.abs_diff(row) <= 1);
-    let followers = sources.leader.map_or(&[][..], |leader| &leader.followers);
-    let row = |(position, node): (usize, &Rc<NodeView>)| {
-        if !is_rendered(position) {
-            if position > 0 && !is_rendered(position - 1) {
-                return None;
-            }
-            let count = (position..nodes.len()).take_while(|row| !is_rendered(*row)).count();
-            return Some(html! {
-                <tr key={format!("gap-{position}")} class="matrix-gap" aria-hidden="true">
-                    <td style={format!("height:{}px", props.sizes.row * count)} />
-                </tr>
-            });
-        }
-        let follower = followers.iter().find(|follower| follower.id == node.id);
-        let progress = follower.map(|follower| [follower.next_index, follower.match_index]);
-        let names = naming.as_ref().map_or(&[][..], |naming| &naming.names);
-        let label = (1..).zip(names).find(|(number, _)| node.id.0 == *number);
-        let label = label.map(|(_, name)| name.clone()).filter(|name| *name != node.id.to_string());
-        let side = sides.iter().position(|side| side.contains(&node.id));
-        let before = pinned.and_then(|it| it.nodes.iter().find(|before| before.id == node.id));
-        Some(html! {
-            <Row
-                key={node.id.0}
-                {label}
-                node={Rc::clone(node)}
-                columns={Rc::clone(columns)}
-                {narrow_width}
-                initial_size={logs.initial_size}
-                before={before.cloned()}
-                marks={sources.marks(node, columns.iter().filter_map(|column| column.index()))}
-                side={side.filter(|_| sides.len() > 1).map(side_letter)}
-                progress={subject.progress.then_some(progress)}
-                has_buttons={props.has_buttons}
-                number={position + 2}
-            />
-        })
+    let nodes = &props.logs.nodes;
+    let mark_sources = props.logs.mark_sources(&props.subject);
+
+    // Also render the selected row and its neighbors, so that the next arrow key finds its target
+    // even before the scroll event arrives.
+    let selected_row = nodes.iter().position(|node| Some(node.id) == props.selected_node);
+    let is_rendered = |row: usize| {
+        visible.contains(&row) || selected_row.is_some_and(|selected| selected.abs_diff(row) <= 1)
     };
-    nodes.iter().enumerate().filter_map(row).collect()
+
+    let rows = (0..nodes.len()).filter_map(|row| {
+        if is_rendered(row) {
+            return Some(node_row(props, row, &mark_sources, columns, narrow_width, pinned));
+        }
+
+        let is_first_skipped = row == 0 || is_rendered(row - 1);
+        if !is_first_skipped {
+            return None;
+        }
+        let skipped_count = (row..nodes.len()).take_while(|row| !is_rendered(*row)).count();
+        Some(spacer_row(row, props.sizes.row * skipped_count))
+    });
+    rows.collect()
 }
 
-/// The range of rows that are visible or nearly so.
-fn visible_rows(all: usize, top: usize, fit: usize) -> Range<usize> {
-    if all <= MAX_ROWS_ALL_RENDERED {
-        return 0..all;
+/// An empty row, `height` pixels tall, that stands in for the skipped rows from `first_row` on.
+fn spacer_row(first_row: usize, height: usize) -> Html {
+    html! {
+        <tr key={format!("gap-{first_row}")} class="matrix-gap" aria-hidden="true">
+            <td style={format!("height:{height}px")} />
+        </tr>
     }
-    top.saturating_sub(OVERSCAN_ROWS)..(top + fit + OVERSCAN_ROWS).min(all)
 }
 
-/// The node and the index of the entry that contains an element.
-fn entry_at(element: &Element) -> Option<(NodeId, u64)> {
-    let entry = element.closest(".block").ok()??;
-    let node = entry.get_attribute("data-node")?.parse().ok()?;
-    Some((NodeId(node), entry.get_attribute("data-entry")?.parse().ok()?))
+/// Renders the row for the node at `position` in the table's list of nodes.
+fn node_row(
+    props: &Props,
+    position: usize,
+    mark_sources: &MarkSources,
+    columns: &Rc<[Column]>,
+    narrow_width: usize,
+    pinned: Option<&Pinned>,
+) -> Html {
+    let Props { logs, subject, naming, .. } = props;
+    let node = &logs.nodes[position];
+
+    let pinned_node = pinned.and_then(|pinned| pinned.nodes.iter().find(|old| old.id == node.id));
+    let marks = mark_sources.marks(node, columns.iter().filter_map(|column| column.index()));
+
+    // Pass the progress only if it's shown, since every change to it re-renders the row.
+    let has_progress_columns = subject.progress;
+    let progress = match mark_sources.leader {
+        Some(leader) if has_progress_columns => follower_progress(leader, node.id),
+        _ => None,
+    };
+
+    // Row numbers start at 1, and the headings take up the first row.
+    let row_number = position + 2;
+
+    html! {
+        <Row
+            key={node.id.0}
+            board_name={naming.as_ref().and_then(|naming| board_name(naming, node.id))}
+            node={Rc::clone(node)}
+            columns={Rc::clone(columns)}
+            {narrow_width}
+            initial_size={logs.initial_size}
+            pinned_node={pinned_node.cloned()}
+            {marks}
+            side={partition_side(&logs.sides, node.id)}
+            {has_progress_columns}
+            {progress}
+            has_buttons={props.has_buttons}
+            {row_number}
+        />
+    }
 }
 
-/// The text that explains why there are no logs, if there are none.
+/// The leader's replication progress for `node`, or `None` if that isn't one of its followers.
+fn follower_progress(leader: &NodeView, node: NodeId) -> Option<Progress> {
+    let follower = leader.followers.iter().find(|follower| follower.id == node)?;
+    Some(Progress { next_index: follower.next_index, match_index: follower.match_index })
+}
+
+/// The node's name on the blackboard, unless it would only repeat the node's ID.
+fn board_name(naming: &Naming, node: NodeId) -> Option<String> {
+    // Node IDs start at 1.
+    let position = (node.0 as usize).checked_sub(1)?;
+    let name = naming.names.get(position)?;
+    if *name == node.to_string() { None } else { Some(name.clone()) }
+}
+
+/// The letter for the node's side of the partition, or `None` if the network isn't partitioned.
+fn partition_side(sides: &[Vec<NodeId>], node: NodeId) -> Option<char> {
+    if sides.len() < 2 {
+        return None;
+    }
+    sides.iter().position(|side| side.contains(&node)).map(side_letter)
+}
+
+/// The rows that are in the viewport or close to it. For a small table, that's every row.
+fn visible_rows(row_count: usize, top_row: usize, viewport_rows: usize) -> Range<usize> {
+    if row_count <= MAX_ROWS_ALL_RENDERED {
+        return 0..row_count;
+    }
+
+    let start = top_row.saturating_sub(OVERSCAN_ROWS);
+    let end = (top_row + viewport_rows + OVERSCAN_ROWS).min(row_count);
+    start..end
+}
+
+/// Finds the log entry whose block contains `element`.
+fn entry_containing(element: &Element) -> Option<EntryId> {
+    let block = element.closest(".block").ok().flatten()?;
+    let node = block.get_attribute("data-node")?.parse().ok()?;
+    let index = block.get_attribute("data-entry")?.parse().ok()?;
+    Some((NodeId(node), index))
+}
+
+/// Returns the text to show instead of the table if the cluster has no logs to display. That
+/// happens when Kvorum hasn't seen any of a real cluster's entries, or when no node's program keeps
+/// a log.
 pub(crate) fn no_logs(nodes: &[Rc<NodeView>]) -> Option<&'static str> {
-    match &nodes.first()?.process {
-        Some(_) => nodes.iter().all(|node| node.log.is_empty()).then_some(NO_LOGS_SEEN),
-        None => nodes.iter().all(|node| !node.has(Part::Log)).then_some(NO_LOGS),
+    let is_real_cluster = nodes.first()?.process.is_some();
+    if is_real_cluster {
+        nodes.iter().all(|node| node.log.is_empty()).then_some(NO_LOGS_SEEN)
+    } else {
+        nodes.iter().all(|node| !node.has(Part::Log)).then_some(NO_LOGS)
     }
 }

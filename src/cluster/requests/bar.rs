@@ -1,8 +1,8 @@
-//! The bar below the stage that sends requests: a key, a value, *Set* and *Get*, and the latest
-//! answer.
+//! The request bar below the cluster view, with fields for a key and a value, the *Set* and *Get*
+//! buttons, and the latest response.
 //!
-//! The bar is always rendered, so its contents stay when a drawer opens. The styles hide it where
-//! it has no use.
+//! The bar is always rendered, so that it keeps its contents when a drawer opens. The stylesheet
+//! hides it on screens that don't need it.
 
 use kvorum_playground::view::RequestTraceView;
 use kvorum_raft::NodeId;
@@ -12,10 +12,10 @@ use yew::{
     use_state_eq,
 };
 
-use super::draft::{Draft, Field, Verb, edit, sample_request, send};
-use super::options::options;
+use super::draft::{Draft, Field, Verb, edit_callback, sample_request, send_callback};
+use super::options::option_controls;
 use crate::browser::{deferred, focus, page};
-use crate::cluster::requests::response::answer;
+use crate::cluster::requests::response::response_summary;
 use crate::model::Event;
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::startup::StorageKey;
@@ -25,127 +25,148 @@ use crate::ui::widgets::icons::{self, icon};
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::text::marked_text::problem_text;
 
-/// The same as in `styles/cluster/request-bar.css`.
-const ROOM_FOR_OPTIONS: &str = "(min-width: 1200px)";
+/// Matches screens with room for the options. Keep it in sync with
+/// `styles/cluster/request-bar.css`.
+const WIDE_SCREEN_QUERY: &str = "(min-width: 1200px)";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) nodes: Vec<NodeId>,
+    /// The user's most recent request.
     pub(crate) latest: Option<RequestTraceView>,
-    /// The node that has received it last.
+    /// The last node that received that request.
     pub(crate) latest_node: Option<NodeId>,
-    /// Whether the cluster is paused, and no caption says so.
+    /// Whether the cluster is paused and there's no caption to say so.
     pub(crate) is_paused: bool,
-    /// Whether nodes run a program.
+    /// Whether any node runs a custom program instead of the built-in Raft.
     pub(crate) has_programs: bool,
     /// Whether a wide screen shows the options without a click on *More*.
     pub(crate) has_options: bool,
-    /// Whether the deferred module, which has the options, is loaded.
+    /// Whether the deferred part of the app, which contains the options, has loaded.
     pub(crate) is_loaded: bool,
-    /// Whether the example would overwrite a key of a store.
+    /// Whether sending the example would overwrite a value in the user's store.
     pub(crate) is_example_harmful: bool,
 }
 
+/// The form that sends the user's requests and shows the latest response.
 #[component]
 pub(crate) fn RequestBar(props: &Props) -> Html {
-    let draft = use_state(|| Draft::first(&props.session.page().visit));
-    // Programs of an observed cluster speak Maelstrom's protocol. Which kind it is becomes known
-    // after the first render.
-    let has_numbers = props.has_programs && props.session.observed().is_some();
-    use_effect_with((has_numbers, props.is_example_harmful), {
-        let draft = draft.clone();
-        move |(has_numbers, is_harmful)| {
-            let without_key = Draft { key: String::new(), ..Draft::example(false) };
-            if *is_harmful && *draft == Draft::example(false) {
-                draft.set(without_key);
-            } else if !is_harmful && *draft == without_key || *draft == Draft::example(!has_numbers)
-            {
-                draft.set(Draft::example(*has_numbers));
-            }
-        }
-    });
-    // Until the user chooses, the styles show the options where there is room.
-    let has_more = use_state_eq(|| None);
-    let (choice, has_options) = (*has_more, props.has_options);
-    let is_expanded =
-        move || choice.unwrap_or_else(|| has_options && page::media_matches(ROOM_FOR_OPTIONS));
-    let on_more = set_state(&has_more).reform(move |_: MouseEvent| {
-        deferred::ask();
-        Some(!is_expanded())
-    });
-    let onsubmit = send(&props.session, &draft, Verb::Set)
+    let session = &props.session;
+    let draft = use_draft(props);
+    // This is `None` until the user clicks *More*.
+    let expand_choice = use_state_eq(|| None::<bool>);
+    let wants_options = expand_choice.unwrap_or(props.has_options);
+    let shows_options = wants_options && props.is_loaded;
+
+    let onsubmit = send_callback(session, &draft, Verb::Set)
         .reform(|event: SubmitEvent| event.prevent_default());
-    let on_get = send(&props.session, &draft, Verb::Get);
-    let close = props.session.sender().reform(|()| {
+    let on_get = send_callback(session, &draft, Verb::Get);
+    let on_close = session.sender().reform(|()| {
         focus::set(".stage");
         PanelMessage::CloseSheet(Sheet::Request)
     });
-    let on_close = close.reform(|_| ());
-    let onkeydown = close_on_escape(close);
-    let shows_options = has_more.unwrap_or(props.has_options) && props.is_loaded;
-    let latest_answer =
-        props.latest.as_ref().map(|request| answer(request, props.latest_node, props.is_paused));
-    let problem = draft.problem.as_ref().map(|(_, text)| text.as_str());
+
+    let response = props
+        .latest
+        .as_ref()
+        .map(|request| response_summary(request, props.latest_node, props.is_paused));
+    let problem = draft.problem.as_ref().map(|problem| problem.message.as_str());
+
     html! {
         <form
             class="request-bar"
             aria-label="Your request"
             {onsubmit}
-            {onkeydown}
+            onkeydown={close_on_escape(on_close.clone())}
             novalidate=true
-            data-more={(*has_more == Some(true)).then_some("")}
-            data-options={has_more.unwrap_or(props.has_options).then_some("")}
+            data-more={(*expand_choice == Some(true)).then_some("")}
+            data-options={wants_options.then_some("")}
         >
-            { text_field(&props.session, &draft, Field::Key) }
-            { text_field(&props.session, &draft, Field::Value) }
+            { text_field(session, &draft, Field::Key) }
+            { text_field(session, &draft, Field::Value) }
             <Permit action={sample_request(Verb::Set)}>
                 <button type="submit" class="button primary">{ "Set" }</button>
             </Permit>
             <Permit action={sample_request(Verb::Get)}>
                 <button type="button" class="button" onclick={on_get}>{ "Get" }</button>
             </Permit>
-            { more_button(is_expanded(), on_more) }
+            { more_button(&expand_choice, props.has_options) }
             <button
                 type="button"
                 class="button request-close"
                 aria-label="Close"
-                onclick={on_close}
+                onclick={on_close.reform(|_| ())}
             >
                 { "✕" }
             </button>
             <div class="request-options">
-                if shows_options && draft.comparing {
-                    { text_field(&props.session, &draft, Field::Expected) }
+                if shows_options && draft.shows_expected {
+                    { text_field(session, &draft, Field::Expected) }
                 }
                 if shows_options {
-                    { options(&props.session, &props.nodes, props.has_programs, &draft) }
+                    { option_controls(session, &props.nodes, props.has_programs, &draft) }
                 }
             </div>
-            <div class="request-latest" role="status">{ latest_answer }</div>
+            <div class="request-latest" role="status">{ response }</div>
             <p class="problem" id="request-problem" role="alert">{ problem_text(problem) }</p>
         </form>
     }
 }
 
-fn close_on_escape(close: Callback<()>) -> Callback<KeyboardEvent> {
+/// Holds the request that the user is composing. Until they edit it, it's an example that's kept
+/// suitable for the current cluster.
+#[yew::hook]
+fn use_draft(props: &Props) -> UseStateHandle<Draft> {
+    let draft = use_state(|| Draft::initial(&props.session.page().visit));
+
+    // Programs in a real cluster speak Maelstrom's protocol, which allows only integers. The kind
+    // of cluster isn't known until after the first render, so the example is adjusted in an effect.
+    let needs_numbers = props.has_programs && props.session.observed().is_some();
+    use_effect_with((needs_numbers, props.is_example_harmful), {
+        let draft = draft.clone();
+        move |&(needs_numbers, would_overwrite)| {
+            if let Some(example) = draft.better_example(needs_numbers, would_overwrite) {
+                draft.set(example);
+            }
+        }
+    });
+
+    draft
+}
+
+/// A key handler that emits `on_close` when the user presses Escape.
+fn close_on_escape(on_close: Callback<()>) -> Callback<KeyboardEvent> {
     Callback::from(move |event: KeyboardEvent| {
         if event.key() == "Escape" {
-            // Otherwise the key would also leave a lesson.
+            // Otherwise, the same key press would also exit the current lesson.
             event.prevent_default();
-            close.emit(());
+            on_close.emit(());
         }
     })
 }
 
-fn more_button(is_expanded: bool, onclick: Callback<MouseEvent>) -> Html {
+/// The *More* button, which shows or hides the options and records that in `expand_choice`.
+fn more_button(expand_choice: &UseStateHandle<Option<bool>>, expands_if_wide: bool) -> Html {
+    // Until the user makes a choice, the stylesheet shows the options if there's room. The window
+    // can be resized after this render, so check its width again on a click.
+    let choice = **expand_choice;
+    let is_expanded =
+        move || choice.unwrap_or_else(|| expands_if_wide && page::media_matches(WIDE_SCREEN_QUERY));
+
+    let onclick = set_state(expand_choice).reform(move |_: MouseEvent| {
+        // The options aren't in the initial download, so start loading them now.
+        deferred::ask();
+        Some(!is_expanded())
+    });
+
     html! {
         <button
             type="button"
             class="button request-more"
             aria-label="More"
             title="Delete a key, compare-and-set, or choose the client and node"
-            aria-expanded={is_expanded.to_string()}
+            aria-expanded={is_expanded().to_string()}
             {onclick}
         >
             { icon(icons::MORE) }
@@ -153,15 +174,18 @@ fn more_button(is_expanded: bool, onclick: Callback<MouseEvent>) -> Html {
     }
 }
 
+/// A labeled input for one of the draft's fields. Each edit is saved so that it survives a reload.
 fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field: Field) -> Html {
     let session = session.clone();
-    let oninput = edit(draft, move |draft, text| {
+    let oninput = edit_callback(draft, move |draft, text| {
         draft.set_text(field, text);
         session.send(Event::Store(StorageKey::Typed, draft.to_stored()));
     });
-    let is_wrong = draft.problem.as_ref().is_some_and(|(wrong, _)| *wrong == Some(field));
+
     let id = field.id();
     let value = draft.text(field).to_string();
+    let is_invalid = draft.problem.as_ref().is_some_and(|problem| problem.field == Some(field));
+
     html! {
         <div class="field" data-field={id}>
             <label for={id}>{ field.label() }</label>
@@ -174,8 +198,8 @@ fn text_field(session: &Session, draft: &UseStateHandle<Draft>, field: Field) ->
                 autocomplete="off"
                 autocapitalize="off"
                 spellcheck="false"
-                aria-invalid={is_wrong.to_string()}
-                aria-describedby={is_wrong.then_some("request-problem")}
+                aria-invalid={is_invalid.to_string()}
+                aria-describedby={is_invalid.then_some("request-problem")}
             />
         </div>
     }

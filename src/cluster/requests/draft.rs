@@ -1,4 +1,4 @@
-//! The contents of the bar for requests, and how they become a request.
+//! What the user has entered in the request bar, and how it becomes a request.
 //!
 //! If a field exceeds the store's limits, the store's error appears below it and nothing is sent.
 
@@ -14,7 +14,7 @@ use crate::model::startup::{StartupContext, StorageKey};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
 
-/// A text field of the bar.
+/// A text field in the request bar.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field {
     Key,
@@ -23,6 +23,7 @@ pub(super) enum Field {
 }
 
 impl Field {
+    /// The `id` attribute of the field's input element.
     pub(super) fn id(self) -> &'static str {
         match self {
             Self::Key => "key",
@@ -40,20 +41,31 @@ impl Field {
     }
 }
 
+/// The request that the user is composing.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Draft {
     pub(super) key: String,
     pub(super) value: String,
+    /// The value that the key must have for a compare-and-set to succeed.
     pub(super) expected: String,
     pub(super) client: ClientId,
+    /// The node to send the request to, or `None` for any node.
     pub(super) via: Option<NodeId>,
     pub(super) consistency: Consistency,
-    /// Whether "Expected" is shown.
-    pub(super) comparing: bool,
-    /// Why the last request was not sent, and the field that is wrong.
-    pub(super) problem: Option<(Option<Field>, String)>,
+    /// Whether the *Expected* field is shown.
+    pub(super) shows_expected: bool,
+    pub(super) problem: Option<Problem>,
 }
 
+/// The reason that the last request wasn't sent.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct Problem {
+    /// The field to correct, or `None` if the request as a whole was rejected.
+    pub(super) field: Option<Field>,
+    pub(super) message: String,
+}
+
+/// The kind of request to send.
 #[derive(Clone, Copy)]
 pub(super) enum Verb {
     Set,
@@ -63,9 +75,7 @@ pub(super) enum Verb {
 }
 
 impl Draft {
-    /// `has_numbers`: Maelstrom's protocol has only whole numbers as keys and values.
-    pub(super) fn example(has_numbers: bool) -> Self {
-        let (key, value) = if has_numbers { ("1", "7") } else { ("city", "Oslo") };
+    fn new(key: &str, value: &str) -> Self {
         Self {
             key: key.to_string(),
             value: value.to_string(),
@@ -73,16 +83,53 @@ impl Draft {
             client: ClientId::YOU,
             via: None,
             consistency: Consistency::default(),
-            comparing: false,
+            shows_expected: false,
             problem: None,
         }
     }
 
-    /// The example, or after a reload the key and the value that were typed.
-    pub(super) fn first(visit: &StartupContext) -> Self {
-        let mut draft = Self::example(false);
-        if visit.is_reload
-            && let Some(typed) = visit.stored(StorageKey::Typed)
+    /// The key and value that the bar suggests until the user types their own.
+    fn text_example() -> Self {
+        Self::new("city", "Oslo")
+    }
+
+    /// The suggestion for nodes that speak Maelstrom's protocol, whose keys and values are
+    /// integers.
+    fn numeric_example() -> Self {
+        Self::new("1", "7")
+    }
+
+    /// If the draft is still an unedited example but doesn't suit the cluster, returns one that
+    /// does.
+    ///
+    /// `would_overwrite` says that the store already has another value for the text example's key.
+    pub(super) fn better_example(
+        &self,
+        needs_numbers: bool,
+        would_overwrite: bool,
+    ) -> Option<Self> {
+        let is_text_example = *self == Self::text_example();
+        let example_without_key = Self { key: String::new(), ..Self::text_example() };
+
+        // Clear the key, so that a casual click on *Set* can't destroy the user's data.
+        if would_overwrite && is_text_example {
+            return Some(example_without_key);
+        }
+
+        let can_restore_key = !would_overwrite && *self == example_without_key;
+        let is_wrong_kind =
+            if needs_numbers { is_text_example } else { *self == Self::numeric_example() };
+        if !can_restore_key && !is_wrong_kind {
+            return None;
+        }
+        Some(if needs_numbers { Self::numeric_example() } else { Self::text_example() })
+    }
+
+    /// The draft to start with. It's the example, except that a reload keeps what the user typed.
+    pub(super) fn initial(startup: &StartupContext) -> Self {
+        let mut draft = Self::text_example();
+        if startup.is_reload
+            && let Some(typed) = startup.stored(StorageKey::Typed)
             && let Some((key, value)) = typed.split_once('\n')
         {
             draft.key = key.into();
@@ -99,6 +146,7 @@ impl Draft {
         }
     }
 
+    /// Replaces a field's text and clears the last problem, which may no longer apply.
     pub(super) fn set_text(&mut self, field: Field, text: String) {
         self.problem = None;
         match field {
@@ -108,71 +156,85 @@ impl Draft {
         }
     }
 
-    /// The text from which [`Self::first`] restores the draft.
+    /// Serializes the key and value so that [`Self::initial`] can restore them after a reload.
     pub(super) fn to_stored(&self) -> String {
         format!("{}\n{}", self.key, self.value)
     }
 
-    fn request(&self, verb: Verb) -> Result<Action, (Field, LimitError)> {
+    /// Builds the request for `verb`. If a field that it needs exceeds the store's limits, returns
+    /// that field along with the error.
+    fn to_request(&self, verb: Verb) -> Result<Action, (Field, LimitError)> {
         let key = Key::new(self.key.as_str()).map_err(|error| (Field::Key, error))?;
-        let value = || Value::new(self.value.as_str()).map_err(|error| (Field::Value, error));
+        let value_in = |field| Value::new(self.text(field)).map_err(|error| (field, error));
+
         let operation = match verb {
-            Verb::Set => Operation::Write(Command::Set { key, value: value()? }),
+            Verb::Set => Operation::Write(Command::Set { key, value: value_in(Field::Value)? }),
             Verb::Delete => Operation::Write(Command::Delete { key }),
             Verb::Get => Operation::Read { key, consistency: self.consistency },
             Verb::Cas => {
-                let old =
-                    Value::new(self.expected.as_str()).map_err(|error| (Field::Expected, error))?;
-                Operation::Write(Command::Cas { key, old, new: value()? })
+                let old = value_in(Field::Expected)?;
+                let new = value_in(Field::Value)?;
+                Operation::Write(Command::Cas { key, old, new })
             }
         };
-        // Repeating a read changes no log.
-        let client = if matches!(verb, Verb::Get) && self.client.is_own() {
-            ClientId::YOU
-        } else {
-            self.client
-        };
+
+        // Retrying a read is harmless, so reads use the normal client even if the user has chosen
+        // "you, no retries".
+        let is_own_read = matches!(verb, Verb::Get) && self.client.is_own();
+        let client = if is_own_read { ClientId::YOU } else { self.client };
         Ok(Action::Request { client, operation, via: self.via })
     }
 }
 
-/// Whether the example would change a key that the cluster has.
+/// Whether sending the request bar's example would overwrite a different value in the store.
 #[inline(never)]
 pub(crate) fn example_overwrites(playground: &Playground) -> bool {
-    let Draft { key, value, .. } = Draft::example(false);
-    let stored = || playground.cluster().latest_store()?.1.get(&Key::new(key).ok()?);
-    stored().is_some_and(|stored| stored.as_str() != value)
+    let example = Draft::text_example();
+    let Some((_, store)) = playground.cluster().latest_store() else { return false };
+    let Ok(key) = Key::new(example.key) else { return false };
+    store.get(&key).is_some_and(|stored| stored.as_str() != example.value)
 }
 
-/// The callback that sends the draft.
-pub(super) fn send<E>(session: &Session, draft: &UseStateHandle<Draft>, verb: Verb) -> Callback<E> {
-    let (session, draft) = (session.clone(), draft.clone());
+/// Creates a callback that sends the draft as a request. If the request can't be sent, the callback
+/// records the reason in the draft and focuses the field that's at fault, if any.
+pub(super) fn send_callback<E>(
+    session: &Session,
+    draft: &UseStateHandle<Draft>,
+    verb: Verb,
+) -> Callback<E> {
+    let session = session.clone();
+    let draft = draft.clone();
+
     Callback::from(move |_| {
-        let problem = match draft.request(verb) {
-            Ok(request) => session.apply(Input::Act(request)).err().map(|problem| (None, problem)),
-            Err((field, limit)) => {
+        let problem = match draft.to_request(verb) {
+            Ok(request) => {
+                let rejection = session.apply(Input::Act(request)).err();
+                rejection.map(|message| Problem { field: None, message })
+            }
+            Err((field, error)) => {
                 focus::set(&format!("#{}", field.id()));
-                Some((Some(field), sentence(&limit.to_string())))
+                Some(Problem { field: Some(field), message: sentence(&error.to_string()) })
             }
         };
         draft.set(Draft { problem, ..(*draft).clone() });
     })
 }
 
-/// A callback that changes the draft according to a control's value.
-pub(super) fn edit<E: TargetCast + 'static>(
+/// Creates an event handler that reads a form control's value and lets `update` apply it to the
+/// draft.
+pub(super) fn edit_callback<E: TargetCast + 'static>(
     draft: &UseStateHandle<Draft>,
-    change: impl Fn(&mut Draft, String) + 'static,
+    update: impl Fn(&mut Draft, String) + 'static,
 ) -> Callback<E> {
     let draft = draft.clone();
     Callback::from(move |event| {
-        let mut next = (*draft).clone();
-        change(&mut next, field_value(event));
-        draft.set(next);
+        let mut edited = (*draft).clone();
+        update(&mut edited, field_value(event));
+        draft.set(edited);
     })
 }
 
-/// A sample request with this verb, to check whether the verb is permitted.
+/// A sample request of the given kind, for checking whether the user is allowed to send that kind.
 pub(super) fn sample_request(verb: Verb) -> Option<Action> {
-    Draft::example(false).request(verb).ok()
+    Draft::text_example().to_request(verb).ok()
 }

@@ -1,29 +1,34 @@
-//! The rest of the bar for requests: who asks which node, the kind of read, and the rarer verbs.
+//! The request bar's options, which are behind the *More* button unless the screen is wide.
 
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::Consistency;
 use yew::{Callback, Html, UseStateHandle, html};
 
-use super::draft::{Draft, Verb, edit, sample_request, send};
+use super::draft::{Draft, Verb, edit_callback, sample_request, send_callback};
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 
+/// Renders the *Delete* and *Compare-and-set* buttons and the menus for the client, the node, and
+/// the read consistency.
 #[inline(never)]
-pub(super) fn options(
+pub(super) fn option_controls(
     session: &Session,
     nodes: &[NodeId],
     has_programs: bool,
     draft: &UseStateHandle<Draft>,
 ) -> Html {
-    let on_delete = send(session, draft, Verb::Delete);
-    let on_compare = if draft.comparing {
-        send(session, draft, Verb::Cas)
+    let on_delete = send_callback(session, draft, Verb::Delete);
+
+    // The first click only reveals the *Expected* field. Later clicks send the request.
+    let on_compare = if draft.shows_expected {
+        send_callback(session, draft, Verb::Cas)
     } else {
         let draft = draft.clone();
-        Callback::from(move |_| draft.set(Draft { comparing: true, ..(*draft).clone() }))
+        Callback::from(move |_| draft.set(Draft { shows_expected: true, ..(*draft).clone() }))
     };
-    let compare_label = if draft.comparing { "Compare-and-set" } else { "Compare-and-set…" };
+    let compare_label = if draft.shows_expected { "Compare-and-set" } else { "Compare-and-set…" };
+
     html! {
         <>
             <Permit action={sample_request(Verb::Delete)}>
@@ -34,43 +39,51 @@ pub(super) fn options(
                     type="button"
                     class="button"
                     onclick={on_compare}
-                    aria-expanded={draft.comparing.to_string()}
+                    aria-expanded={draft.shows_expected.to_string()}
                     title="Set the key only if it currently has the expected value"
                 >
                     { compare_label }
                 </button>
             </Permit>
-            { client_choice(draft) }
-            { node_choice(session, nodes, draft) }
-            { read_choice(session, has_programs, draft) }
+            { client_select(draft) }
+            { node_select(session, nodes, draft) }
+            { consistency_select(session, has_programs, draft) }
         </>
     }
 }
 
-/// The number of named clients in the form; the console accepts more.
-const NAMED_CLIENTS: u32 = 5;
+/// The number of named clients that the menu offers. The console accepts more.
+const NAMED_CLIENT_COUNT: u32 = 5;
 
-fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
-    let all = || {
-        [ClientId::YOU, ClientId::ONCE]
-            .into_iter()
-            .chain((1..=NAMED_CLIENTS).filter_map(ClientId::named))
-    };
-    let name_of = |client: ClientId| match client {
+/// The clients that the user can choose from: their own two, followed by `c1`, `c2`, and so on.
+fn selectable_clients() -> impl Iterator<Item = ClientId> {
+    let named_clients = (1..=NAMED_CLIENT_COUNT).filter_map(ClientId::named);
+    [ClientId::YOU, ClientId::ONCE].into_iter().chain(named_clients)
+}
+
+/// A client's name in the *Client* menu, which is also the value of its option.
+fn client_name(client: ClientId) -> String {
+    match client {
         ClientId::ONCE => "you, no retries".to_string(),
         _ => client.to_string(),
-    };
-    let onchange = edit(draft, move |draft, name| {
-        draft.client = all().find(|client| name_of(*client) == name).unwrap_or(ClientId::YOU);
+    }
+}
+
+/// The menu for choosing which client sends the request.
+fn client_select(draft: &UseStateHandle<Draft>) -> Html {
+    let onchange = edit_callback(draft, |draft, name| {
+        let chosen = selectable_clients().find(|client| client_name(*client) == name);
+        draft.client = chosen.unwrap_or(ClientId::YOU);
     });
     let option = |client: ClientId| {
-        let name = name_of(client);
+        let name = client_name(client);
         html! {
             <option key={name.clone()} value={name.clone()} selected={draft.client == client}>
                 { name }
             </option>
         }
     };
+
     html! {
         <div class="field" data-field="client">
             <label for="client">{ "Client" }</label>
@@ -79,14 +92,16 @@ fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
                 {onchange}
                 title="Choose which client sends the request. Each client has its own session."
             >
-                { for all().map(option) }
+                { for selectable_clients().map(option) }
             </select>
         </div>
     }
 }
 
-fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft>) -> Html {
-    let onchange = edit(draft, |draft, node| draft.via = node.parse().ok().map(NodeId));
+/// The menu for choosing which node receives the request.
+fn node_select(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft>) -> Html {
+    // The value of "any node" is empty, so it parses to `None`.
+    let onchange = edit_callback(draft, |draft, value| draft.via = value.parse().ok().map(NodeId));
     let option = |node: &NodeId| {
         html! {
             <option
@@ -99,11 +114,13 @@ fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft
             </option>
         }
     };
+
     let title = if session.page().is_live() {
         "Choose which node receives the request"
     } else {
         "Choose which node to try first. If it can't handle the request, it redirects the client."
     };
+
     html! {
         <div class="field" data-field="node">
             <label for="node">{ "Send to" }</label>
@@ -115,38 +132,46 @@ fn node_choice(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft
     }
 }
 
-fn read_choice(session: &Session, has_programs: bool, draft: &UseStateHandle<Draft>) -> Html {
-    let system = session.observed().map(|observed| observed.system);
+/// The menu for choosing a read's consistency level. Custom programs support only linearizable
+/// reads, and a real cluster lists only the levels that it supports.
+fn consistency_select(
+    session: &Session,
+    has_programs: bool,
+    draft: &UseStateHandle<Draft>,
+) -> Html {
+    let real_system = session.observed().map(|observed| observed.system);
     let title = if !has_programs {
         "Choose how up to date the result of a Get must be"
-    } else if system.is_some() {
+    } else if real_system.is_some() {
         "Maelstrom's protocol has only one kind of read"
     } else {
         "Read modes are only available with Kvorum's built-in Raft"
     };
-    let onchange = edit(draft, |draft, name| {
+
+    let onchange = edit_callback(draft, |draft, name| {
         let mode = Consistency::ALL.into_iter().find(|mode| mode.name() == name);
         draft.consistency = mode.unwrap_or_default();
     });
-    let chosen = draft.consistency;
-    let is_known = |mode: &Consistency| system.is_none_or(|system| system.reads(*mode));
+
+    let is_supported = |mode: &Consistency| real_system.is_none_or(|system| system.reads(*mode));
     let option = |mode: Consistency| {
         html! {
             <option
                 key={mode.name()}
                 value={mode.name()}
-                selected={mode == chosen}
+                selected={mode == draft.consistency}
                 disabled={has_programs && mode != Consistency::Linearizable}
             >
                 { mode.name() }
             </option>
         }
     };
+
     html! {
         <div class="field" data-field="read">
             <label for="read">{ "Reads" }</label>
             <select id="read" {onchange} {title}>
-                { for Consistency::ALL.into_iter().filter(is_known).map(option) }
+                { for Consistency::ALL.into_iter().filter(is_supported).map(option) }
             </select>
         </div>
     }

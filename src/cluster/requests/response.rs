@@ -1,4 +1,4 @@
-//! The answer to the latest request in one line, with the node that gave it.
+//! The one-line summary of the latest request and its response.
 
 use kvorum_playground::view::{AnswerKind, RequestTraceView};
 use kvorum_raft::NodeId;
@@ -8,43 +8,74 @@ use yew::{Html, classes, html};
 
 use crate::ui::widgets::request_trace::{stale_label, tone, translate_attribute};
 
-const MAX_SHORT_BYTES: usize = 16;
+// The most characters to show before cutting the text off. Wide characters count double.
+const MAX_REQUEST_COLUMNS: usize = 28;
+const MAX_RESPONSE_COLUMNS: usize = 60;
 
+/// A longer value would be cut off in the client's box in the cluster view.
+const MAX_SHORT_VALUE_BYTES: usize = 16;
+
+/// Renders a request along with its response, or with a note that it's still waiting for one.
+/// `node` is the last node that received the request.
 #[inline(never)]
-pub(super) fn answer(request: &RequestTraceView, node: Option<NodeId>, is_paused: bool) -> Html {
-    let line = abridged(&request.line());
-    let stale = stale_label(request);
-    let (tone, words) = match &request.answer {
-        Some(answer) if stale.is_some() => ("stale", fitted(&answer.text, 60)),
-        Some(answer) => (tone(answer.kind), fitted(&answer.text, 60)),
+pub(super) fn response_summary(
+    request: &RequestTraceView,
+    node: Option<NodeId>,
+    is_paused: bool,
+) -> Html {
+    let command = abridged(&request.line());
+    let stale_badge = stale_label(request);
+
+    // The tone selects the response's color.
+    let (tone, response_text) = match &request.answer {
+        Some(response) => {
+            let tone = if stale_badge.is_some() { "stale" } else { tone(response.kind) };
+            (tone, fitted(&response.text, MAX_RESPONSE_COLUMNS))
+        }
         None if is_paused => ("waiting", "waiting because the cluster is paused".to_string()),
         None => ("waiting", "waiting for a reply".to_string()),
     };
     let translate = translate_attribute(request);
-    // A value that the client's box would cut off goes into a field where it can be copied.
-    let value = request.answer.as_ref().filter(|answer| answer.kind == AnswerKind::Success);
-    let long_value = value.map(|answer| &answer.text).filter(|text| text.len() > MAX_SHORT_BYTES);
+
+    // A long value replaces the response text with a field that the user can copy it from.
+    let long_value = long_value(request);
+
     html! {
         <article
             class="request-answer"
-            aria-label={format!("Request {line}")}
+            aria-label={format!("Request {command}")}
             data-tone={tone}
-            title={format!("{line}: {words}")}
+            title={format!("{command}: {response_text}")}
         >
-            <code translate="no">{ fitted(&line, 28) }</code>
-            <span class={classes!("journey-answer", long_value.map(|_| "hidden"))} {translate}>
-                { words }
+            <code translate="no">{ fitted(&command, MAX_REQUEST_COLUMNS) }</code>
+            <span
+                class={classes!("journey-answer", long_value.is_some().then_some("hidden"))}
+                {translate}
+            >
+                { response_text }
             </span>
-            { long_value.map(|value| value_field(value)) }
-            <span class="request-source">{ node.and_then(|node| source(request, node)) }</span>
-            { stale }
+            { long_value.map(value_field) }
+            <span class="request-source">{ node.and_then(|node| node_label(request, node)) }</span>
+            { stale_badge }
         </article>
     }
 }
 
-/// A field of one line would drop a value's line breaks.
+/// The value that a successful request returned, if it's too long to show as plain text.
+fn long_value(request: &RequestTraceView) -> Option<&str> {
+    let response = request.answer.as_ref()?;
+    let is_long_value =
+        response.kind == AnswerKind::Success && response.text.len() > MAX_SHORT_VALUE_BYTES;
+    is_long_value.then_some(response.text.as_str())
+}
+
+/// A read-only field that holds the whole value.
 fn value_field(value: &str) -> Html {
-    let (class, label, text) = ("request-value", "Full value", value.to_string());
+    let class = "request-value";
+    let label = "Full value";
+    let text = value.to_string();
+
+    // A single-line input would drop the value's line breaks.
     if value.contains(['\n', '\r']) {
         html! { <textarea {class} aria-label={label} readonly=true translate="no" value={text} /> }
     } else {
@@ -52,10 +83,11 @@ fn value_field(value: &str) -> Html {
     }
 }
 
-/// `from n3` for an answer, and the node that has the request while it waits.
-fn source(request: &RequestTraceView, node: NodeId) -> Option<String> {
+/// Names the node that responded ("from n3") or that is still handling the request ("via n3"). If
+/// the outcome is unknown, no node is named.
+fn node_label(request: &RequestTraceView, node: NodeId) -> Option<String> {
     match &request.answer {
-        Some(answer) if answer.kind == AnswerKind::Unknown => None,
+        Some(response) if response.kind == AnswerKind::Unknown => None,
         Some(_) => Some(format!("from {node}")),
         None => Some(format!("via {node}")),
     }

@@ -1,4 +1,4 @@
-//! The panel with the paths of the latest requests.
+//! The panel that shows the path that each recent request took through the cluster.
 
 use kvorum_playground::view::RequestTraceView;
 use kvorum_trace::trace::System;
@@ -16,11 +16,13 @@ pub(crate) struct Props {
     pub(crate) is_open: bool,
 }
 
+/// The *Requests* panel, which traces the most recent requests or invites the user to send one.
 #[component]
 pub(crate) fn RequestTraces(props: &Props) -> Html {
     let traces = props.request_traces.iter().take(MAX_TRACES).map(|request_trace| {
         html! { <RequestTrace key={request_trace.id} request_trace={request_trace.clone()} /> }
     });
+
     html! {
         <section
             class="panel request"
@@ -33,15 +35,15 @@ pub(crate) fn RequestTraces(props: &Props) -> Html {
             <div class="journeys">
                 { for traces }
                 if props.request_traces.is_empty() {
-                    <p class="quiet">{ invitation(&props.session) }</p>
+                    <p class="quiet">{ empty_panel_text(&props.session) }</p>
                 }
             </div>
         </section>
     }
 }
 
-/// The text before the first request.
-fn invitation(session: &Session) -> &'static str {
+/// Suggests a first request, depending on what kind of access Kvorum has to the cluster.
+fn empty_panel_text(session: &Session) -> &'static str {
     match session.observed().map(|observed| observed.system) {
         Some(System::Endpoints) => {
             "Try getting a key. Kvorum has read-only access to this cluster."
