@@ -44,9 +44,12 @@ impl ClientId {
     /// Returns the client named `c<number>`, or `None` unless the number is between 1 and
     /// [`ClientId::MOST_NAMED`].
     pub fn named(number: u32) -> Option<Self> {
+        if !(1..=Self::MOST_NAMED).contains(&number) {
+            return None;
+        }
+
         // The IDs of named clients start right after those of the background workloads.
-        let is_in_range = (1..=Self::MOST_NAMED).contains(&number);
-        is_in_range.then_some(Self(Self::LAST_OF_WORKLOADS + number))
+        Some(Self(Self::LAST_OF_WORKLOADS + number))
     }
 
     /// Returns the number in a named client's name, such as 3 for `c3`, or `None` for other

@@ -282,6 +282,11 @@ fn there_are_100_named_clients_and_each_knows_its_number() {
 }
 
 #[test]
+fn a_huge_client_number_is_rejected_without_overflowing() {
+    assert_eq!(ClientId::named(u32::MAX), None);
+}
+
+#[test]
 fn all_clients_except_workload_clients_are_operated_by_hand() {
     assert!(ClientId::YOU.is_by_hand());
     assert!(named_clients().iter().all(|client| client.is_by_hand()));
