@@ -74,7 +74,7 @@ impl Change {
     }
 
     /// Whether the two changes disagree about whether some node should be a voter. A leader that
-    /// pursued both would keep undoing one to make the other.
+    /// pursued both could undo the newer one by finishing the older one.
     pub(super) fn contradicts(&self, other: &Self) -> bool {
         let mut mentioned_nodes = self.named().iter().chain(other.named());
         mentioned_nodes.any(|id| match (self.wants_vote_of(*id), other.wants_vote_of(*id)) {

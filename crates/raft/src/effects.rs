@@ -169,12 +169,14 @@ pub enum RefusedVote {
     /// The node has already voted for another candidate in this term (Figure 2, RequestVote, step
     /// 2).
     VotedFor(NodeId),
-    /// The node has recently heard from this leader (thesis, sections 4.2.3 and 9.6).
+    /// The node has recently heard from this leader, or is this leader (thesis, sections 4.2.3 and
+    /// 9.6).
     HasLeader(NodeId),
     /// The node has recently heard from the leader of an earlier term, or can't rule that out
     /// (thesis, section 4.2.3).
     HeardLately,
-    /// The node has just restarted, and it may have heard from a leader right before it stopped.
+    /// The node doesn't know who the leader is, but it may have heard from one recently. Usually it
+    /// has just restarted, but it may also have just moved to a new term.
     JustStarted,
     /// The node's log is more up-to-date than the candidate's (paper, section 5.4.1). The fields
     /// are the last entries of the two logs.

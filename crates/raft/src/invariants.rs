@@ -14,16 +14,16 @@ use super::rules::{Rule, Rules};
 pub(super) enum Invariant {
     /// Each term has at most one leader (paper, section 5.2, Election Safety).
     OneLeader,
-    /// Terms never decrease along a log (paper, section 5.3).
+    /// Terms never decrease along a log. The safety proof has this as a lemma (thesis, appendix B).
     SortedTerms,
     /// A committed entry is in the log and is never deleted (paper, section 5.4, Leader
     /// Completeness).
     CommittedStays,
 }
 
-/// The rules that consensus needs in order to be safe. Breaking any of them can also undo a
-/// committed configuration, after which two majorities may not overlap. That's why even election
-/// safety depends on the rules about logs.
+/// The rules that must keep their default settings for consensus to be safe. Changing any of them
+/// can also undo a committed configuration, after which two majorities may not overlap. That's why
+/// even election safety depends on the rules about logs.
 const SAFETY_RULES: &[Rule] = &[
     Rule::ElectionRestriction,
     Rule::VoteOnDisk,

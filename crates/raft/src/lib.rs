@@ -22,6 +22,7 @@
 //! | RequestVote RPC; Rules for Servers: Candidates | `node/election.rs` |
 //! | AppendEntries RPC; Rules for Servers: Leaders | `node/replication.rs` |
 //! | Rules for Servers: All Servers | `node/mod.rs` |
+//! | Election timeouts and heartbeat timers | `node/timers.rs` |
 //! | Membership changes (section 6), including learners and single-voter changes (thesis 4) | `node/membership.rs`, `change.rs`, `config.rs` |
 //! | Snapshots (section 7) and the InstallSnapshot RPC (Figure 13) | `node/compaction.rs` |
 //! | Reads (section 8), including ReadIndex and leases (thesis 6.4) | `node/reads.rs` |

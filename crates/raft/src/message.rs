@@ -190,8 +190,9 @@ impl Snapshot {
     }
 }
 
-/// A follower's response to AppendEntries. The paper returns only `success`, but a leader with
-/// several requests in flight also needs to know which entries the response refers to.
+/// A follower's response to AppendEntries. Apart from the term, the paper returns only `success`,
+/// but a leader with several requests in flight also needs to know which entries the response
+/// refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AppendResult {
     /// The follower's log matches the leader's up to `match_index`, and those entries are on disk.

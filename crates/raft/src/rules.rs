@@ -15,7 +15,8 @@ use std::fmt;
 /// A rule of the protocol that can be turned on or off.
 ///
 /// Each variant says what goes wrong without the rule and which file enforces it. To find the exact
-/// lines, search for the variant's name.
+/// lines, search for the variant's name. The two rules about sessions are checked by the host,
+/// which passes them on to the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Rule {
     /// A node votes only for a candidate whose log is at least as up-to-date as its own (Figure 2,
@@ -78,7 +79,7 @@ pub enum Rule {
     /// `store/snapshot.rs`.
     SessionsInSnapshots,
     /// Election timeouts are chosen at random. Otherwise, candidates could keep timing out together
-    /// and splitting the vote. See `node/mod.rs`.
+    /// and splitting the vote. See `node/timers.rs`.
     RandomTimeouts,
     /// A node checks that it could win before it starts an election. Otherwise, a partitioned node
     /// would keep raising its term and could depose a healthy leader when it came back. See
@@ -300,7 +301,8 @@ impl Rule {
         Self::TABLE.iter().find(|info| info.name == name).map(|info| info.rule)
     }
 
-    /// Whether new clusters follow this rule. The only exception isn't part of Raft.
+    /// Whether new clusters follow this rule. They follow all of them except `first-node-leads`,
+    /// which isn't part of Raft.
     pub fn on_by_default(self) -> bool {
         self != Self::FirstNodeLeads
     }

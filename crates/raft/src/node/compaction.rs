@@ -27,7 +27,8 @@ use crate::{
     count,
 };
 
-/// How many entries covered by a snapshot the log will retain for followers that are catching up.
+/// The log retains at most this many entries covered by a snapshot for followers that are catching
+/// up.
 const MAX_RETAINED_ENTRIES: u64 = 5_000;
 
 /// The part of a snapshot that a follower has received so far.
@@ -335,6 +336,8 @@ impl Node {
         self.configs.rebase(last.index, config);
 
         // Everything in a snapshot is committed. Have the host load it into the state machine.
+        // Figure 13 skips this if the log has the snapshot's last entry, but we've just discarded
+        // the entries up to there, so we can no longer apply them.
         self.commit_index = self.commit_index.max(Some(last.index));
         if self.last_applied < Some(last.index) {
             self.last_applied = Some(last.index);

@@ -68,7 +68,8 @@ impl DiskPromises {
         let last_unchanged = first_dirty.previous();
         self.durable_index = self.durable_index.min(last_unchanged);
 
-        // Later writes end at higher indexes, so this loop usually stops right away.
+        // Later writes never end at lower indexes, so we can stop at the first one that's
+        // unaffected. Usually nothing was replaced, so that's the first one we look at.
         for write in self.pending_writes.iter_mut().rev() {
             if write.last_index <= last_unchanged {
                 break;
@@ -144,6 +145,7 @@ impl Node {
 
     /// Collects the current step's changes into one atomic write, and marks that write as pending.
     fn prepare_write(&mut self) -> Write {
+        // With this rule off, the vote is never saved, so a restart always erases it.
         let voted_for = if self.obeys(Rule::VoteOnDisk) { self.voted_for } else { None };
         let snapshot = if self.disk.is_snapshot_dirty { self.snapshot.clone() } else { None };
 

@@ -1,7 +1,7 @@
 //! Leader election, as described in sections 5.2 and 5.4.1 of the paper.
 //!
 //! Start at `on_election_timeout` for the candidate's side of an election, or at `on_request_vote`
-//! for the voter's side. The thesis adds two features to the election in Figure 2.
+//! for the voter's side. Two features go beyond the election in Figure 2.
 //!
 //! # PreVote
 //!
@@ -12,14 +12,14 @@
 //! # Leader stickiness
 //!
 //! After hearing from a leader, a node denies vote requests for the minimum election timeout
-//! (thesis, section 4.2.3). Leases depend on this waiting period, so it also covers some less
-//! obvious cases:
+//! (paper, section 6; thesis, section 4.2.3). Leases depend on this waiting period, so it also
+//! covers some less obvious cases:
 //!
 //! * The node denies requests for its current term as well as for higher terms, because it may have
 //!   learned about the current term from another node.
 //! * A node waits for the same period after a restart, because it doesn't remember when it last
 //!   heard from a leader.
-//! * A candidate doesn't count its own vote until the period is over.
+//! * A candidate doesn't count its own vote during the period.
 //! * The node also denies PreVote requests, and it doesn't adopt the candidate's term.
 
 use kvorum_determinism::sorted::SortedSet;
@@ -70,7 +70,8 @@ pub(super) struct RequestVoteArgs {
 
 /// The candidate's side of an election.
 impl Node {
-    /// Whether this node may start an election. Learners and nodes that haven't joined yet may not.
+    /// Whether this node may start an election. Normally only voters may, but a node that's being
+    /// removed or demoted still counts as one until it knows that the change is committed.
     pub(super) fn may_start_election(&self) -> bool {
         // This rule isn't part of Raft. It shows what goes wrong with a fixed leader.
         if self.obeys(Rule::FirstNodeLeads) {
@@ -344,8 +345,9 @@ impl Node {
         }
         self.check_log_is_up_to_date(request.last_log)?;
 
-        // The previous leader may still hold a lease (thesis, sections 4.2.3 and 6.4.1). That's no
-        // concern if it asked for this election, or if we're only repeating a vote.
+        // This check isn't in Figure 2. The previous leader may still hold a lease (thesis,
+        // sections 4.2.3 and 6.4.1). That's no concern if it asked for this election, or if we're
+        // only repeating a vote.
         let is_repeat = self.voted_for == Some(candidate);
         if self.is_sticky(now) && !request.is_transfer && !is_repeat {
             return Err(RefusedVote::HeardLately);
@@ -407,7 +409,7 @@ impl Node {
             Some(leader) if leader == self.id || now < self.sticky_until => {
                 Err(RefusedVote::HasLeader(leader))
             }
-            // We may have heard from a leader just before a restart.
+            // We may have heard from a leader just before a restart or a change of term.
             None if self.is_sticky(now) => Err(RefusedVote::JustStarted),
             _ => self.check_log_is_up_to_date(last_log),
         }

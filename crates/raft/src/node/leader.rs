@@ -145,13 +145,14 @@ impl Leader {
 pub struct Progress {
     /// The index of the next entry to send.
     pub next_index: Index,
-    /// The index of the last entry that's known to be on the follower's disk.
+    /// The index up to which the follower's log is known to match the leader's and be on disk.
     pub match_index: Option<Index>,
     /// The latest heartbeat round that the follower has acknowledged.
     pub(super) acked_round: u64,
     /// When the follower last responded or, if it hasn't yet, when the leader started tracking it.
     last_response_at: Time,
-    /// When `acked_round` started, for computing the lease (thesis, section 6.4.1).
+    /// When `acked_round` started, for computing the lease (thesis, section 6.4.1). If the leader
+    /// had already forgotten that round, this keeps its earlier value.
     pub(super) acked_round_start: Option<Time>,
     pub(super) state: ProgressState,
     /// True from the start of a snapshot transfer until the follower has all committed entries.

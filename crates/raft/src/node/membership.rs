@@ -16,9 +16,9 @@
 //!
 //! # Design
 //!
-//! As in the paper, the first configuration is given to each node at startup and isn't a log entry.
-//! A node that joins later starts with no configuration, and doesn't start elections until its log
-//! makes it a voter.
+//! The first configuration is given to each node at startup, rather than written as the first log
+//! entry as the thesis recommends (section 4.4). A node that joins later starts with no
+//! configuration, and doesn't start elections until its log makes it a voter.
 //!
 //! Like etcd, we support both single-voter changes and joint consensus, so that users can turn off
 //! the rules of each method separately. The leader carries out all the steps of a change by itself,
@@ -363,7 +363,8 @@ impl Node {
     }
 
     /// Whether node `id` is already a voter, or has caught up enough to become one without delaying
-    /// commits (thesis, section 4.2.1).
+    /// commits. The thesis decides that by timing rounds of replication (section 4.2.1), but we
+    /// simply wait until the learner has every committed entry.
     fn is_ready_to_vote(&self, id: NodeId) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         if self.config().is_voter(id) {

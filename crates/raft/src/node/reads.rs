@@ -111,8 +111,8 @@ impl Node {
         }
         let Role::Leader(leader) = &mut self.role else { return false };
 
-        // The current round started before these reads arrived, and we could have been replaced
-        // since then. Only the next round can prove otherwise.
+        // The current round may have started before these reads arrived, and we could have been
+        // replaced since then. Only the next round can prove otherwise.
         let round = leader.round + 1;
 
         let mut has_assigned = false;

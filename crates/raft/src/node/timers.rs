@@ -95,13 +95,15 @@ impl Node {
         Some((self.election_timer.started_at, self.election_timer.deadline))
     }
 
-    /// Whether the election timer is running. Leaders and non-voters never time out.
+    /// Whether the election timer is running. It isn't on a leader, or on a node that may not start
+    /// an election, such as a learner.
     fn has_election_timer(&self) -> bool {
         !self.is_leader() && self.may_start_election()
     }
 
     /// Makes the election timer expire at `now`, so that the next `Input::Tick` triggers a timeout.
-    /// Returns `false` if the node has no election timer because it's a leader or a non-voter.
+    /// Returns `false` if the node has no election timer because it's a leader or may not start an
+    /// election.
     pub fn expire_election_timer(&mut self, now: Time) -> bool {
         if !self.has_election_timer() {
             return false;

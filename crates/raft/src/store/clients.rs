@@ -5,10 +5,10 @@
 //! sequence number, and the store remembers its outcome. Sessions are part of the replicated state
 //! and are included in snapshots, so every node skips the same duplicates.
 //!
-//! A client's first request opens its session, and a session expires if it goes unused for too
-//! long. All nodes must expire it at the same point in the log, so they can't use their own clocks.
-//! Instead, the leader adds a timestamp to each request, and the store's clock is the latest
-//! timestamp that it has seen.
+//! A client's first request opens its session, so we don't need the RegisterClient RPC from the
+//! thesis. A session expires if it goes unused for too long. All nodes must expire it at the same
+//! point in the log, so they can't use their own clocks. Instead, the leader adds a timestamp to
+//! each request, and the store's clock is the latest timestamp that it has seen.
 //!
 //! A request from an unknown session is ambiguous. The session may be new, or it may have expired
 //! after the request was executed. The store tells them apart by when the session was opened. If
