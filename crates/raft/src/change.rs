@@ -64,7 +64,7 @@ impl Change {
 
     /// Whether this change makes `id` a voter (`true`) or a non-voter (`false`). Returns `None` if
     /// the change doesn't care whether that node votes.
-    pub(super) fn wants_vote_of(&self, id: NodeId) -> Option<bool> {
+    pub(super) fn makes_voter(&self, id: NodeId) -> Option<bool> {
         match self {
             Self::Add(target) if *target == id => Some(true),
             Self::Remove(target) | Self::Demote(target) if *target == id => Some(false),
@@ -77,7 +77,7 @@ impl Change {
     /// pursued both could undo the newer one by finishing the older one.
     pub(super) fn contradicts(&self, other: &Self) -> bool {
         let mut mentioned_nodes = self.named().iter().chain(other.named());
-        mentioned_nodes.any(|id| match (self.wants_vote_of(*id), other.wants_vote_of(*id)) {
+        mentioned_nodes.any(|id| match (self.makes_voter(*id), other.makes_voter(*id)) {
             (Some(is_voter_here), Some(is_voter_there)) => is_voter_here != is_voter_there,
             _ => false,
         })

@@ -181,7 +181,7 @@ impl Snapshot {
 
     /// Returns a copy to send to a follower. A deferred snapshot has no checksum yet, so this
     /// computes one. Otherwise, the follower would reject the snapshot as corrupt.
-    pub(crate) fn for_sending(&self) -> Self {
+    pub(crate) fn with_checksum(&self) -> Self {
         let mut copy = self.clone();
         if self.data.is_deferred() {
             copy.about.checksum = Digest::of(self.data.as_bytes());

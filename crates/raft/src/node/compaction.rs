@@ -144,7 +144,9 @@ impl Node {
         let Some(progress) = leader.followers.get_mut(&to) else { return };
 
         if progress.pending_snapshot().is_none() {
-            let Some(snapshot) = self.snapshot.as_ref().map(Snapshot::for_sending) else { return };
+            let Some(snapshot) = self.snapshot.as_ref().map(Snapshot::with_checksum) else {
+                return;
+            };
             effects.notes.push(Note::SendsSnapshot { follower: to, last: snapshot.about.last });
             progress.state = ProgressState::Snapshot { snapshot, offset: 0, waiting: false };
             progress.is_catching_up = true;

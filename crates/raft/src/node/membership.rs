@@ -157,7 +157,7 @@ impl Node {
     /// Handles a client's request to change the membership. The leader takes the first step now and
     /// remembers the change until it's finished. A rejected change has no effect, now or later.
     #[inline(never)]
-    pub(super) fn change(
+    pub(super) fn change_membership(
         &mut self,
         now: Time,
         change: &Change,
@@ -271,11 +271,11 @@ impl Node {
             return Err(Refusal::ChangeInProgress);
         }
 
-        let step = self.next_config(change)?;
+        let step = self.plan_next_step(change)?;
 
         // Don't hand leadership to a node that's about to stop being a voter.
         if let Some(transfer) = self.transfer()
-            && change.wants_vote_of(transfer.to) == Some(false)
+            && change.makes_voter(transfer.to) == Some(false)
         {
             self.end_transfer(TransferEnd::LosesVote, effects);
         }
@@ -303,7 +303,7 @@ impl Node {
 
     /// Works out the next step from the current configuration toward `change`, without taking it.
     #[inline(never)]
-    fn next_config(&self, change: &Change) -> Result<NextStep, Refusal> {
+    fn plan_next_step(&self, change: &Change) -> Result<NextStep, Refusal> {
         let config = self.config();
 
         // An uncommitted configuration can still be undone, so callers must check that this one is
@@ -380,7 +380,7 @@ impl Node {
     pub fn awaits_to_catch_up(&self) -> Option<NodeId> {
         let pending_changes = self.goals();
         for change in pending_changes {
-            if let Ok(NextStep::AwaitLearner(learner)) = self.next_config(change)
+            if let Ok(NextStep::AwaitLearner(learner)) = self.plan_next_step(change)
                 && self.is_config_committed()
             {
                 return Some(learner);
