@@ -293,8 +293,7 @@ impl Class {
         question.is_of_lesson && !is_revealed
     }
 
-    /// Whether any participant is connected.
-    pub(crate) fn has_people(&self) -> bool {
+    pub(crate) fn has_connected_participants(&self) -> bool {
         self.people.iter().any(Member::is_connected)
     }
 

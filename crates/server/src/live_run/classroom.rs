@@ -28,10 +28,10 @@ pub(super) struct Classroom {
     last_broadcast_at: Instant,
 }
 
-/// Whose cluster the class is following. This has nothing to do with Raft's leader.
+/// Whose cluster the class is following.
 #[derive(Clone, Copy)]
-pub(super) enum Leader<'a> {
-    Hub(&'a Playground),
+pub(super) enum ClassSource<'a> {
+    Server(&'a Playground),
     Page(&'a ToPage),
     /// The server's cluster has writes that aren't on disk, so the class must not see it yet.
     Nobody,
@@ -54,7 +54,7 @@ impl Classroom {
     }
 
     /// Returns the class for modification. The next update saves and broadcasts the changes.
-    pub(super) fn change(&mut self) -> &mut Class {
+    pub(super) fn class_mut(&mut self) -> &mut Class {
         self.has_changed = true;
         &mut self.class
     }
@@ -65,8 +65,7 @@ impl Classroom {
         self.class.assign_spare_client(request)
     }
 
-    /// Whether this is the host's token.
-    pub(super) fn is_token(&self, token: &str) -> bool {
+    pub(super) fn is_host_token(&self, token: &str) -> bool {
         self.token.matches(token)
     }
 
@@ -98,34 +97,34 @@ impl Classroom {
     }
 
     /// Switches the class to the server's own cluster after the host's tab has left.
-    pub(super) fn lose_page(&mut self) {
+    pub(super) fn on_host_left(&mut self) {
         self.tracker.begin_anew();
-        self.change().set_host(false);
+        self.class_mut().set_host(false);
         // Clear the host's view settings.
         self.present_look(Vec::new());
     }
 
     /// Sends out whatever has changed, at most once per `BROADCAST_INTERVAL`.
-    pub(super) fn update(&mut self, presenter: Leader<'_>, data: Option<&mut DataFolder>) {
+    pub(super) fn update(&mut self, source: ClassSource<'_>, data: Option<&mut DataFolder>) {
         if self.last_broadcast_at.elapsed() < BROADCAST_INTERVAL {
             return;
         }
         self.last_broadcast_at = Instant::now();
 
         // A tab reports its own progress, but we have to check the server's cluster ourselves.
-        if let Leader::Hub(playground) = presenter
+        if let ClassSource::Server(playground) = source
             && let Some(update) = self.tracker.news(playground)
         {
             self.broadcast.send_modify(|broadcast| broadcast.update_run(update));
         }
 
         if self.has_changed {
-            self.publish_class(presenter, data);
+            self.publish_class(source, data);
         }
     }
 
     /// Saves the state of the class, and then sends it to the participants and the host.
-    fn publish_class(&mut self, presenter: Leader<'_>, data: Option<&mut DataFolder>) {
+    fn publish_class(&mut self, source: ClassSource<'_>, data: Option<&mut DataFolder>) {
         if let Some(data) = data {
             data.save_class(&self.class, &self.token);
         }
@@ -136,7 +135,7 @@ impl Classroom {
             self.broadcast.send_modify(Broadcast::end_class);
         }
 
-        if let Leader::Page(to_host) = presenter
+        if let ClassSource::Page(to_host) = source
             && to_host.try_send(FromHub::Class(self.class.host_view()).into()).is_err()
         {
             // The host's queue is full, so leave `has_changed` set to try again next time.

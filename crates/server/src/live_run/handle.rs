@@ -46,7 +46,7 @@ impl From<ToFollower> for Outgoing {
 
 /// Queues a message for a tab. The message is dropped if the tab has disconnected or its queue is
 /// full.
-pub(super) fn tell(to_page: &ToPage, message: impl Into<Outgoing>) {
+pub(super) fn send_to_page(to_page: &ToPage, message: impl Into<Outgoing>) {
     let _ = to_page.try_send(message.into());
 }
 

@@ -51,8 +51,8 @@ const TICK_INTERVAL: Duration = Duration::from_millis(20);
 const MAX_BATCH_SIZE: usize = 256;
 
 /// The size and seed of a new cluster.
-const NODES: u32 = 5;
-const SEED: u64 = 1;
+const DEFAULT_NODE_COUNT: u32 = 5;
+const DEFAULT_SEED: u64 = 1;
 
 /// The channel on which a client is waiting for its response.
 type Requester = oneshot::Sender<CurlAnswer>;
@@ -62,24 +62,24 @@ trait LiveRun {
     fn classroom(&mut self) -> Option<&mut Classroom>;
 
     /// Starts a client's request. The response is sent to `requester` when it's ready.
-    fn ask(&mut self, request: LiveRequest, requester: Requester);
+    fn submit(&mut self, request: LiveRequest, requester: Requester);
 
     /// Starts a request from a participant in the class. By default, it's treated like any other.
-    fn ask_for_participant(&mut self, request: LiveRequest, requester: Requester) {
-        self.ask(request, requester);
+    fn submit_for_participant(&mut self, request: LiveRequest, requester: Requester) {
+        self.submit(request, requester);
     }
 
     /// Starts a streaming dump of the store. If this returns `None`, the dump has to be requested
-    /// through [`Self::ask`] instead.
+    /// through [`Self::submit`] instead.
     fn dump(&mut self) -> Option<Dump> {
         None
     }
 
     /// Handles a message from a tab.
-    fn hear(&mut self, page: PageId, message: PageMessage, to_page: ToPage);
+    fn on_page_message(&mut self, page: PageId, message: PageMessage, to_page: ToPage);
 
     /// Cleans up after a tab has disconnected.
-    fn forget_page(&mut self, page: PageId);
+    fn on_disconnect(&mut self, page: PageId);
 
     /// Called after each batch of messages that arrived together, and before each tick.
     fn finish_batch(&mut self);
@@ -170,26 +170,26 @@ fn handle_message(run: &mut impl LiveRun, message: Message) {
                 Some(classroom) => classroom.assign_spare_client(request),
                 None => request,
             };
-            run.ask(request, requester);
+            run.submit(request, requester);
         }
         Message::Request { request, participant: Some(participant), requester } => {
             let Some(classroom) = run.classroom() else { return };
-            match classroom.change().authorize(&participant, request) {
-                Ok(request) => run.ask_for_participant(request, requester),
+            match classroom.class_mut().authorize(&participant, request) {
+                Ok(request) => run.submit_for_participant(request, requester),
                 Err(rejection) => reply(requester, rejection),
             }
         }
         Message::WithClass(action) => {
             if let Some(classroom) = run.classroom() {
-                action(classroom.change());
+                action(classroom.class_mut());
             }
         }
         Message::Dump(requester) => {
             // The requester may have stopped waiting.
             let _ = requester.send(run.dump());
         }
-        Message::FromPage { page, message, to_page } => run.hear(page, message, to_page),
-        Message::Disconnected(page) => run.forget_page(page),
+        Message::FromPage { page, message, to_page } => run.on_page_message(page, message, to_page),
+        Message::Disconnected(page) => run.on_disconnect(page),
     }
 }
 
@@ -199,12 +199,12 @@ fn reply(requester: Requester, response: CurlAnswer) {
 }
 
 /// Rejects a request with status 503.
-fn refuse(requester: Requester, reason: impl Into<String>) {
+fn reply_unavailable(requester: Requester, reason: impl Into<String>) {
     reply(requester, CurlAnswer::unavailable(reason.into()));
 }
 
 /// Whether the response can depend on the stored keys, which is true of everything but `/cluster`.
-fn needs_store(request: &LiveRequest) -> bool {
+fn depends_on_keys(request: &LiveRequest) -> bool {
     match request {
         LiveRequest::Store(request) => request.path != "cluster",
         LiveRequest::Client(_) => true,

@@ -8,7 +8,7 @@ use kvorum_playground::{Archive, Input, Playground, Program};
 use kvorum_sim::program::Source;
 use kvorum_sim::program::module::ModuleRef;
 
-use super::{NODES, SEED};
+use super::{DEFAULT_NODE_COUNT, DEFAULT_SEED};
 use crate::lab::ServedLab;
 
 /// Keeps the server's own cluster on the latest build of a Go lab.
@@ -30,7 +30,8 @@ impl FollowedLab {
         let latest = status.program.source();
         let source = if is_module_loaded(&latest) { latest } else { self.current_build.source() };
 
-        let mut playground = Playground::new(status.nodes.unwrap_or(NODES), SEED);
+        let mut playground =
+            Playground::new(status.nodes.unwrap_or(DEFAULT_NODE_COUNT), DEFAULT_SEED);
         // If the module is rejected, the nodes keep running the built-in Raft.
         let _ = playground.apply_and_finish(Input::Program(Program { nodes: Vec::new(), source }));
         playground
@@ -55,7 +56,7 @@ impl FollowedLab {
 
 /// Whether this process can replay a run. It needs an engine for the programs in every branch, but
 /// only the Go modules of the branch that's shown.
-pub(super) fn can_play(run: &Archive) -> bool {
+pub(super) fn can_replay(run: &Archive) -> bool {
     let has_engines = run.programs().iter().all(|source| source.engine().is_some());
     if !has_engines {
         return false;
@@ -66,7 +67,7 @@ pub(super) fn can_play(run: &Archive) -> bool {
 }
 
 /// Explains to a client why the server can't replay this run.
-pub(super) fn why_parked(run: &Archive) -> &'static str {
+pub(super) fn parked_reason(run: &Archive) -> &'static str {
     let lacks_js_engine = |source: &Source| source.module().is_none() && source.engine().is_none();
     if run.programs().iter().any(lacks_js_engine) {
         "the server can't run the cluster's program because its JavaScript engine is still \

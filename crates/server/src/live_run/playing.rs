@@ -5,7 +5,7 @@ use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::{Chain, Input, Playground, Problem, SavedRun, Speed};
 
 use super::modules::FollowedLab;
-use super::{NODES, SEED};
+use super::{DEFAULT_NODE_COUNT, DEFAULT_SEED};
 
 /// How long the cluster keeps running in real time after a request. This gives the followers time
 /// to learn about the commit, and lets an election finish.
@@ -18,7 +18,10 @@ const REAL_TIME_SPEED: Speed = Speed::new(1_000);
 pub(super) fn new_cluster(lab: Option<&FollowedLab>) -> Playground {
     let mut playground = match lab {
         Some(lab) => lab.new_cluster(),
-        None => Playground::new(NODES, seed_with_one_candidate(NODES, SEED)),
+        None => Playground::new(
+            DEFAULT_NODE_COUNT,
+            seed_with_one_candidate(DEFAULT_NODE_COUNT, DEFAULT_SEED),
+        ),
     };
     // Setting the speed can't fail.
     let _ = playground.apply(Input::Speed(REAL_TIME_SPEED));
@@ -27,7 +30,7 @@ pub(super) fn new_cluster(lab: Option<&FollowedLab>) -> Playground {
 
 /// Resumes the cluster if it's paused. A playground pauses itself when a property is violated so
 /// that the user can take a look, but the server has to keep serving requests.
-pub(super) fn play_on(playground: &mut Playground) {
+pub(super) fn resume_if_paused(playground: &mut Playground) {
     if !playground.is_playing() {
         // Resuming can't fail.
         let _ = playground.apply(Input::Play);
@@ -36,7 +39,7 @@ pub(super) fn play_on(playground: &mut Playground) {
 
 /// Loads a saved run, skips to its end, and sets it to continue in real time. If this fails, the
 /// playground doesn't contain the run's data, so it must not be used to serve requests.
-pub(super) fn open(playground: &mut Playground, run: SavedRun) -> Result<(), Problem> {
+pub(super) fn open_at_end(playground: &mut Playground, run: SavedRun) -> Result<(), Problem> {
     playground.open_at_once(run)?;
     if playground.is_past() {
         playground.apply_and_finish(Input::SeekEnd)?;

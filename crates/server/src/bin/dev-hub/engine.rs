@@ -1,4 +1,4 @@
-//! The JavaScript engine in a child process (`crates/js/src/bin/js-engine.rs`).
+//! Runs the JavaScript engine in a child process (`crates/js/src/bin/js-engine.rs`).
 
 use std::io::BufReader;
 use std::path::PathBuf;
@@ -23,23 +23,25 @@ impl ProcessEngine {
         Self { executable, connection: Mutex::default() }
     }
 
-    /// A crash is retried in a new process, since earlier calls may have caused it.
+    /// Calls the engine, starting it if necessary. If it crashes, the call is retried once in a new
+    /// process, because an earlier call may have been the cause. Returns `None` if both fail.
     fn call<T>(&self, function: impl Fn(&mut Connection) -> Option<T>) -> Option<T> {
         let mut slot = self.connection.lock().unwrap_or_else(PoisonError::into_inner);
         for _ in 0..2 {
             let Some(mut connection) = slot.take().or_else(|| self.connect()) else { continue };
-            if let Some(answer) = function(&mut connection) {
+            if let Some(result) = function(&mut connection) {
                 *slot = Some(connection);
-                return Some(answer);
+                return Some(result);
             }
         }
         None
     }
 
+    /// Starts an engine process. It runs until the connection is dropped.
     fn connect(&self) -> Option<Connection> {
         let mut command = Command::new(&self.executable);
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().ok()?;
-        let mut process = Process { answers: BufReader::new(child.stdout.take()?), child };
+        let mut process = Process { stdout: BufReader::new(child.stdout.take()?), child };
         Some(Caller::new(Box::new(move |call| process.exchange(call))))
     }
 }
@@ -64,19 +66,20 @@ impl Engine for ProcessEngine {
 
 struct Process {
     child: Child,
-    answers: BufReader<ChildStdout>,
+    stdout: BufReader<ChildStdout>,
 }
 
 impl Process {
+    /// Sends an encoded call and waits for the response. Returns `None` if the engine has exited.
     fn exchange(&mut self, call: &[u8]) -> Option<Vec<u8>> {
         write_frame(self.child.stdin.as_mut()?, call).ok()?;
-        read_frame(&mut self.answers).ok()
+        read_frame(&mut self.stdout).ok()
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // This closes the engine's input, at which it ends.
+        // `wait` closes the engine's standard input first, which makes it exit.
         let _ = self.child.wait();
     }
 }

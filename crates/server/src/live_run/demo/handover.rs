@@ -23,10 +23,10 @@ use kvorum_script::recording::RecordingError;
 
 use super::time::AWAKE_WITHOUT_HOST;
 use super::{DemoRun, Host, Runner};
-use crate::live_run::handle::tell;
-use crate::live_run::modules::can_play;
-use crate::live_run::playing::{new_cluster, open};
-use crate::live_run::{NODES, PageId, SEED, ToPage};
+use crate::live_run::handle::send_to_page;
+use crate::live_run::modules::can_replay;
+use crate::live_run::playing::{new_cluster, open_at_end};
+use crate::live_run::{DEFAULT_NODE_COUNT, DEFAULT_SEED, PageId, ToPage};
 use crate::logging::log;
 use crate::pages::TOO_LARGE;
 
@@ -42,7 +42,7 @@ pub(super) struct Successor {
 
 /// Tells a tab that it isn't the host. If it has been until now, it responds by leaving.
 pub(super) fn notify_not_host(to_page: &ToPage) {
-    tell(to_page, FromHub::Hosted);
+    send_to_page(to_page, FromHub::Hosted);
 }
 
 impl DemoRun {
@@ -94,7 +94,7 @@ impl DemoRun {
         self.parked_run = None;
         self.paused_run = None;
         if let Some(classroom) = &mut self.classroom {
-            classroom.change().set_host(true);
+            classroom.class_mut().set_host(true);
         }
         self.runner = Runner::Host(Host { page, to_page, run });
     }
@@ -198,8 +198,9 @@ impl DemoRun {
         self.host_speed = run.archive.speed;
         self.paused_run = is_paused_or_rewound(&run).then(|| run.clone());
 
-        let mut playground = Playground::new(NODES, SEED);
-        let is_restored = can_play(&run.archive) && open(&mut playground, run.clone()).is_ok();
+        let mut playground = Playground::new(DEFAULT_NODE_COUNT, DEFAULT_SEED);
+        let is_restored =
+            can_replay(&run.archive) && open_at_end(&mut playground, run.clone()).is_ok();
         if !is_restored {
             // Keep the run for later. The next request tries again and reports any error.
             self.parked_run = Some(run);
@@ -208,7 +209,7 @@ impl DemoRun {
         self.runner = Runner::Server(Box::new(playground));
         self.awake_for = AWAKE_WITHOUT_HOST;
         if let Some(classroom) = &mut self.classroom {
-            classroom.lose_page();
+            classroom.on_host_left();
         }
     }
 }

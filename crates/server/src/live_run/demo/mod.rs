@@ -19,7 +19,7 @@ use kvorum_script::CurlAnswer;
 use requests::Requests;
 use time::AWAKE_WITHOUT_HOST;
 
-use super::classroom::{Classroom, Leader};
+use super::classroom::{ClassSource, Classroom};
 use super::modules::FollowedLab;
 use super::playing::new_cluster;
 use super::{LiveRun, PageId, Requester, ToPage};
@@ -71,12 +71,11 @@ impl LiveRun for DemoRun {
         self.classroom.as_mut()
     }
 
-    fn ask(&mut self, request: LiveRequest, requester: Requester) {
+    fn submit(&mut self, request: LiveRequest, requester: Requester) {
         self.handle_request(request, requester);
     }
 
-    /// Handles a message from a tab.
-    fn hear(&mut self, page: PageId, message: PageMessage, to_page: ToPage) {
+    fn on_page_message(&mut self, page: PageId, message: PageMessage, to_page: ToPage) {
         match message {
             PageMessage::Run(message) => self.handle_run_message(page, message, to_page),
             PageMessage::TakeOver { brings: offered, token } if self.may_host(&token) => {
@@ -90,8 +89,7 @@ impl LiveRun for DemoRun {
         }
     }
 
-    /// Cleans up after a tab has disconnected.
-    fn forget_page(&mut self, page: PageId) {
+    fn on_disconnect(&mut self, page: PageId) {
         if self.is_host(page) {
             self.take_run_back();
         }
@@ -112,11 +110,11 @@ impl LiveRun for DemoRun {
         self.advance(elapsed);
 
         if let Some(classroom) = &mut self.classroom {
-            let presenter = match &self.runner {
-                Runner::Server(playground) => Leader::Hub(playground),
-                Runner::Host(host) => Leader::Page(&host.to_page),
+            let source = match &self.runner {
+                Runner::Server(playground) => ClassSource::Server(playground),
+                Runner::Host(host) => ClassSource::Page(&host.to_page),
             };
-            classroom.update(presenter, None);
+            classroom.update(source, None);
         }
     }
 }
@@ -166,7 +164,7 @@ impl DemoRun {
             }
             FromPage::Class(command) => {
                 if let Some(classroom) = &mut self.classroom {
-                    classroom.change().apply_command(command);
+                    classroom.class_mut().apply_command(command);
                 }
             }
             FromPage::Leave => self.take_run_back(),
@@ -175,7 +173,7 @@ impl DemoRun {
 
     /// Whether a tab with this token may become the host. Outside of a class, any tab may.
     fn may_host(&self, token: &str) -> bool {
-        self.classroom.as_ref().is_none_or(|classroom| classroom.is_token(token))
+        self.classroom.as_ref().is_none_or(|classroom| classroom.is_host_token(token))
     }
 
     /// Returns the tab that's running the cluster, or `None` if the server is running it.

@@ -11,9 +11,9 @@ use tokio::sync::mpsc::error::TrySendError;
 
 use super::early_writes::EarlyWrites;
 use super::{DemoRun, Runner};
-use crate::live_run::modules::{can_play, why_parked};
-use crate::live_run::playing::{AWAKE_AFTER_REQUEST, open};
-use crate::live_run::{PageId, ReplayError, Requester, needs_store, refuse, reply};
+use crate::live_run::modules::{can_replay, parked_reason};
+use crate::live_run::playing::{AWAKE_AFTER_REQUEST, open_at_end};
+use crate::live_run::{PageId, ReplayError, Requester, depends_on_keys, reply, reply_unavailable};
 
 const HOST_LEFT: &str = "the tab that was running the cluster was closed before it \
     responded, so a write may or may not have happened";
@@ -86,11 +86,11 @@ impl DemoRun {
                 "the server is busy with {} other requests; try again later",
                 LIMITS.waiting
             );
-            return refuse(requester, reason);
+            return reply_unavailable(requester, reason);
         }
 
         // Until the missing writes have been replayed, the request could see stale data.
-        if needs_store(&request) && !self.requests.missing_writes.is_empty() {
+        if depends_on_keys(&request) && !self.requests.missing_writes.is_empty() {
             self.requests.queued.push((request, requester));
             return self.replay_missing_writes();
         }
@@ -150,10 +150,10 @@ impl DemoRun {
         // The last host may have had a Go module or the JavaScript engine before this process did,
         // so a run that we couldn't replay earlier may work now.
         if let Some(run) = &self.parked_run {
-            if !can_play(&run.archive) {
-                return Err(why_parked(&run.archive).to_string());
+            if !can_replay(&run.archive) {
+                return Err(parked_reason(&run.archive).to_string());
             }
-            open(playground, run.clone())
+            open_at_end(playground, run.clone())
                 .map_err(|problem| ReplayError::Rejected(problem).to_string())?;
             self.parked_run = None;
         }
@@ -162,7 +162,7 @@ impl DemoRun {
         }
 
         self.awake_for = self.awake_for.max(AWAKE_AFTER_REQUEST);
-        if needs_store(request) {
+        if depends_on_keys(request) {
             self.trim_history();
         }
         Ok(())
@@ -272,7 +272,7 @@ impl DemoRun {
 
     fn reject_queued_requests(&mut self, reason: &str) {
         for (_, requester) in take(&mut self.requests.queued) {
-            refuse(requester, reason);
+            reply_unavailable(requester, reason);
         }
     }
 }

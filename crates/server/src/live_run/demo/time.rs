@@ -8,7 +8,7 @@ use kvorum_playground::{Chain, Input};
 
 use super::{DemoRun, Runner};
 use crate::class::Class;
-use crate::live_run::playing::play_on;
+use crate::live_run::playing::resume_if_paused;
 
 /// How long the cluster keeps running in real time after the server starts or the host leaves.
 /// After that it pauses, because extending a run that nobody is watching only makes it slower to
@@ -18,7 +18,7 @@ pub(super) const AWAKE_WITHOUT_HOST: RealTime = RealTime::from_secs(10);
 impl DemoRun {
     /// Whether any participants are connected to the class.
     fn is_watched(&self) -> bool {
-        self.class().is_some_and(Class::has_people)
+        self.class().is_some_and(Class::has_connected_participants)
     }
 
     /// Fast-forwards through the pending requests, unless a class is watching them or the cluster
@@ -58,7 +58,7 @@ impl DemoRun {
         }
 
         let Runner::Server(playground) = &mut self.runner else { return };
-        play_on(playground);
+        resume_if_paused(playground);
         // This fails if a run of the user's program has hit its limits. Time then stops, and
         // clients get the reason in their responses.
         let _ = playground.apply(Input::Advance(elapsed));
@@ -69,7 +69,7 @@ impl DemoRun {
     pub(super) fn trim_history(&mut self) {
         let Runner::Server(playground) = &mut self.runner else { return };
         // A run doesn't count as outgrown while it's paused, so resume it first.
-        play_on(playground);
+        resume_if_paused(playground);
 
         if playground.is_outgrown() && playground.drop_history() {
             // The point where the last host left off is no longer part of the run.

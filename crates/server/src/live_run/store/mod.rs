@@ -24,10 +24,10 @@ use pages::Pages;
 use presenter::Presenter;
 use requests::Requests;
 
-use super::classroom::{Classroom, Leader};
-use super::modules::can_play;
-use super::playing::{new_cluster, open, play_on};
-use super::{LiveRun, NODES, PageId, Requester, SEED, ToPage};
+use super::classroom::{ClassSource, Classroom};
+use super::modules::can_replay;
+use super::playing::{new_cluster, open_at_end, resume_if_paused};
+use super::{DEFAULT_NODE_COUNT, DEFAULT_SEED, LiveRun, PageId, Requester, ToPage};
 use crate::data::DataFolder;
 use crate::dump::Dump;
 use crate::logging::log;
@@ -67,13 +67,13 @@ impl LiveRun for StoreRun {
         self.classroom.as_mut()
     }
 
-    fn ask(&mut self, request: LiveRequest, requester: Requester) {
+    fn submit(&mut self, request: LiveRequest, requester: Requester) {
         self.start_request(request, requester);
     }
 
     /// Sends a student's request to the cluster that the class is watching. That's the store unless
     /// the teacher's tab is showing another run, such as a lesson.
-    fn ask_for_participant(&mut self, request: LiveRequest, requester: Requester) {
+    fn submit_for_participant(&mut self, request: LiveRequest, requester: Requester) {
         if let Some(presenter) = &mut self.presenter
             && self.pages.shows_other_run(presenter.page)
         {
@@ -95,11 +95,11 @@ impl LiveRun for StoreRun {
         self.durable_store().map(Dump::new)
     }
 
-    fn hear(&mut self, page: PageId, message: PageMessage, to: ToPage) {
-        self.handle_page_message(page, message, to);
+    fn on_page_message(&mut self, page: PageId, message: PageMessage, to_page: ToPage) {
+        self.handle_page_message(page, message, to_page);
     }
 
-    fn forget_page(&mut self, page: PageId) {
+    fn on_disconnect(&mut self, page: PageId) {
         self.pages.remove(page);
         self.choose_presenter();
     }
@@ -174,30 +174,32 @@ impl StoreRun {
     /// Whether the server should advance the cluster on its own. It does so briefly after each
     /// request, and while students are watching without a teacher's tab to set the pace.
     fn runs_in_real_time(&self) -> bool {
-        let has_students =
-            self.classroom.as_ref().is_some_and(|classroom| classroom.class().has_people());
+        let has_students = self
+            .classroom
+            .as_ref()
+            .is_some_and(|classroom| classroom.class().has_connected_participants());
         !self.awake_for.is_zero() || (has_students && self.presenter.is_none())
     }
 
     /// Brings the class up to date. It follows the teacher's tab if one is visible, and the
     /// server's own cluster otherwise.
     fn update_classroom(&mut self) {
-        let leader = match &self.presenter {
-            Some(presenter) => Leader::Page(&presenter.sender),
-            None if self.is_disk_healthy() => Leader::Hub(&self.playground),
+        let source = match &self.presenter {
+            Some(presenter) => ClassSource::Page(&presenter.sender),
+            None if self.is_disk_healthy() => ClassSource::Server(&self.playground),
             // The cluster may contain writes that aren't on disk, which students must not see.
-            None => Leader::Nobody,
+            None => ClassSource::Nobody,
         };
 
         if let Some(classroom) = &mut self.classroom {
-            classroom.update(leader, self.data.as_mut());
+            classroom.update(source, self.data.as_mut());
         }
     }
 
     /// Gets the cluster ready to advance. Resumes it if it's paused and, if its history has grown
     /// too long, starts a new run from a checkpoint.
     fn resume_and_trim_history(&mut self) {
-        play_on(&mut self.playground);
+        resume_if_paused(&mut self.playground);
         if !self.should_end_run() {
             return;
         }
@@ -232,8 +234,8 @@ impl StoreRun {
 
     /// Starts serving `run` instead of the current cluster. If it can't be opened, nothing changes.
     fn switch_to(&mut self, run: SavedRun) -> Result<(), Problem> {
-        let mut playground = Playground::new(NODES, SEED);
-        open(&mut playground, run)?;
+        let mut playground = Playground::new(DEFAULT_NODE_COUNT, DEFAULT_SEED);
+        open_at_end(&mut playground, run)?;
         self.playground = playground;
 
         // The journal, the tabs, and the class normally get incremental updates, but now they all
@@ -267,7 +269,7 @@ impl StoreRun {
 
         // Decide what *Undo* restores. An empty cluster doesn't take the place of an earlier one,
         // or starting over twice would lose the keys that the user expects to get back.
-        if replacement == Replacement::Previous || !can_play(&old_run.archive) {
+        if replacement == Replacement::Previous || !can_replay(&old_run.archive) {
             self.previous = None;
         } else if had_data || self.previous.is_none() {
             self.previous = Some(old_run.clone());

@@ -13,7 +13,7 @@ use kvorum_hub_protocol::{
 use kvorum_playground::Chain;
 
 use super::StoreRun;
-use crate::live_run::handle::tell;
+use crate::live_run::handle::send_to_page;
 use crate::live_run::playing::new_cluster;
 use crate::live_run::{Outgoing, PageId, ToPage};
 
@@ -106,7 +106,7 @@ impl StoreRun {
         match (message, joined_page) {
             // Only the server may run the store, so turn down any tab that offers to.
             (PageMessage::Run(FromPage::Offer { .. }) | PageMessage::TakeOver { .. }, _) => {
-                tell(&sender, FromHub::Hosted);
+                send_to_page(&sender, FromHub::Hosted);
             }
             (PageMessage::Hello, _) => {}
 
@@ -162,9 +162,9 @@ impl StoreRun {
     /// Lets a tab follow the store. During a class, only the teacher's token is accepted.
     fn join(&mut self, id: PageId, token: &str, sender: ToPage) {
         if let Some(classroom) = &self.classroom
-            && !classroom.is_token(token)
+            && !classroom.is_host_token(token)
         {
-            tell(&sender, ToFollower::NotHost);
+            send_to_page(&sender, ToFollower::NotHost);
             return;
         }
 

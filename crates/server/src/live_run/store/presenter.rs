@@ -9,8 +9,8 @@ use kvorum_hub_protocol::{FromHub, FromPage, LiveRequest};
 use kvorum_script::CurlAnswer;
 
 use super::StoreRun;
-use crate::live_run::handle::tell;
-use crate::live_run::{PageId, Requester, ToPage, refuse, reply};
+use crate::live_run::handle::send_to_page;
+use crate::live_run::{PageId, Requester, ToPage, reply, reply_unavailable};
 
 const HOST_LEFT: &str = "the host has left the cluster that this request was meant for";
 
@@ -37,7 +37,7 @@ impl Presenter {
         if self.sender.try_send(request.to_host(ticket).into()).is_ok() {
             self.forwarded.insert(ticket, requester);
         } else {
-            refuse(requester, "the host's tab can't keep up with the requests");
+            reply_unavailable(requester, "the host's tab can't keep up with the requests");
         }
     }
 
@@ -58,17 +58,17 @@ impl StoreRun {
         let departed = self.presenter.take_if(|presenter| !self.pages.is_visible(presenter.page));
         if let Some(departed) = departed {
             for requester in departed.forwarded.into_values() {
-                refuse(requester, HOST_LEFT);
+                reply_unavailable(requester, HOST_LEFT);
             }
-            classroom.lose_page();
+            classroom.on_host_left();
         }
 
         if self.presenter.is_none()
             && let Some((page, sender)) = self.pages.oldest_visible()
         {
             // `None` tells the tab to present the run that it's already showing.
-            tell(sender, FromHub::Host(None));
-            classroom.change().set_host(true);
+            send_to_page(sender, FromHub::Host(None));
+            classroom.class_mut().set_host(true);
             self.presenter = Some(Presenter::new(page, sender.clone()));
         }
     }
@@ -84,7 +84,7 @@ impl StoreRun {
         match message {
             FromPage::Shows(run_update) => classroom.present(run_update),
             FromPage::Look(view_settings) => classroom.present_look(view_settings),
-            FromPage::Class(command) => classroom.change().apply_command(command),
+            FromPage::Class(command) => classroom.class_mut().apply_command(command),
             FromPage::Answer { ticket, status, body } => {
                 presenter.relay_answer(ticket, CurlAnswer { status, body });
             }

@@ -15,7 +15,7 @@ use serde_json::json;
 
 use super::StoreRun;
 use crate::live_run::playing::AWAKE_AFTER_REQUEST;
-use crate::live_run::{Requester, needs_store, refuse, reply};
+use crate::live_run::{Requester, depends_on_keys, reply, reply_unavailable};
 
 /// A new cluster stays at time zero so that a tab can show its first election. If a client arrives
 /// first, the cluster skips ahead to this time, when that election is over.
@@ -53,12 +53,12 @@ impl StoreRun {
     /// it. A submitted request normally gets its response at the end of the batch.
     pub(super) fn start_request(&mut self, request: LiveRequest, requester: Requester) {
         if let Some(unplayable) = &self.unplayable {
-            return refuse(requester, unplayable.error.to_string());
+            return reply_unavailable(requester, unplayable.error.to_string());
         }
 
         // Roll back before checking the disk, because that may be what makes it writable again.
         let has_rolled_back = self.roll_back_to_unblock(&request);
-        if needs_store(&request)
+        if depends_on_keys(&request)
             && let Some(answer) = self.answer_if_disk_failing(&request)
         {
             return reply(requester, answer);
@@ -68,7 +68,7 @@ impl StoreRun {
         if self.playground.is_by_hand()
             && matches!(Route::try_from(&request), Ok(Route::Request(..) | Route::AddNode))
         {
-            return refuse(
+            return reply_unavailable(
                 requester,
                 "all timers and messages are being held; send POST /repair to release them",
             );
@@ -136,7 +136,7 @@ impl StoreRun {
             answer = with_repair_advice(answer, &self.playground);
         }
 
-        if needs_store(&request) {
+        if depends_on_keys(&request) {
             self.requests.held_answers.push(HeldAnswer { request, requester, answer });
         } else {
             reply(requester, answer);

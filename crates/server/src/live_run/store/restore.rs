@@ -9,9 +9,9 @@ use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Archive, Input, Playground, Problem, SavedRun};
 use kvorum_script::recording::Instant;
 
-use crate::live_run::modules::can_play;
-use crate::live_run::playing::open;
-use crate::live_run::{NODES, SEED};
+use crate::live_run::modules::can_replay;
+use crate::live_run::playing::open_at_end;
+use crate::live_run::{DEFAULT_NODE_COUNT, DEFAULT_SEED};
 
 /// How much simulated time to replay after the last action when the rest is skipped. By then, every
 /// client has long since received its response or timed out.
@@ -49,13 +49,13 @@ impl std::error::Error for ReplayError {}
 
 /// Replays a stored run and returns the cluster that a server would continue with after a restart.
 pub fn replay(mut run: SavedRun) -> Result<Playground, ReplayError> {
-    if !can_play(&run.archive) {
+    if !can_replay(&run.archive) {
         return Err(ReplayError::MissingProgram);
     }
 
     let idle_end = trim_idle_events(&mut run.archive);
-    let mut playground = Playground::new(NODES, SEED);
-    open(&mut playground, run).map_err(ReplayError::Rejected)?;
+    let mut playground = Playground::new(DEFAULT_NODE_COUNT, DEFAULT_SEED);
+    open_at_end(&mut playground, run).map_err(ReplayError::Rejected)?;
 
     // A trimmed run stops at its last action, when requests may still be pending. The simulation is
     // deterministic, so running it further gives them the outcomes that their clients saw.

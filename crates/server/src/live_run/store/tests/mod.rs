@@ -22,7 +22,7 @@ fn ask(live_run: &mut StoreRun, path: &str, query: &str) -> String {
     let (requester, mut answer) = oneshot::channel();
     let parameters = parse_form(query.as_bytes()).unwrap();
     let request = StoreRequest { path: path.into(), parameters, client: None };
-    live_run.ask(request.into(), requester);
+    live_run.submit(request.into(), requester);
     live_run.finish_batch();
     answer.try_recv().expect("an answer at once").body
 }
@@ -101,7 +101,7 @@ fn a_large_store_ends_its_runs_between_batches() {
             let parameters = parse_form(format!("key={batch}-{key}&value=1").as_bytes()).unwrap();
             let request = StoreRequest { path: "set".into(), parameters, client: None };
             let (requester, _response) = oneshot::channel();
-            live_run.ask(request.into(), requester);
+            live_run.submit(request.into(), requester);
         }
         live_run.finish_batch();
 
@@ -236,7 +236,7 @@ fn a_store_with_many_keys_has_short_runs() {
     for key in 0..11_000 {
         let parameters = parse_form(format!("key=k{key}&value=1").as_bytes()).unwrap();
         let request = StoreRequest { path: "set".into(), parameters, client: None };
-        live_run.ask(request.into(), oneshot::channel().0);
+        live_run.submit(request.into(), oneshot::channel().0);
         if key % 50 == 49 {
             live_run.finish_batch();
         }

@@ -24,7 +24,7 @@ impl Tab {
     }
 
     fn say(&self, live_run: &mut StoreRun, message: FromFollower) {
-        live_run.hear(self.id, message.into(), self.to.clone());
+        live_run.on_page_message(self.id, message.into(), self.to.clone());
         live_run.finish_batch();
     }
 
