@@ -22,8 +22,6 @@ use crate::token::Token;
 /// Trunk's proxy replaces the `Host` header and passes the original value in this one.
 const FORWARDED_HOST: &str = "x-forwarded-host";
 
-const OTHER_SITE: &str = "other websites aren't allowed to use this server";
-
 /// The paths that other sites may link to. `/open` leads to the run given on the command line.
 const APP_PATHS: [&str; 3] = ["/", "/index.html", "/open"];
 
@@ -36,6 +34,29 @@ pub(crate) enum Access {
     Network,
 }
 
+/// Why a request seems to have come from another website.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rejection {
+    /// The request is addressed to a host name or IP address that isn't allowed.
+    UnknownHost,
+    /// The browser says that another site made the request.
+    OtherSite,
+}
+
+impl Rejection {
+    fn message(self, access: Access) -> &'static str {
+        match (self, access) {
+            (Self::UnknownHost, Access::ThisMachine) => {
+                "this server only accepts requests to localhost or 127.0.0.1"
+            }
+            (Self::UnknownHost, Access::Network) => {
+                "this server only accepts requests to its IP address or to localhost"
+            }
+            (Self::OtherSite, _) => "other websites aren't allowed to use this server",
+        }
+    }
+}
+
 /// Middleware that responds with status 403 to other websites, and to API requests from other
 /// machines.
 pub(crate) async fn check_origin(
@@ -44,12 +65,12 @@ pub(crate) async fn check_origin(
     request: Request,
     next: Next,
 ) -> Response {
-    if let Some(reason) = rejection_reason(access, request.headers()) {
+    if let Some(rejection) = rejection_reason(access, request.headers()) {
         // Other websites can't use the server, but they're allowed to link to the app.
-        if reason == OTHER_SITE && is_link_to_app(&request) {
+        if rejection == Rejection::OtherSite && is_link_to_app(&request) {
             return landing_page();
         }
-        return forbidden(reason);
+        return forbidden(rejection.message(access));
     }
 
     let is_local = peer.ip().to_canonical().is_loopback();
@@ -130,19 +151,14 @@ fn bearer_token(headers: &HeaderMap) -> Option<&str> {
 
 /// Returns the reason to reject a request that may have come from another website, or `None` if its
 /// headers are fine.
-fn rejection_reason(access: Access, headers: &HeaderMap) -> Option<&'static str> {
+fn rejection_reason(access: Access, headers: &HeaderMap) -> Option<Rejection> {
     let header = |name: &str| headers.get(name).map(|value| value.to_str().unwrap_or_default());
     let host = header("host");
     let forwarded_host = header(FORWARDED_HOST);
 
     // With DNS rebinding, a request looks same-origin, and only the host name gives it away.
     if [host, forwarded_host].into_iter().flatten().any(|host| !access.allows_host(host)) {
-        return Some(match access {
-            Access::ThisMachine => "this server only accepts requests to localhost or 127.0.0.1",
-            Access::Network => {
-                "this server only accepts requests to its IP address or to localhost"
-            }
-        });
+        return Some(Rejection::UnknownHost);
     }
 
     // Clients such as curl send neither `Origin` nor `Sec-Fetch-Site`, so both are optional.
@@ -150,12 +166,12 @@ fn rejection_reason(access: Access, headers: &HeaderMap) -> Option<&'static str>
         let requested_host = forwarded_host.or(host).unwrap_or_default();
         let origin_host = origin.split_once("://").map(|(_scheme, host)| host);
         if origin_host != Some(requested_host) {
-            return Some(OTHER_SITE);
+            return Some(Rejection::OtherSite);
         }
     }
     match header("sec-fetch-site") {
         None | Some("none" | "same-origin") => None,
-        Some(_) => Some(OTHER_SITE),
+        Some(_) => Some(Rejection::OtherSite),
     }
 }
 
