@@ -134,28 +134,31 @@ fn parse_body(body: &[u8]) -> Result<Parameters, CurlAnswer> {
 /// Removes a byte order mark and converts UTF-16 to UTF-8. A body that comes from a file saved on
 /// Windows can need either.
 fn normalize_encoding(body: &[u8]) -> Result<Cow<'_, [u8]>, BodyError> {
-    let (text, encoding) = decode(body);
-    if !matches!(encoding, Encoding::Utf16) {
+    let (_, encoding) = decode(body);
+    if encoding != Encoding::Utf16 {
         const UTF8_BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
         return Ok(body.strip_prefix(UTF8_BYTE_ORDER_MARK).unwrap_or(body).into());
     }
 
-    // `decode` is lossy, and we'd rather reject a value than store a corrupted one.
-    if !is_exact_utf16_encoding(body, &text) {
-        return Err(BodyError::UnsupportedEncoding);
-    }
-    Ok(text.into_owned().into_bytes().into())
+    // We can't use the text from `decode`, which replaces invalid characters and can change line
+    // endings. A value has to be stored exactly as it was sent.
+    let text = decode_utf16_exactly(body).ok_or(BodyError::UnsupportedEncoding)?;
+    Ok(text.into_bytes().into())
 }
 
-/// Whether `bytes` is exactly `text` in UTF-16, in either byte order and with an optional byte
-/// order mark.
-fn is_exact_utf16_encoding(bytes: &[u8], text: &str) -> bool {
+/// Decodes UTF-16 in either byte order and removes any byte order mark. Returns `None` if a
+/// character is incomplete.
+fn decode_utf16_exactly(bytes: &[u8]) -> Option<String> {
     const BYTE_ORDER_MARK: u16 = 0xfeff;
 
-    [u16::to_le_bytes, u16::to_be_bytes].into_iter().any(|to_bytes| {
-        let content = bytes.strip_prefix(&to_bytes(BYTE_ORDER_MARK)).unwrap_or(bytes);
-        text.encode_utf16().flat_map(to_bytes).eq(content.iter().copied())
-    })
+    // Without a byte order mark, UTF-16 is only recognized if its first character has a high byte
+    // of zero, which comes first in big-endian order.
+    let is_big_endian = matches!(bytes, [0xfe, 0xff, ..] | [0, ..]);
+    let to_code_unit = if is_big_endian { u16::from_be_bytes } else { u16::from_le_bytes };
+
+    let (pairs, []) = bytes.as_chunks::<2>() else { return None };
+    let code_units: Vec<u16> = pairs.iter().copied().map(to_code_unit).collect();
+    String::from_utf16(code_units.strip_prefix(&[BYTE_ORDER_MARK]).unwrap_or(&code_units)).ok()
 }
 
 /// Removes the newline that `echo` or an editor adds to a one-line form. If the form has several
@@ -329,6 +332,17 @@ mod tests {
                         Err(BodyError::UnsupportedEncoding.into())
                     );
                 }
+            }
+        }
+    }
+
+    #[test]
+    fn a_utf16_body_keeps_a_lone_carriage_return() {
+        let expected = vec![("value".to_string(), "x\ry".to_string())];
+        for order in [u16::to_le_bytes, u16::to_be_bytes] {
+            for form in ["value=x\ry", "\u{feff}value=x\ry"] {
+                let body: Vec<u8> = form.encode_utf16().flat_map(order).collect();
+                assert_eq!(parse_body(&body), Ok(expected.clone()));
             }
         }
     }
