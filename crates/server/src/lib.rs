@@ -2,13 +2,13 @@
 //! students in a class share one simulated cluster. In the code, the server is called the *hub*, a
 //! tab is a *page*, and the shared simulation is the *live run*.
 //!
-//! Start with [`routes`], which sets up the HTTP server. Then read [`live_run`], where a dedicated
+//! Start with `routes.rs`, which sets up the HTTP server. Then read `live_run/`, where a dedicated
 //! thread either runs the cluster itself or hands it over to a tab. The tasks that handle
 //! connections talk to that thread through a channel:
 //!
-//! - [`store_api`] handles HTTP requests to the key-value store.
-//! - [`pages`] talks to tabs that can run or control the cluster.
-//! - [`participants`] talks to tabs that have joined a class.
+//! - `store_api.rs` handles HTTP requests to the key-value store.
+//! - `pages.rs` talks to tabs that can run or control the cluster.
+//! - `participants.rs` talks to tabs that have joined a class.
 //!
 //! The messages that the server exchanges with tabs are documented in [`kvorum_hub_protocol`]. The
 //! server writes nothing to disk unless you give it a [`DataFolder`].
