@@ -149,7 +149,7 @@ fn is_about_votes(message: &Message) -> bool {
 fn is_interesting(flight: &Flight, cluster: &Cluster, has_workload: bool) -> bool {
     let envelope = match &flight.body {
         Body::Raft(envelope) => envelope,
-        Body::Program(_) => return is_interesting_of_program(flight, cluster, has_workload),
+        Body::Program(_) => return is_interesting_program_message(flight, cluster, has_workload),
         Body::Request(_) | Body::Answer(_) => {
             return [flight.from, flight.to].iter().any(is_manual_client);
         }
@@ -172,7 +172,7 @@ fn is_interesting(flight: &Flight, cluster: &Cluster, has_workload: bool) -> boo
 /// Like `is_interesting`, for a program's message. Acknowledgments and messages of unknown types
 /// may be heartbeats, so they count only while the user is waiting for a response.
 #[inline(never)]
-fn is_interesting_of_program(flight: &Flight, cluster: &Cluster, has_workload: bool) -> bool {
+fn is_interesting_program_message(flight: &Flight, cluster: &Cluster, has_workload: bool) -> bool {
     match Shape::of(&flight.body) {
         Shape::VoteRequest | Shape::VoteGranted | Shape::VoteRefused | Shape::Handover => true,
         Shape::Heartbeat => false,

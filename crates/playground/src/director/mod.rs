@@ -3,7 +3,7 @@
 //! The director explains what's happening in a series of captions called *beats*. There are two
 //! kinds:
 //!
-//! - Beats that report an event are queued and shown in turn. They come from `story.rs`,
+//! - Beats that report an event are queued and shown in turn. They come from `narrator.rs`,
 //!   `outcomes.rs`, `stranded.rs`, `summary.rs`, and `breach.rs`.
 //! - Beats that describe the current state fill the gaps between events. They come from
 //!   `situation.rs`, `election.rs`, `extensions.rs`, and `requests.rs`.
@@ -31,6 +31,7 @@ mod demonstration;
 mod election;
 mod extensions;
 mod guidance;
+mod narrator;
 mod opening;
 mod outcomes;
 mod pace;
@@ -42,7 +43,6 @@ mod requests;
 mod selection;
 mod situation;
 mod stale;
-mod story;
 mod stranded;
 mod subject;
 mod summary;
@@ -56,11 +56,11 @@ use election::Election;
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::Rules;
 use kvorum_sim::cluster::Cluster;
+use narrator::Narrator;
 use pace::{Pace, PaceRequest};
 use path::{Path, Progress};
 use reading::ReadPosition;
 use situation::Situation;
-use story::Narrator;
 use tally::ReachedTally;
 
 use crate::history::event_log::EventLog;
@@ -76,10 +76,10 @@ pub use demonstration::{Demonstration, Guidance};
 pub use extensions::Extension;
 pub(crate) use extensions::differs_only_in_extensions;
 pub(crate) use guidance::Guide;
+pub use narrator::raft_words;
 pub use opening::seed_with_one_candidate;
 pub(crate) use pace::TICK;
 pub use path::Suggestion;
-pub use story::raft_words;
 pub use tally::{Tally, TallyKind};
 
 /// The minimum time that a beat about an event stays on screen.

@@ -333,7 +333,7 @@ fn timeout_ending(cluster: &Cluster, record: Option<&RequestRecord>) -> &'static
     let entry = record.and_then(RequestRecord::latest_entry);
     let operation = record.map(|record| &record.operation);
 
-    // Without a no-op entry, a new leader postpones everything but writes.
+    // Without a no-op entry, a new leader postpones reads and membership changes.
     let can_be_postponed = matches!(operation, Some(Operation::Read { .. } | Operation::Change(_)));
     if can_be_postponed && entry.is_none() && leader.is_some_and(Node::awaits_write) {
         return " because the leader has yet to commit a write in its term.";

@@ -104,17 +104,17 @@ impl EventLog {
             description: violation.to_string().into(),
             evidence: Some(Rc::new(violation.evidence)),
         };
-        self.keep_violation(violation.property.name(), item);
+        self.push_violation(violation.property.name(), item);
     }
 
     /// Appends a property violation for which there's only a description, as in a real cluster.
     pub fn violated_as(&mut self, at: Time, property: &'static str, description: &str) {
         let item = LogItem::Violation { at, description: description.into(), evidence: None };
-        self.keep_violation(property, item);
+        self.push_violation(property, item);
     }
 
     /// Appends a violation, and keeps a copy so that it can still be shown after it's evicted.
-    fn keep_violation(&mut self, property: &'static str, item: LogItem) {
+    fn push_violation(&mut self, property: &'static str, item: LogItem) {
         self.last_violation = Some(LastViolation { property, item: item.clone() });
         self.violation_count += 1;
         self.push(item);
@@ -277,7 +277,8 @@ impl<'a> LogLine<'a> {
         matches!(self.fact(), Some(FactKind::Said { .. }))
     }
 
-    /// Whether this line is worth showing in a caption or a summary.
+    /// Whether this line is worth showing in a caption or a summary. Minor details and a process's
+    /// ordinary output aren't.
     pub fn is_news(self) -> bool {
         !self.is_detail() && !self.item.is_process_output()
     }

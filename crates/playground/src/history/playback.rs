@@ -148,7 +148,7 @@ impl Playback {
         }
 
         self.message_traces.record_action(self.run.cluster(), in_flight);
-        self.operation_history.happened(&self.run);
+        self.operation_history.update(&self.run);
         Ok(request_id)
     }
 
@@ -177,14 +177,15 @@ impl Playback {
         self.work += 1 + WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
 
         self.message_traces.record_event(self.run.cluster(), footprint);
-        self.operation_history.happened(&self.run);
+        self.operation_history.update(&self.run);
     }
 
     /// Adds the time that programs just spent running to `work`, and remembers which source lines
     /// produced the latest effects.
     #[inline(never)]
     fn note_program_steps(&mut self) {
-        // A step can take a million times as long as an event, so charge for the real time it took.
+        // A step can take a million times as long as an event, so charge one unit of work for each
+        // microsecond of real time.
         let elapsed = take_time();
         self.work += elapsed.as_micros() as u64;
 

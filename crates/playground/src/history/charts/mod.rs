@@ -201,7 +201,7 @@ impl ChartCounters {
             | FactKind::Failed(node, _) => self.end_reign(*node, at),
 
             // Programs report changes to their state, while the built-in Raft reports notes.
-            FactKind::Shifted(node, change) => self.shifted(*node, *change, at),
+            FactKind::Shifted(node, change) => self.record_program_change(*node, *change, at),
             FactKind::Server(node, note) => match note {
                 Note::StoodForElection { .. } => self.bucket_at(at).elections += 1,
                 Note::BecameLeader { term, .. } => self.begin_reign(*node, term.0, at),
@@ -220,7 +220,7 @@ impl ChartCounters {
     /// Counts a change in the Raft state of a node that runs a program. Appends and commits count
     /// only on a leader, because its followers merely repeat them.
     #[inline(never)]
-    fn shifted(&mut self, node: NodeId, change: RaftChange, at: RunPosition) {
+    fn record_program_change(&mut self, node: NodeId, change: RaftChange, at: RunPosition) {
         match change {
             RaftChange::Became { stance: RoleKind::Leader, term } => {
                 self.begin_reign(node, term.0, at);

@@ -381,7 +381,8 @@ fn line_state(server: &Server, previous: Option<&LineState>) -> LineState {
         };
     }
 
-    // The node is down, so its line keeps the last known term and commit index.
+    // There's no Raft state to read, as when the node is down, so keep the last known term and
+    // commit index.
     LineState {
         status,
         term: previous.map_or(0, |line| line.term),

@@ -167,7 +167,7 @@ impl OperationHistory {
 
     /// Records the requests that began or ended during the run's last event or action, and checks
     /// them for stale reads.
-    pub(crate) fn happened(&mut self, run: &Run) {
+    pub(crate) fn update(&mut self, run: &Run) {
         // Detection isn't in the first download, so it must not run before the first request.
         let calls = run.cluster().calls();
         if calls.is_empty() {
