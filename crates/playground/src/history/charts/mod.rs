@@ -195,7 +195,10 @@ impl ChartCounters {
                 self.bucket_at(at).responses += 1;
             }
             FactKind::Fault(
-                Fault::Killed { node, .. } | Fault::Stopped { node, .. } | Fault::Wiped(node),
+                Fault::Killed { node, .. }
+                | Fault::Stopped { node, .. }
+                | Fault::Ended { node, .. }
+                | Fault::Wiped(node),
             )
             | FactKind::SwitchedOff(node)
             | FactKind::Failed(node, _) => self.end_reign(*node, at),

@@ -153,6 +153,20 @@ fn between_two_reigns_there_is_no_leader() {
 }
 
 #[test]
+fn a_leader_whose_process_exits_is_no_longer_charted_as_the_leader() {
+    let mut facts = Facts::default();
+    facts.elected(1_000, 1, 2);
+    facts.add(
+        5_000,
+        FactKind::Fault(Fault::Ended { node: NodeId(1), said: "out of memory".into() }),
+    );
+
+    let charts = facts.0.charts(at(10_000));
+    assert_eq!(charts.reigns[0].to, Some(at(5_000)));
+    assert_eq!(charts.reign(at(6_000)), None);
+}
+
+#[test]
 fn of_two_leaders_at_once_the_one_of_the_later_term_counts() {
     let mut facts = Facts::default();
     facts.elected(1_000, 1, 2);
