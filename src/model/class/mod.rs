@@ -1,7 +1,7 @@
-//! Pages that follow another page: the participants of a class, and a teacher's second window.
+//! Tabs that mirror another tab: the participants in a class, and a teacher's second window.
 //!
-//! The host's side of a class is in [`hub`](crate::model::hub), because the host plays the hub's
-//! run. The teacher's side of a second window is in `features/class/state.rs`.
+//! The host's side of a class is in [`hub`](crate::model::hub), because the host runs the server's
+//! cluster. The teacher's side of a second window is in `features/class/state.rs`.
 
 pub(crate) mod participant;
 
@@ -17,8 +17,8 @@ use crate::model::layout::main_view::{Highlight, ViewMode};
 use crate::model::layout::panels::Tab;
 use crate::model::layout::screen::Mode;
 
-/// The view and the cards that the host has open, so that its followers see them too. The hub
-/// passes this on unread.
+/// What the host is looking at, so that followers can show the same thing. The server forwards it
+/// without parsing it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HostFocus {
     pub(crate) mode: Mode,
@@ -26,16 +26,16 @@ pub(crate) struct HostFocus {
     pub(crate) tab: Tab,
     /// The node that the inspector shows.
     pub(crate) inspected: Option<NodeId>,
-    /// The nodes that a lesson names, or whose menu is open.
+    /// The nodes that a lesson mentions or whose menu is open.
     pub(crate) named: Vec<NodeId>,
     pub(crate) pointed: Option<Highlight>,
-    /// The sentence below the stage.
+    /// The caption below the cluster.
     pub(crate) sentence: String,
-    /// Whether the cluster currently refuses requests from outside.
+    /// Whether the cluster is currently rejecting requests from participants.
     pub(crate) refuses_requests: bool,
-    /// The blackboard, if it is shown.
+    /// The blackboard, if it's open.
     pub(crate) board: Option<BoardView>,
-    /// The text of the board that the cluster plays.
+    /// The text of the board that was loaded into the cluster, if any.
     pub(crate) played_board: Option<String>,
 }
 
@@ -48,29 +48,36 @@ pub(crate) enum Followers {
 }
 
 impl AppState {
-    /// Whether a class or a second window follows this page.
+    /// Whether a class or a second window is following this tab.
     pub(crate) fn is_followed(&self) -> bool {
         self.hub.class().is_some() || self.windows.is_open()
     }
 
-    /// What the host shows, while this page follows one.
+    /// What the host is looking at, if this tab is following one.
     pub(super) fn followed_focus(&self) -> Option<&HostFocus> {
         self.participant().filter(|view| view.follows()).map(|view| &view.host)
     }
 
-    /// The participants' names, by client number.
+    /// The client number and name of each participant in the class that this tab hosts or has
+    /// joined.
     fn client_names(&self) -> &[(u32, String)] {
-        let hosted = self.hub.class().map(|hosted| &hosted.class);
-        hosted.or(self.participant().map(|view| &view.class)).map_or(&[], |class| &class.names)
+        if let Some(hosted) = self.hub.class() {
+            &hosted.class.names
+        } else if let Some(participant) = self.participant() {
+            &participant.class.names
+        } else {
+            &[]
+        }
     }
 
+    /// The name of the participant who uses this client, if they've given one.
     fn participant_name(&self, client: MessageEnd) -> Option<&str> {
         let mut names = self.client_names().iter();
         let (_, name) = names.find(|(number, _)| client == MessageEnd::Named(*number))?;
         Some(name)
     }
 
-    /// `Anna (c2)` for a participant with a name, else `c2`.
+    /// A client's label, such as `Anna (c2)` for a participant with a name, or just `c2`.
     pub(crate) fn client_name(&self, client: MessageEnd) -> String {
         match self.participant_name(client) {
             Some(name) => format!("{name} ({client})"),
@@ -78,11 +85,12 @@ impl AppState {
         }
     }
 
-    /// The text of a beat, with a person's name for the client that begins it. `own_name` is that
-    /// of this page's user.
+    /// The text of a caption. If it starts with a client, that client is replaced with a person's
+    /// name where possible. `own_name` is what to call this tab's user.
     pub(crate) fn with_client_name(&self, beat: Option<&Beat>, own_name: &str) -> String {
         let Some(beat) = beat else { return String::new() };
         let Some((client, rest)) = &beat.of_client else { return beat.text.clone() };
+
         match self.participant_name(*client) {
             Some(name) => format!("{name} {rest}"),
             None if *client == MessageEnd::You => format!("{own_name} {rest}"),

@@ -1,4 +1,5 @@
-//! A participant: a page that mirrors the host of a class, or another window of this browser.
+//! The participant's side of a class. A second window uses the same code to mirror the teacher's
+//! main window.
 
 use std::rc::Rc;
 
@@ -17,23 +18,24 @@ use crate::model::run::origin::RunSource;
 use crate::model::startup::{Role, StartupContext, StorageKey};
 use crate::model::{AppState, Effect, Event};
 
-/// The interval of the attempts to reconnect, and of a second window's heartbeats.
+/// How often a participant tries to reconnect, and how often a second window sends a heartbeat.
 const RETRY_INTERVAL_MS: f64 = 2_000.0;
 
 #[derive(Clone)]
 pub(crate) enum ParticipantEvent {
     Connected,
-    /// With `has_sheets`, the screen is too narrow for a panel beside the stage.
+    /// A message from the host. `has_sheets` means that the screen is so narrow that panels cover
+    /// the cluster instead of sitting beside it.
     Message {
         message: ToParticipant,
         has_sheets: bool,
     },
-    /// The connection has ended or could not be opened. With a reason, the class has refused this
-    /// page.
+    /// The connection closed or couldn't be opened. If there's a reason, the class rejected this
+    /// tab.
     Closed(Option<String>),
-    /// Continues with a private copy of the cluster, from the shown instant.
+    /// Continues from the current moment on a private copy of the cluster.
     TakeCopy,
-    /// Mirrors the host again.
+    /// Leaves the private copy and mirrors the host again.
     GoBack,
     /// Dismisses the notice that the class has ended.
     Dismiss,
@@ -46,15 +48,15 @@ pub(crate) enum Connection {
     #[default]
     Joining,
     Follows,
-    /// The page keeps reconnecting.
+    /// The connection was lost, and the app is trying to reconnect.
     Disconnected,
-    /// The class has refused this page, for this reason.
+    /// The class rejected this tab for this reason.
     Refused(String),
-    /// The host has ended the class, and the cluster has yet to reach that instant.
+    /// The host has ended the class, but playback hasn't caught up to that point yet.
     Ending,
-    /// The class has ended, and the cluster is the participant's own.
+    /// The class has ended, and the participant now controls the cluster.
     Over,
-    /// The participant has read that, too.
+    /// The class has ended, and the participant has dismissed the notice about it.
     Dismissed,
 }
 
@@ -64,6 +66,7 @@ pub(crate) struct ParticipantView {
     pub(crate) status: Connection,
     /// Whether the participant has switched to a private copy of the cluster.
     pub(crate) has_copy: bool,
+    /// Whether this is a teacher's second window rather than a student's tab.
     pub(crate) is_window: bool,
     /// The participant's client number in the host's cluster.
     pub(crate) client: Option<u32>,
@@ -74,7 +77,7 @@ pub(crate) struct ParticipantView {
 }
 
 impl ParticipantView {
-    /// Whether the page currently mirrors the host.
+    /// Whether this tab is currently mirroring the host.
     pub(crate) fn follows(&self) -> bool {
         !self.has_copy && !matches!(self.status, Connection::Over | Connection::Dismissed)
     }
@@ -85,16 +88,17 @@ impl ParticipantView {
         (vote.number == question.number && vote.text == question.text).then_some(vote.choice)
     }
 
-    /// The same if the hub may have restarted, and so counts its questions from 1 again. A question
-    /// with a higher number is one that the host asks a second time.
+    /// Like [`Self::choice`], but allows for a server that has restarted and is numbering its
+    /// questions from 1 again.
     fn choice_before_restart(&self, question: &ClassQuestion) -> Option<usize> {
         let vote = self.last_vote.as_ref()?;
-        let is_same = vote.number >= question.number && vote.text == question.text;
-        is_same.then_some(usize::from(vote.choice))
+        // A higher number means that the host is asking the question again, so it needs a new vote.
+        let is_same_question = question.number <= vote.number && question.text == vote.text;
+        is_same_question.then_some(usize::from(vote.choice))
     }
 }
 
-/// A participant's choice, with the number and the text of its question.
+/// A participant's choice, along with the number and text of the question it answers.
 #[derive(Clone, Debug, PartialEq)]
 struct Vote {
     choice: u8,
@@ -103,11 +107,13 @@ struct Vote {
 }
 
 impl Vote {
-    /// The choice needs no separator: a question has so few that it is one digit.
+    /// Formats the vote for storage. The choice is always a single digit, so it doesn't need a
+    /// separator.
     fn to_stored(&self) -> String {
         format!("{}{} {}", self.choice, self.number, self.text)
     }
 
+    /// Parses the output of [`Self::to_stored`].
     fn parse(stored: &str) -> Option<Self> {
         let (choice, question) = stored.split_at_checked(1)?;
         let (number, text) = question.split_once(' ')?;
@@ -117,39 +123,43 @@ impl Vote {
 
 pub(crate) struct Participant {
     id: String,
-    /// A copy is made for a change, so a component compares it by its pointer first.
+    /// Copied on write, so components can detect changes by comparing pointers first.
     view: Rc<ParticipantView>,
-    /// Whether the user was told that the cluster differs from the host's.
-    has_warned: bool,
-    /// Whether no question has come since this page joined.
-    has_just_joined: bool,
-    heard_at_ms: f64,
+    /// Whether the user has been told that their cluster differs from the host's.
+    has_warned_of_divergence: bool,
+    /// Set when the tab joins the class, and cleared when the first question arrives.
+    should_resend_vote: bool,
+    last_message_ms: f64,
     retry_at_ms: f64,
 }
 
 impl Participant {
-    /// A second window takes a new id on each load, so that the host sends it the whole state.
-    fn new(visit: &StartupContext, new_id: String) -> Self {
-        let is_window = matches!(visit.role, Role::Participant { window: Some(_) });
-        let of_class = |key| visit.stored(key).filter(|_| !is_window);
+    /// Restores the participant's identity from storage, or uses `new_id` if there isn't one.
+    fn new(startup: &StartupContext, new_id: String) -> Self {
+        // A second window gets a new identity on every load so that the host sends it everything.
+        let is_window = matches!(startup.role, Role::Participant { window: Some(_) });
+        let stored_identity = |key| if is_window { None } else { startup.stored(key) };
+
         let view = ParticipantView {
             is_window,
-            client: of_class(StorageKey::Client).and_then(|text| text.parse().ok()),
-            name: visit.stored(StorageKey::Name).unwrap_or_default().to_string(),
-            last_vote: visit.stored(StorageKey::Answer).and_then(Vote::parse),
+            client: stored_identity(StorageKey::Client).and_then(|text| text.parse().ok()),
+            name: startup.stored(StorageKey::Name).unwrap_or_default().to_string(),
+            last_vote: startup.stored(StorageKey::Answer).and_then(Vote::parse),
             ..ParticipantView::default()
         };
         Self {
-            id: of_class(StorageKey::Participant).map_or(new_id, String::from),
+            id: stored_identity(StorageKey::Participant).map_or(new_id, String::from),
             view: view.into(),
-            has_warned: false,
-            has_just_joined: false,
-            heard_at_ms: visit.now_ms,
-            retry_at_ms: visit.now_ms + RETRY_INTERVAL_MS,
+            has_warned_of_divergence: false,
+            should_resend_vote: false,
+            last_message_ms: startup.now_ms,
+            retry_at_ms: startup.now_ms + RETRY_INTERVAL_MS,
         }
     }
 
-    fn join(&self) -> Effect {
+    /// The effect that sends a `Join` message, which also serves to change the participant's name
+    /// and as a second window's heartbeat.
+    fn join_effect(&self) -> Effect {
         let ParticipantView { name, client, .. } = &*self.view;
         let id = self.id.clone();
         Effect::ToHost(FromParticipant::Join { id, name: name.clone(), client: *client })
@@ -161,27 +171,32 @@ impl AppState {
         self.participant.as_ref().map(|participant| &participant.view)
     }
 
-    /// The number of this user's client in the cluster that the page mirrors.
+    /// This participant's client number in the host's cluster, while they're mirroring it.
     pub(crate) fn own_client(&self) -> Option<u32> {
         self.participant().filter(|view| view.follows() && !view.is_window)?.client
     }
 
-    /// Joins the class. Without a private copy from before a reload, the page accepts no actions
-    /// until the host's cluster has arrived.
+    /// Joins the class at startup, and restores the participant's private copy if they had one
+    /// before a reload.
     pub(in crate::model) fn join_class(&mut self) {
         let new_id = self.random_id();
         let participant = Participant::new(&self.visit, new_id);
-        let copy = self.visit.stored(StorageKey::Copy).filter(|_| !participant.view.is_window);
-        let copy = copy.and_then(|text| SavedRun::parse(text).ok());
+        let private_copy = match self.visit.stored(StorageKey::Copy) {
+            Some(text) if !participant.view.is_window => SavedRun::parse(text).ok(),
+            _ => None,
+        };
+
         self.store(StorageKey::Copy, None);
         self.store(StorageKey::Participant, Some(participant.id.clone()));
         self.participant = Some(participant);
-        if let Some(copy) = copy {
-            self.change_view(|view| view.has_copy = true);
-            self.handle_or_queue(Event::open(copy, RunSource::Tab(None)));
+
+        if let Some(run) = private_copy {
+            self.update_participant_view(|view| view.has_copy = true);
+            self.handle_or_queue(Event::open(run, RunSource::Tab(None)));
         } else {
-            let empty = self.playground.recording().clone();
-            self.mirror(MirrorUpdate::Run(empty, self.playground.behavior()));
+            // Mirror an empty run so that actions are rejected until the host's cluster arrives.
+            let empty_run = self.playground.recording().clone();
+            self.update_mirror(MirrorUpdate::Run(empty_run, self.playground.behavior()));
         }
         self.emit(Effect::Connect);
     }
@@ -190,51 +205,63 @@ impl AppState {
     pub(in crate::model) fn on_participant_event(&mut self, event: ParticipantEvent) {
         let Some(participant) = &mut self.participant else { return };
         let view = Rc::clone(&participant.view);
+
         match event {
-            ParticipantEvent::Connected => self.effects.push(participant.join()),
+            ParticipantEvent::Connected => self.effects.push(participant.join_effect()),
             ParticipantEvent::Message { message, has_sheets } => {
-                participant.heard_at_ms = self.now_ms;
-                participant.has_just_joined |=
-                    matches!(message, ToParticipant::Welcome { .. }) && !view.is_window;
+                participant.last_message_ms = self.now_ms;
+                if matches!(message, ToParticipant::Welcome { .. }) && !view.is_window {
+                    participant.should_resend_vote = true;
+                }
                 self.on_host_message(message, &view, has_sheets);
             }
-            ParticipantEvent::Closed(Some(why)) => self.set_status(Connection::Refused(why)),
+            ParticipantEvent::Closed(Some(reason)) => {
+                self.set_connection_status(Connection::Refused(reason))
+            }
             ParticipantEvent::Closed(None) => match view.status {
                 Connection::Ending | Connection::Over | Connection::Dismissed => {}
-                _ => self.set_status(Connection::Disconnected),
+                _ => self.set_connection_status(Connection::Disconnected),
             },
             ParticipantEvent::TakeCopy => {
                 self.copy_host_board();
-                self.change_view(|view| view.has_copy = true);
-                self.mirror(MirrorUpdate::End);
+                self.update_participant_view(|view| view.has_copy = true);
+                self.update_mirror(MirrorUpdate::End);
             }
             ParticipantEvent::GoBack => {
-                self.change_view(|view| view.has_copy = false);
-                self.set_status(Connection::Joining);
-                // The hub sends the whole run on a new connection.
+                self.update_participant_view(|view| view.has_copy = false);
+                self.set_connection_status(Connection::Joining);
+                // Reconnect, because the server only sends the whole run on a new connection.
                 self.emit(Effect::Connect);
             }
-            ParticipantEvent::Dismiss => self.set_status(Connection::Dismissed),
-            ParticipantEvent::Answer(choice) => {
-                let question =
-                    view.class.question.as_ref().filter(|asked| choice < asked.choices.len());
-                let Some((question, choice)) = question.zip(u8::try_from(choice).ok()) else {
-                    return;
-                };
-                let vote = Vote { choice, number: question.number, text: question.text.clone() };
-                self.store(StorageKey::Answer, Some(vote.to_stored()));
-                self.change_view(|view| view.last_vote = Some(vote));
-                let question = question.number;
-                self.emit(Effect::ToHost(FromParticipant::Answer { question, choice }));
-            }
-            ParticipantEvent::Rename(name) => {
-                let name = tidy(&name, LIMITS.name_letters).unwrap_or_default();
-                self.store(StorageKey::Name, Some(name.clone()));
-                self.change_view(|view| view.name = name);
-                if let Some(participant) = &self.participant {
-                    self.effects.push(participant.join());
-                }
-            }
+            ParticipantEvent::Dismiss => self.set_connection_status(Connection::Dismissed),
+            ParticipantEvent::Answer(choice) => self.submit_vote(&view.class, choice),
+            ParticipantEvent::Rename(name) => self.rename_participant(&name),
+        }
+    }
+
+    /// Votes on the class's current question, and stores the vote so that it survives a reload.
+    /// Ignores a choice that the question doesn't have.
+    fn submit_vote(&mut self, class: &ClassView, choice: usize) {
+        let Some(question) = &class.question else { return };
+        if choice >= question.choices.len() {
+            return;
+        }
+        let Ok(choice) = u8::try_from(choice) else { return };
+
+        let vote = Vote { choice, number: question.number, text: question.text.clone() };
+        self.store(StorageKey::Answer, Some(vote.to_stored()));
+        self.update_participant_view(|view| view.last_vote = Some(vote));
+        self.emit(Effect::ToHost(FromParticipant::Answer { question: question.number, choice }));
+    }
+
+    fn rename_participant(&mut self, name: &str) {
+        let name = tidy(name, LIMITS.name_letters).unwrap_or_default();
+        self.store(StorageKey::Name, Some(name.clone()));
+        self.update_participant_view(|view| view.name = name);
+
+        // Joining again tells the server the new name.
+        if let Some(participant) = &self.participant {
+            self.effects.push(participant.join_effect());
         }
     }
 
@@ -245,74 +272,95 @@ impl AppState {
         has_sheets: bool,
     ) {
         match message {
+            // A second window gets this in response to each heartbeat.
             ToParticipant::Welcome { .. } if view.is_window => {
                 if view.status == Connection::Disconnected {
-                    self.set_status(Connection::Follows);
+                    self.set_connection_status(Connection::Follows);
                 }
             }
             ToParticipant::Welcome { client } => {
                 if let Some(client) = client {
                     self.store(StorageKey::Client, Some(client.to_string()));
                 }
-                self.change_view(|view| view.client = client);
+                self.update_participant_view(|view| view.client = client);
             }
-            ToParticipant::Shows(news) if view.follows() => self.mirror_news(&news),
+
+            ToParticipant::Shows(update) if view.follows() => self.apply_host_update(&update),
             ToParticipant::Look(bytes) if self.follows() => {
-                // It is unreadable while no host is there, or if the host has another version.
-                let host: HostFocus = read(&bytes, LIMITS.look_bytes).unwrap_or_default();
-                let has_details = host.mode == Mode::Study && !has_sheets;
-                self.follow_host(host.view_mode, has_details.then_some((host.tab, host.inspected)));
-                self.emit(Effect::Point(host.pointed));
-                self.change_view(|view| view.host = host);
+                self.apply_host_focus(&bytes, has_sheets)
             }
             ToParticipant::Shows(_) | ToParticipant::Look(_) => {}
-            ToParticipant::Class(class) => {
-                let known = view.class.question.as_ref().map(|question| question.number);
-                let is_new = |question: &ClassQuestion| {
-                    Some(question.number) != known && question.tally.is_none()
-                };
-                if has_sheets && view.follows() && class.question.as_ref().is_some_and(is_new) {
-                    // A phone has no room for both the question and the form for requests.
-                    self.panels.update(PanelMessage::CloseSheet(Sheet::Request));
-                }
-                self.change_view(|view| view.class = class);
-                self.repeat_vote();
-            }
-            // These answers come from the cluster, and the mirrored run shows them already.
+            ToParticipant::Class(class) => self.on_class_update(class, view, has_sheets),
+
+            // These responses come from the cluster, so the mirrored run already shows them.
             ToParticipant::Answer { status: 200 | 404 | 412, .. } => {}
             ToParticipant::Answer { body, .. } => self.show_error(&body),
-            ToParticipant::Ended => self.set_status(Connection::Ending),
+            ToParticipant::Ended => self.set_connection_status(Connection::Ending),
         }
     }
 
-    /// Sends the last vote again after joining, since it may have been lost with the connection or
-    /// with the hub. The hub counts one vote for each participant.
-    fn repeat_vote(&mut self) {
-        let Some(Participant { view, has_just_joined, .. }) = &mut self.participant else { return };
-        let Some(question) = &view.class.question else { return };
-        if std::mem::take(has_just_joined)
-            && question.tally.is_none()
-            && let Some(choice) = view.choice_before_restart(question)
-        {
+    /// Shows what the host is looking at, given an encoded [`HostFocus`].
+    fn apply_host_focus(&mut self, bytes: &[u8], has_sheets: bool) {
+        // Decoding fails if there's no host or if the host is running a different version.
+        let focus: HostFocus = read(bytes, LIMITS.look_bytes).unwrap_or_default();
+
+        // On a narrow screen, the Details drawer would cover the cluster.
+        let shows_details = focus.mode == Mode::Study && !has_sheets;
+        self.follow_host(&focus, shows_details);
+        self.emit(Effect::Point(focus.pointed));
+        self.update_participant_view(|view| view.host = focus);
+    }
+
+    /// Shows the latest state of the class, which may include a new question.
+    fn on_class_update(&mut self, class: ClassView, old_view: &ParticipantView, has_sheets: bool) {
+        let old_number = old_view.class.question.as_ref().map(|question| question.number);
+        let has_new_question = class.question.as_ref().is_some_and(|question| {
+            Some(question.number) != old_number && question.tally.is_none()
+        });
+
+        // A phone doesn't have room for both the question and the request form.
+        if has_new_question && has_sheets && old_view.follows() {
+            self.panels.update(PanelMessage::CloseSheet(Sheet::Request));
+        }
+
+        self.update_participant_view(|view| view.class = class);
+        self.resend_vote_after_joining();
+    }
+
+    /// Sends the last vote again after joining, in case a dropped connection or a server restart
+    /// lost it. This is safe because the server counts only one vote per participant.
+    fn resend_vote_after_joining(&mut self) {
+        let Some(participant) = &mut self.participant else { return };
+        let Some(question) = &participant.view.class.question else { return };
+        if !participant.should_resend_vote {
+            return;
+        }
+        participant.should_resend_vote = false;
+
+        let is_voting_open = question.tally.is_none();
+        if is_voting_open && let Some(choice) = participant.view.choice_before_restart(question) {
             self.on_participant_event(ParticipantEvent::Answer(choice));
         }
     }
 
-    fn mirror_news(&mut self, news: &RunUpdate) {
-        match follow(news, &mut self.playground) {
+    /// Applies the host's latest changes to the mirrored run, and warns the user once if the two
+    /// runs have diverged.
+    fn apply_host_update(&mut self, update: &RunUpdate) {
+        match follow(update, &mut self.playground) {
             Ok(inputs) => {
                 for input in inputs {
                     self.handle_or_queue(Event::Background(input));
                 }
-                self.set_status(Connection::Follows);
+                self.set_connection_status(Connection::Follows);
             }
-            Err(why) => self.set_status(Connection::Refused(why.to_string())),
+            Err(error) => self.set_connection_status(Connection::Refused(error.to_string())),
         }
+
         if let Some(participant) = &mut self.participant
             && self.playground.has_diverged()
-            && !participant.has_warned
+            && !participant.has_warned_of_divergence
         {
-            participant.has_warned = true;
+            participant.has_warned_of_divergence = true;
             self.show_problem(
                 "Your cluster is out of sync with the host's, possibly because you're running \
                  different versions. Please reload the page.",
@@ -320,41 +368,53 @@ impl AppState {
         }
     }
 
-    /// Ends the class once the cluster has caught up with the host's, and keeps the connection
-    /// alive.
+    /// Does a participant's periodic work: finishes a class that has ended, sends heartbeats, and
+    /// reconnects.
     #[inline(never)]
     pub(in crate::model) fn keep_following(&mut self) {
         let Some(participant) = &mut self.participant else { return };
         let view = Rc::clone(&participant.view);
+
+        // Let playback catch up with the host before giving the participant control.
         if view.status == Connection::Ending && self.playground.has_arrived() {
-            self.set_status(Connection::Over);
+            self.set_connection_status(Connection::Over);
             if !view.has_copy {
-                self.mirror(MirrorUpdate::End);
+                self.update_mirror(MirrorUpdate::End);
             }
-        } else if self.now_ms >= participant.retry_at_ms {
-            participant.retry_at_ms = self.now_ms + RETRY_INTERVAL_MS;
-            if view.is_window {
-                self.effects.push(participant.join());
-                if self.now_ms - participant.heard_at_ms > HEARTBEAT_TIMEOUT_MS {
-                    self.set_status(Connection::Disconnected);
-                }
-            } else if view.status == Connection::Disconnected {
-                self.emit(Effect::Connect);
+            return;
+        }
+
+        if self.now_ms < participant.retry_at_ms {
+            return;
+        }
+        participant.retry_at_ms = self.now_ms + RETRY_INTERVAL_MS;
+
+        if view.is_window {
+            // A second window uses heartbeats to tell whether the main window is still open.
+            self.effects.push(participant.join_effect());
+            if self.now_ms - participant.last_message_ms > HEARTBEAT_TIMEOUT_MS {
+                self.set_connection_status(Connection::Disconnected);
             }
+        } else if view.status == Connection::Disconnected {
+            self.emit(Effect::Connect);
         }
     }
 
-    /// A phone that wakes up reconnects at once, and a private copy survives a reload.
+    /// Handles a change in the visibility of a participant's tab.
     #[inline(never)]
     pub(in crate::model) fn follow_for(&mut self, visibility: Visibility) {
         let Some(participant) = &mut self.participant else { return };
+
+        // A phone that has just woken up should reconnect right away.
         participant.retry_at_ms = 0.0;
+
+        // Save a private copy so that it survives a reload.
         if visibility == Visibility::Gone && !participant.view.follows() {
             self.store(StorageKey::Copy, Some(self.playground.saved_run().to_string()));
         }
     }
 
-    /// Passes a request on to the page whose cluster is shown.
+    /// Sends a client request to the host, which runs it on the cluster that this tab is mirroring.
     #[inline(never)]
     pub(in crate::model) fn ask_host(&mut self, request: &ClientRequest) -> Result<(), String> {
         let message = FromParticipant::Request(request.to_string());
@@ -366,21 +426,25 @@ impl AppState {
         if write(&message).len() > LIMITS.participant_message_bytes {
             return Err("Your request is too long to send during a class.".into());
         }
+
         self.emit(Effect::ToHost(message));
         Ok(())
     }
 
-    fn mirror(&mut self, update: MirrorUpdate) {
+    /// Applies an update to the local mirror of the host's run.
+    fn update_mirror(&mut self, update: MirrorUpdate) {
         self.handle_or_queue(Event::Background(Input::Mirror(update)));
     }
 
-    fn set_status(&mut self, status: Connection) {
+    /// Sets the connection status, and renders only if it has changed.
+    fn set_connection_status(&mut self, status: Connection) {
         if self.participant().is_some_and(|view| view.status != status) {
-            self.change_view(|view| view.status = status);
+            self.update_participant_view(|view| view.status = status);
         }
     }
 
-    fn change_view(&mut self, change: impl FnOnce(&mut ParticipantView)) {
+    /// Changes the participant's visible state and renders it.
+    fn update_participant_view(&mut self, change: impl FnOnce(&mut ParticipantView)) {
         if let Some(participant) = &mut self.participant {
             change(Rc::make_mut(&mut participant.view));
         }

@@ -1,5 +1,5 @@
-//! What the user does: plays freely, takes the tour, follows a lesson, solves a challenge, or
-//! records a talk.
+//! Tracks what the user is doing: exploring freely, taking the tour, following a lesson, solving a
+//! challenge, or recording a walkthrough.
 
 use kvorum_course::{
     Attempt, Caption, ChallengeView, GradingStatus, Lesson, Player, Preparation, Quiz, Recorder,
@@ -14,11 +14,11 @@ use crate::model::startup::StorageKey;
 use crate::model::{AppState, Effect};
 
 pub(crate) enum Activity {
-    /// A first visit is offered the tour.
+    /// The user is exploring on their own. First-time visitors are offered the tour.
     Free {
         offers_tour: bool,
     },
-    /// The tour only points at parts of the page.
+    /// The tour only points out parts of the screen, so it doesn't take control of the run.
     Tour(Tour),
     Lesson(Box<ActiveLesson>),
     Challenge(Box<ActiveChallenge>),
@@ -30,7 +30,7 @@ pub(crate) struct ActiveLesson {
     pub(in crate::model) quiz: Quiz,
     /// Whether the user has moved past the last step, to the summary.
     pub(crate) is_after: bool,
-    /// Whether it is a part of the student's assignment.
+    /// Whether the lesson is part of the student's assignment.
     pub(in crate::model) is_assigned: bool,
     /// Whether it's one of the course's lessons, rather than a story or a walkthrough.
     pub(crate) is_built_in: bool,
@@ -39,8 +39,8 @@ pub(crate) struct ActiveLesson {
 pub(crate) struct ActiveChallenge {
     pub(crate) attempt: Attempt,
     pub(crate) view: ChallengeView,
-    /// Whether the grading lags behind the run.
-    is_behind: bool,
+    /// Whether the run has events that haven't been graded yet.
+    needs_grading: bool,
 }
 
 impl Activity {
@@ -48,7 +48,7 @@ impl Activity {
 
     pub(in crate::model) fn challenge(mut attempt: Attempt) -> Self {
         let view = attempt.view();
-        Self::Challenge(Box::new(ActiveChallenge { attempt, view, is_behind: false }))
+        Self::Challenge(Box::new(ActiveChallenge { attempt, view, needs_grading: false }))
     }
 
     /// Whether this is a lesson or a challenge.
@@ -56,86 +56,98 @@ impl Activity {
         matches!(self, Self::Lesson(_) | Self::Challenge(_))
     }
 
-    /// Whether the activity directs the cluster, so that nothing from outside may change it.
+    /// Whether the activity controls the cluster, in which case nothing else may change it.
     pub(crate) fn owns_run(&self) -> bool {
         !matches!(self, Self::Free { .. } | Self::Tour(_))
     }
 
+    /// Whether this is the last step of the tour.
     pub(in crate::model) fn ends_tour(&self) -> bool {
         matches!(self, Self::Tour(tour) if tour.is_last())
     }
 }
 
-/// The lesson or the challenge that can't begin yet.
+/// What's waiting to start or resume, and what this tab has stored so that it can resume later.
 #[derive(Default)]
 pub(in crate::model) struct Upcoming {
+    /// A lesson or challenge that can't start yet.
     pub(in crate::model) next: Option<Box<Next>>,
-    /// This tab's position before the reload, until it is resumed or something else begins.
+    /// Where the user left off before a reload. Cleared once that's resumed or something else
+    /// starts.
     pub(in crate::model) left: Option<GuidePosition>,
-    /// The position that is in the tab's storage.
-    pub(in crate::model) stored: Option<GuidePosition>,
-    /// The lesson results that this page has last written to the tab's storage.
-    pub(in crate::model) quiz: Option<String>,
+    /// The position that's currently in the tab's storage.
+    pub(super) stored_position: Option<GuidePosition>,
+    /// The quiz results that were most recently written to the tab's storage.
+    pub(super) stored_quiz: Option<String>,
 }
 
+/// A lesson or challenge that can't start yet.
 pub(in crate::model) enum Next {
-    /// It waits for the JavaScript engine.
+    /// A lesson that's waiting for the JavaScript engine to load.
     Lesson { lesson: Lesson, step: usize, keeps_drawers: bool },
-    /// Its setup is still being played.
+    /// A challenge whose setup is still running.
     Challenge(Box<Preparation>),
 }
 
 impl Upcoming {
-    fn is_preparing(&self) -> bool {
+    fn is_setting_up_challenge(&self) -> bool {
         matches!(self.next.as_deref(), Some(Next::Challenge(_)))
     }
 
     pub(in crate::model) fn cancel_challenge(&mut self) {
-        if self.is_preparing() {
+        if self.is_setting_up_challenge() {
             self.next = None;
         }
     }
 }
 
-/// A place in a lesson, a challenge or a recording, to which a reload, *Back* and *Forward* return.
+/// A position in a lesson, challenge, or recording. The app returns to it after a reload, or when
+/// the user clicks the browser's *Back* or *Forward* button.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GuidePosition {
     pub(crate) id: String,
-    /// The step of a lesson, the number of hints taken in a challenge, or the steps that a
-    /// recording keeps.
+    /// The step number in a lesson, the number of hints taken in a challenge, or the number of
+    /// steps that a recording has kept.
     pub(crate) number: usize,
 }
 
 impl GuidePosition {
-    /// Precedes the id of a talk that is being recorded. No id has a colon.
+    /// The prefix for the ID of a walkthrough that's being recorded. IDs can't contain a colon, so
+    /// it's unambiguous.
     pub(crate) const RECORDING: &str = "recording:";
 
-    /// `None` if the position was stored under another query.
-    pub(in crate::model) fn parse(text: &str, query: &str) -> Option<Self> {
-        let mut words = text.splitn(3, ' ');
-        let (id, number) = (words.next()?.to_string(), words.next()?.parse().ok()?);
-        (words.next()? == query).then_some(Self { id, number })
+    /// Parses a stored position, in the form `ID NUMBER QUERY`. Returns `None` if it was stored
+    /// under a different query string, since the user has then opened a different link.
+    pub(in crate::model) fn parse(text: &str, current_query: &str) -> Option<Self> {
+        let mut fields = text.splitn(3, ' ');
+        let id = fields.next()?.to_string();
+        let number = fields.next()?.parse().ok()?;
+        let stored_query = fields.next()?;
+
+        (stored_query == current_query).then_some(Self { id, number })
     }
 }
 
-/// Cancels the playground's job, and permits all actions again.
+/// Cancels whatever job an activity left running in the playground, and allows all actions again.
 pub(in crate::model) fn lift_restrictions(playground: &mut Playground) {
-    // The playground refuses neither.
+    // Neither input can fail.
     let _ = playground.apply(Input::GiveUp);
     let _ = playground.apply(Input::Permit(None));
 }
 
-/// Pauses at a position that playback may have passed.
-fn stop_at(playground: &mut Playground, position: RunPosition) {
-    let here = playground.spot();
-    // The playground refuses neither.
-    if here.position.instant.events > position.instant.events {
-        let _ = playground.apply(Input::Return(Spot { position, ..here }));
+/// Pauses the run, first rewinding to `position` if playback has already passed it.
+fn pause_at(playground: &mut Playground, position: RunPosition) {
+    let current = playground.spot();
+
+    // Neither input can fail.
+    if current.position.instant.events > position.instant.events {
+        let _ = playground.apply(Input::Return(Spot { position, ..current }));
     }
     let _ = playground.apply(Input::Pause);
 }
 
 impl AppState {
+    /// Whether a lesson or challenge is active, or is waiting to start or resume.
     pub(crate) fn has_or_resumes_course(&self) -> bool {
         self.activity.is_course() || self.upcoming.left.is_some() || self.upcoming.next.is_some()
     }
@@ -146,54 +158,63 @@ impl AppState {
         Some(lesson.player.caption(&self.playground))
     }
 
+    /// The status of the walkthrough that's being recorded, if any.
     pub(crate) fn recording(&self) -> Option<RecordingStatus> {
         let Activity::Recording(recorder) = &self.activity else { return None };
         Some(recorder.status(&self.playground))
     }
 
-    /// Whether there are pieces of work that need no time to pass: the setup or the grading of a
-    /// challenge.
+    /// Whether a challenge needs more setup or grading. That work continues even while the cluster
+    /// is paused.
     pub(crate) fn has_work(&self) -> bool {
-        self.upcoming.is_preparing()
-            || matches!(&self.activity, Activity::Challenge(challenge) if challenge.is_behind)
+        self.upcoming.is_setting_up_challenge()
+            || matches!(&self.activity, Activity::Challenge(challenge) if challenge.needs_grading)
     }
 
+    /// Does one batch of background work for a challenge: its setup if that's still running, and
+    /// otherwise its grading.
     #[inline(never)]
     pub(in crate::model) fn work(&mut self) {
-        let challenge = self.upcoming.next.take_if(|next| matches!(**next, Next::Challenge(_)));
-        match challenge.map(|boxed| *boxed) {
-            Some(Next::Challenge(preparation)) => self.prepare(*preparation, 1, false),
-            _ => self.grade(),
+        let pending = self.upcoming.next.take_if(|next| matches!(**next, Next::Challenge(_)));
+        match pending.map(|boxed| *boxed) {
+            Some(Next::Challenge(setup)) => self.run_challenge_setup(*setup, 1, false),
+            _ => self.grade_challenge(),
         }
     }
 
-    /// Grades the next events. During playback the page renders anyway.
-    fn grade(&mut self) {
+    /// Grades the next batch of events. If they solve the challenge, pauses at the moment they did.
+    fn grade_challenge(&mut self) {
         let Activity::Challenge(challenge) = &mut self.activity else { return };
-        let before = challenge.attempt.graded();
+
+        let graded_before = challenge.attempt.graded();
         let status = challenge.attempt.look_on(&self.playground);
-        challenge.is_behind = matches!(status, GradingStatus::Further);
-        let has_moved = challenge.attempt.graded() != before;
+        let made_progress = challenge.attempt.graded() != graded_before;
         let is_solved = matches!(status, GradingStatus::Solved);
-        if has_moved || is_solved {
+        challenge.needs_grading = matches!(status, GradingStatus::Further);
+
+        if made_progress || is_solved {
             challenge.view = challenge.attempt.view();
         }
-        if is_solved && let Some(solved) = challenge.view.solved {
-            stop_at(&mut self.playground, solved.position);
+        if is_solved && let Some(solution) = challenge.view.solved {
+            pause_at(&mut self.playground, solution.position);
         }
-        if is_solved || has_moved && !self.playground.is_playing() {
+
+        // During playback, the app renders regularly anyway.
+        if is_solved || (made_progress && !self.playground.is_playing()) {
             self.emit(Effect::Render);
         }
     }
 
-    /// Renders trouble in a lesson and progress in a challenge, even during a pause.
-    pub(in crate::model) fn advance_activity(&mut self, real: RealTime) {
-        self.end_activity_of_other_run();
+    /// Advances the active lesson or challenge by one frame.
+    pub(in crate::model) fn advance_activity(&mut self, elapsed: RealTime) {
+        self.end_activity_if_run_replaced();
+
         match &mut self.activity {
             Activity::Lesson(lesson) => {
-                let before = lesson.player.trouble().cloned();
-                lesson.player.advance(&mut self.playground, real);
-                if lesson.player.trouble() != before.as_ref() {
+                let old_problem = lesson.player.trouble().cloned();
+                lesson.player.advance(&mut self.playground, elapsed);
+                // If the cluster is paused, nothing else would render the change.
+                if lesson.player.trouble() != old_problem.as_ref() {
                     self.emit(Effect::Render);
                 }
             }
@@ -202,91 +223,119 @@ impl AppState {
         }
     }
 
-    fn end_activity_of_other_run(&mut self) {
-        let is_on = match &self.activity {
+    /// Ends the lesson, challenge, or recording if its run is no longer the one in the playground.
+    fn end_activity_if_run_replaced(&mut self) {
+        let is_same_run = match &self.activity {
             Activity::Free { .. } | Activity::Tour(_) => true,
             Activity::Lesson(lesson) => lesson.player.is_on(&self.playground),
             Activity::Challenge(challenge) => challenge.attempt.is_on(&self.playground),
             Activity::Recording(recorder) => recorder.is_on(&self.playground),
         };
-        if !is_on {
+        if !is_same_run {
             self.activity = Activity::FREE;
             self.emit(Effect::Render);
         }
     }
 
-    /// Lets the activity follow the run, and stores the position in it.
+    /// Brings the activity up to date after an event, and stores the user's position in it.
     pub(in crate::model) fn reconcile_activity(&mut self, has_run_changed: bool) {
-        self.end_activity_of_other_run();
+        self.end_activity_if_run_replaced();
         if has_run_changed && let Activity::Tour(tour) = &mut self.activity {
             tour.look(&self.playground.view());
         }
+
+        // Don't overwrite a position that hasn't been resumed yet.
+        if self.upcoming.left.is_some() {
+            return;
+        }
+
+        // `store_position` isn't in the initial download, so only call it if there's a position
+        // to store or clear.
+        let may_have_moved = has_run_changed || !self.effects.is_empty();
         let has_position = self.activity.owns_run() || self.upcoming.next.is_some();
-        let is_new = has_run_changed || !self.effects.is_empty();
-        if is_new
-            && self.upcoming.left.is_none()
-            && (has_position || self.upcoming.stored.is_some())
-        {
+        if may_have_moved && (has_position || self.upcoming.stored_position.is_some()) {
             self.store_position();
         }
     }
 
+    /// Writes the user's position and quiz results to the tab's storage if they've changed.
     #[inline(never)]
     fn store_position(&mut self) {
         self.record_answer();
-        let at = |id: &dyn ToString, number| Some(GuidePosition { id: id.to_string(), number });
-        let position = match (self.upcoming.next.as_deref(), &self.activity) {
-            (Some(Next::Lesson { lesson, step, .. }), _) => at(&lesson.heading.id, *step),
-            (_, Activity::Challenge(active)) => at(active.view.challenge.id(), active.view.hints),
-            _ => match (self.caption(), self.recording()) {
-                (Some(caption), _) => at(&caption.id, caption.number),
-                (_, Some(talk)) => {
-                    at(&format!("{}{}", GuidePosition::RECORDING, talk.id), talk.kept)
-                }
-                (None, None) => None,
-            },
-        };
-        if position != self.upcoming.stored {
-            let query = &self.visit.query;
-            let text = position
-                .as_ref()
-                .map(|GuidePosition { id, number }| format!("{id} {number} {query}"));
-            self.upcoming.stored = position;
-            self.store(StorageKey::Guide, text);
+
+        let position = self.guide_position();
+        if position == self.upcoming.stored_position {
+            return;
         }
+
+        let query = &self.visit.query;
+        let text =
+            position.as_ref().map(|GuidePosition { id, number }| format!("{id} {number} {query}"));
+        self.upcoming.stored_position = position;
+        self.store(StorageKey::Guide, text);
     }
 
-    /// Whether the cluster runs the paper's Raft because the user wants it to, and not just because a
-    /// built-in lesson does.
+    /// The position that a reload should return to, if any.
+    fn guide_position(&self) -> Option<GuidePosition> {
+        // A lesson that's waiting to start is about to replace the current activity.
+        if let Some(Next::Lesson { lesson, step, .. }) = self.upcoming.next.as_deref() {
+            return Some(GuidePosition { id: lesson.heading.id.to_string(), number: *step });
+        }
+
+        if let Activity::Challenge(active) = &self.activity {
+            let id = active.view.challenge.id().to_string();
+            return Some(GuidePosition { id, number: active.view.hints });
+        }
+
+        if let Some(caption) = self.caption() {
+            return Some(GuidePosition { id: caption.id.to_string(), number: caption.number });
+        }
+
+        let recording = self.recording()?;
+        let id = format!("{}{}", GuidePosition::RECORDING, recording.id);
+        Some(GuidePosition { id, number: recording.kept })
+    }
+
+    /// Whether the cluster is running the paper's Raft because the user chose it, rather than
+    /// because a built-in lesson did.
     pub(crate) fn has_chosen_paper(&self) -> bool {
-        let is_in_course = matches!(&self.activity, Activity::Lesson(lesson) if lesson.is_built_in);
-        self.playground.is_paper() && !is_in_course
+        let is_built_in_lesson =
+            matches!(&self.activity, Activity::Lesson(lesson) if lesson.is_built_in);
+        self.playground.is_paper() && !is_built_in_lesson
     }
 
-    /// Leaves the activity. The cluster stays, and all actions are permitted again. The faults that
-    /// a lesson has injected and the rules that it has switched off are restored.
+    /// Leaves the current activity and gives the user full control of its cluster.
     pub(in crate::model) fn leave_activity(&mut self) {
-        let left = std::mem::replace(&mut self.activity, Activity::FREE);
+        let activity = std::mem::replace(&mut self.activity, Activity::FREE);
         self.upcoming.left = None;
         self.follow_lesson();
-        if left.owns_run() {
+
+        if activity.owns_run() {
             lift_restrictions(&mut self.playground);
         }
-        let Activity::Lesson(lesson) = left else { return };
-        // If the user has disturbed the lesson, keep the faults: the user may want to continue from
-        // there.
-        let mut restored = match lesson.player.trouble() {
+        if let Activity::Lesson(lesson) = activity {
+            self.clean_up_after_lesson(&lesson);
+        }
+    }
+
+    /// Clears the faults that a lesson injected, and turns the rules that it disabled back on.
+    fn clean_up_after_lesson(&mut self, lesson: &ActiveLesson) {
+        // A user who has interfered with the lesson may want to keep experimenting from there, so
+        // leave the faults in place.
+        let mut actions = match lesson.player.trouble() {
             Some(StepProblem::Disturbed) => self.playground.default_rules(),
             _ => self.playground.restorations(),
         };
-        // The user didn't choose the paper's Raft, in which a read after an election has to wait for
-        // a write.
+
+        // In the paper's Raft, a read after an election has to wait for a write. That would
+        // surprise a user who never chose it.
         if lesson.is_built_in && self.playground.is_paper() {
-            restored.extend(Action::choose_raft(false));
+            actions.extend(Action::choose_raft(false));
         }
-        if !restored.is_empty() {
-            // If a past instant is shown, this starts a new branch.
-            let _ = self.playground.apply(Input::Together(restored));
+
+        if !actions.is_empty() {
+            // If the user has rewound, this starts a new branch.
+            let _ = self.playground.apply(Input::Together(actions));
         }
     }
 }

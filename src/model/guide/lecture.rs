@@ -1,9 +1,11 @@
-//! A lecture with only a presenter's remote. Its "next" goes to the first that needs it: the host's
-//! poll, the hidden answers of the board, the lesson, and the plan.
+//! Lets a teacher run a whole lecture from a presenter's remote. The Next button goes to the first
+//! of these that can use it: the class poll, the blackboard's hidden answers, the lesson, and the
+//! lecture plan.
 //!
-//! A plan only begins its parts. It outlasts a detour to a board or a story, and ends with *Leave*.
+//! A plan does nothing but start its parts. It stays active if the teacher takes a detour to the
+//! blackboard or a story, and ends when they click *Leave*.
 
-use kvorum_course::{Entry, LECTURE_PLANS, LecturePart};
+use kvorum_course::{LECTURE_PLANS, LecturePart};
 use kvorum_hub_protocol::Command;
 use kvorum_playground::Input;
 
@@ -19,7 +21,10 @@ use crate::model::startup::StorageKey;
 
 const PROJECTOR_QUESTION: &str = "Presenting to a room? Projector mode makes the text larger.";
 
-/// The indexes of one of the [`LECTURE_PLANS`], and of its part.
+/// A step number past the end of any lesson, which opens the lesson at its last step.
+const LAST_STEP: usize = usize::MAX;
+
+/// Identifies a part of one of the [`LECTURE_PLANS`] by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct PlanPosition {
     pub(crate) plan: usize,
@@ -27,7 +32,7 @@ pub(crate) struct PlanPosition {
 }
 
 impl PlanPosition {
-    /// `None` after the last part.
+    /// The part at this position, or `None` if the position is past the end of the plan.
     pub(crate) fn get(self) -> Option<&'static LecturePart> {
         LECTURE_PLANS.get(self.plan)?.parts.get(self.part)
     }
@@ -36,103 +41,160 @@ impl PlanPosition {
         Self { part: self.part + 1, ..self }
     }
 
+    /// The part's title. Every plan ends with a homework link after its last part.
     pub(crate) fn title(self) -> &'static str {
         self.get().map_or("Homework link", LecturePart::title)
     }
 
+    /// Parses a stored position, which is the two indexes separated by a space.
     fn parse(stored: &str) -> Option<Self> {
         let (plan, part) = stored.split_once(' ')?;
         Some(Self { plan: plan.parse().ok()?, part: part.parse().ok()? })
     }
 
-    /// The prompt of a part that has no summary to show it in.
-    fn notice(self) -> Option<Notice> {
-        let part = self.get().filter(|part| part.entry().is_none_or(Entry::is_challenge))?;
+    /// A notice with this part's discussion prompt and the title of the next part. Lessons don't
+    /// get one because they show the prompt in their summary.
+    fn prompt_notice(self) -> Option<Notice> {
+        let part = self.get()?;
+        let is_lesson = part.entry().is_some_and(|entry| !entry.is_challenge());
+        if is_lesson {
+            return None;
+        }
+
         let text = format!("{} Up next (PgDn): {}.", part.prompt, self.next().title());
-        let is_homework = part.id.is_some_and(|id| LECTURE_PLANS[self.plan].homework.contains(&id));
         let notice = Notice::news(text);
+        let is_homework = part.id.is_some_and(|id| LECTURE_PLANS[self.plan].homework.contains(&id));
         Some(if is_homework { notice.offering(Offer::Homework) } else { notice })
     }
 }
 
 impl AppState {
-    /// Whether the remote has more to steer than a lesson.
+    /// Whether the presenter's remote has something to control besides the lesson.
     pub(crate) fn is_lecturing(&self) -> bool {
         self.plan.is_some()
             || self.hub.poll().is_some()
-            || self.hidden_answer().is_some()
+            || self.next_hidden_answer().is_some()
             || self.is_lesson_behind_board()
     }
 
+    /// Whether the blackboard is covering an active lesson.
     fn is_lesson_behind_board(&self) -> bool {
         self.shows_blackboard() && matches!(self.activity, Activity::Lesson(_))
     }
 
-    /// The plan's question about the active lesson.
+    /// The plan's discussion prompt for the active lesson, unless the teacher has left the plan for
+    /// a different lesson.
     pub(crate) fn plan_prompt(&self) -> Option<&'static str> {
         let part = self.plan?.get()?;
-        (part.id? == self.caption()?.id.as_str()).then_some(part.prompt)
+        let is_planned_lesson = part.id? == self.caption()?.id.as_str();
+        is_planned_lesson.then_some(part.prompt)
     }
 
-    fn hidden_answer(&self) -> Option<usize> {
-        let first = self.blackboard.hidden.iter().position(|is_hidden| *is_hidden);
-        first.filter(|_| self.shows_blackboard() && !self.follows())
+    /// The index of the next blackboard answer to reveal. Participants can't reveal answers.
+    fn next_hidden_answer(&self) -> Option<usize> {
+        if !self.shows_blackboard() || self.follows() {
+            return None;
+        }
+        self.blackboard.hidden.iter().position(|is_hidden| *is_hidden)
     }
 
-    /// Returns whether it has handled the request, which is otherwise the activity's.
+    /// Gives the lecture the first chance to handle a request. Returns false if the request should
+    /// go on to the current activity.
     #[inline(never)]
     pub(in crate::model) fn steer_lecture(&mut self, request: &GuideRequest) -> bool {
         self.withdraw_projector_offer();
-        let (is_at_start, is_at_end) = match &self.activity {
-            Activity::Lesson(lesson) => {
-                (self.caption().is_some_and(|caption| caption.number == 1), lesson.is_after)
-            }
-            Activity::Free { .. } | Activity::Challenge(_) => (true, true),
-            Activity::Tour(_) | Activity::Recording(_) => (false, false),
-        };
-        match (request, self.hub.poll(), self.hidden_answer(), self.plan) {
-            (GuideRequest::Next, Some(poll), ..) => {
-                let command =
-                    if poll.tally.is_none() { Command::Reveal } else { Command::Withdraw };
-                self.on_hub_event(HubEvent::Command(command));
-            }
-            (GuideRequest::Next, _, Some(answer), _) => {
-                let mut hidden = self.blackboard.hidden;
-                hidden[answer] = false;
-                self.on_board_event(BoardEvent::Hide(hidden));
-            }
-            (GuideRequest::Next | GuideRequest::Back, ..) if self.is_lesson_behind_board() => {
-                self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
-            }
-            // While a reload is not finished, the activity is not yet that of the part.
-            (GuideRequest::Next | GuideRequest::Back, ..) if self.is_waiting() => return false,
-            (GuideRequest::Next, .., Some(at)) if is_at_end => self.begin_part(at.next(), 1),
-            (GuideRequest::Back, .., Some(at)) if is_at_start && at.part > 0 => {
-                self.begin_part(PlanPosition { part: at.part - 1, ..at }, usize::MAX);
-            }
-            (GuideRequest::Leave, .., Some(_)) => {
+
+        match request {
+            GuideRequest::Next => self.steer_lecture_forward(),
+            GuideRequest::Back => self.steer_lecture_back(),
+            GuideRequest::Leave if self.plan.is_some() => {
                 self.set_plan(None);
-                return false;
+                // The current activity has to end too.
+                false
             }
-            _ => return false,
+            _ => false,
         }
+    }
+
+    /// Handles the remote's Next button. Returns false if the current activity should handle it.
+    fn steer_lecture_forward(&mut self) -> bool {
+        // The first press reveals a poll's results, and the second closes the poll.
+        if let Some(poll) = self.hub.poll() {
+            let command = if poll.tally.is_none() { Command::Reveal } else { Command::Withdraw };
+            self.on_hub_event(HubEvent::Command(command));
+            return true;
+        }
+
+        if let Some(index) = self.next_hidden_answer() {
+            let mut hidden = self.blackboard.hidden;
+            hidden[index] = false;
+            self.on_board_event(BoardEvent::Hide(hidden));
+            return true;
+        }
+
+        if self.is_lesson_behind_board() {
+            self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
+            return true;
+        }
+
+        let Some(position) = self.loaded_plan_position() else { return false };
+        let is_part_finished = match &self.activity {
+            Activity::Lesson(lesson) => lesson.is_after,
+            Activity::Free { .. } | Activity::Challenge(_) => true,
+            Activity::Tour(_) | Activity::Recording(_) => false,
+        };
+        if !is_part_finished {
+            return false;
+        }
+        self.begin_part(position.next(), 1);
         true
     }
 
-    /// Begins the part that the teacher has chosen. If that starts the lecture, this also offers
-    /// projector mode.
+    /// Handles the remote's Back button. Returns false if the current activity should handle it.
+    fn steer_lecture_back(&mut self) -> bool {
+        if self.is_lesson_behind_board() {
+            self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
+            return true;
+        }
+
+        let Some(position) = self.loaded_plan_position() else { return false };
+        let is_at_start_of_part = match &self.activity {
+            Activity::Lesson(_) => self.caption().is_some_and(|caption| caption.number == 1),
+            Activity::Free { .. } | Activity::Challenge(_) => true,
+            Activity::Tour(_) | Activity::Recording(_) => false,
+        };
+        if !is_at_start_of_part || position.part == 0 {
+            return false;
+        }
+
+        let previous = PlanPosition { part: position.part - 1, ..position };
+        self.begin_part(previous, LAST_STEP);
+        true
+    }
+
+    /// The position in the lecture plan, or `None` while a reload is still in progress. Until then,
+    /// the part's lesson hasn't been restored, so the remote would skip right past it.
+    fn loaded_plan_position(&self) -> Option<PlanPosition> {
+        if self.is_waiting() { None } else { self.plan }
+    }
+
+    /// Starts the part that the teacher has picked, and offers projector mode if this is the start
+    /// of a lecture.
     #[inline(never)]
-    pub(in crate::model) fn begin_plan(&mut self, at: PlanPosition) {
-        let is_start = self.plan.is_none_or(|current| current.plan != at.plan);
-        self.begin_part(at, 1);
-        // A second window is already in projector mode.
-        if is_start && !self.appearance.screen.projector && !self.windows.is_open() {
-            let notice = at.notice().unwrap_or_else(|| Notice::news(PROJECTOR_QUESTION));
+    pub(in crate::model) fn begin_plan(&mut self, position: PlanPosition) {
+        let is_new_lecture = self.plan.is_none_or(|current| current.plan != position.plan);
+        self.begin_part(position, 1);
+
+        // A second window is always in projector mode.
+        let has_projector = self.appearance.screen.projector || self.windows.is_open();
+        if is_new_lecture && !has_projector {
+            let notice =
+                position.prompt_notice().unwrap_or_else(|| Notice::news(PROJECTOR_QUESTION));
             self.show_notice(notice.offering(Offer::Projector));
         }
     }
 
-    /// The offer ends as soon as the teacher accepts it or moves on.
+    /// Stops offering projector mode, once the teacher has accepted the offer or moved on.
     pub(in crate::model) fn withdraw_projector_offer(&mut self) {
         self.notice.take_if(|notice| notice.text == PROJECTOR_QUESTION);
         if let Some(notice) = &mut self.notice {
@@ -140,43 +202,55 @@ impl AppState {
         }
     }
 
-    pub(in crate::model) fn show_homework(&mut self, at: Option<PlanPosition>) {
-        if let Some(at) = at {
-            self.panels.open(Dialog::PlanHomework(at.plan));
+    /// Opens the dialog with the homework link for a plan, if there's a plan.
+    pub(in crate::model) fn show_homework(&mut self, position: Option<PlanPosition>) {
+        if let Some(position) = position {
+            self.panels.open(Dialog::PlanHomework(position.plan));
         }
     }
 
-    /// Begins a part, and a lesson at this step or its last. After the last part, the homework link
-    /// appears over the running cluster.
+    /// Starts a part of a plan. If the part is a lesson, it opens at `step`. If the position is
+    /// past the last part, shows the homework link over the running cluster.
     #[inline(never)]
-    fn begin_part(&mut self, at: PlanPosition, step: usize) {
-        if let Some(id) = at.get().and_then(|part| part.id) {
-            self.begin_entry(id, step);
+    fn begin_part(&mut self, position: PlanPosition, step: usize) {
+        if let Some(entry_id) = position.get().and_then(|part| part.id) {
+            self.begin_entry(entry_id, step);
         } else {
+            // There's no lesson or challenge to start, so just let the cluster run.
             self.leave_activity();
             self.apply_or_notify(Input::Play);
             self.focus(".stage");
         }
-        self.set_plan(Some(at));
+
+        self.set_plan(Some(position));
         if self.plan.is_none() {
             self.show_notice(Notice::news("That was the last part of the lecture."));
-            self.show_homework(Some(at));
+            self.show_homework(Some(position));
         }
     }
 
-    fn set_plan(&mut self, at: Option<PlanPosition>) {
-        if self.notice == self.plan.and_then(PlanPosition::notice) {
+    /// Saves the position in the plan, and replaces the old part's prompt with the new one's. The
+    /// plan ends if the position is `None` or past the last part.
+    fn set_plan(&mut self, position: Option<PlanPosition>) {
+        let old_prompt = self.plan.and_then(PlanPosition::prompt_notice);
+        if self.notice == old_prompt {
             self.notice = None;
         }
-        self.plan = at.filter(|at| at.get().is_some());
-        self.store(StorageKey::Plan, self.plan.map(|at| format!("{} {}", at.plan, at.part)));
-        if let Some(notice) = at.and_then(PlanPosition::notice) {
-            self.show_notice(notice);
+
+        self.plan = position.filter(|position| position.get().is_some());
+        let text = self.plan.map(|PlanPosition { plan, part }| format!("{plan} {part}"));
+        self.store(StorageKey::Plan, text);
+
+        if let Some(new_prompt) = position.and_then(PlanPosition::prompt_notice) {
+            self.show_notice(new_prompt);
         }
     }
 
+    /// Restores the position in the lecture plan after a reload.
     pub(in crate::model) fn resume_plan(&mut self) {
-        if let Some(stored) = self.visit.stored(StorageKey::Plan).filter(|_| self.visit.is_reload) {
+        if self.visit.is_reload
+            && let Some(stored) = self.visit.stored(StorageKey::Plan)
+        {
             self.set_plan(PlanPosition::parse(stored));
         }
     }

@@ -1,29 +1,26 @@
-//! Begins and steers the tour, lessons, challenges and the recording of talks. The user can leave
-//! each at any step.
+//! Starts the tour, lessons, and challenges, and moves through their steps. The user can leave any
+//! of them at any point.
 
 pub(crate) mod activity;
 pub(crate) mod lecture;
 pub(crate) mod quiz;
 pub(crate) mod request;
+mod walkthrough;
 
 use std::rc::Rc;
 
 use kvorum_course::{
-    Caption, Challenge, CourseFile, Entry, LESSONS, Lesson, Player, Preparation, Recorder, Slug,
-    Talk, Tour,
+    Caption, Challenge, CourseFile, Entry, LESSONS, Lesson, Player, Preparation, Tour,
 };
 use kvorum_playground::director::seed_with_one_candidate;
 use kvorum_playground::view::Status;
-use kvorum_playground::{Chain, Input, Playground, Problem, Speed};
-use kvorum_render::format::sentences::sentence;
-use kvorum_sim::cluster::{Action, ClusterConfig};
+use kvorum_playground::{Input, Problem, Speed};
+use kvorum_sim::cluster::Action;
 
 use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::class::participant::ParticipantEvent;
-use crate::model::guide::activity::{
-    ActiveLesson, Activity, GuidePosition, Next, lift_restrictions,
-};
-use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
+use crate::model::guide::activity::{ActiveLesson, Activity, GuidePosition, Next};
+use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
 use crate::model::layout::screen::Mode;
@@ -31,64 +28,85 @@ use crate::model::notice::Notice;
 use crate::model::startup::StorageKey;
 use crate::model::{AppState, Effect, Event, LoadState};
 
-/// The pieces of a challenge's setup that may block the page, before it goes on in the background.
-const BLOCKING_PIECES: u32 = 40;
+/// How many batches of a challenge's setup may block the app. The rest run in the background.
+const MAX_BLOCKING_SETUP_BATCHES: u32 = 40;
 
-/// Whether the last step of a lesson has come to its end.
+const TOUR_NODES: u32 = 5;
+
+/// Whether a lesson has played its last step and has no question left to answer.
 pub(crate) fn is_over(caption: &Caption) -> bool {
     caption.is_last() && !caption.is_waiting && !caption.asks()
 }
 
 impl AppState {
-    /// Resumes what this tab was in before the reload, or else begins what the address names, as in
-    /// `?lesson=split-vote&step=3`. Returns whether it resumes.
+    /// Resumes the lesson, challenge, or recording that this tab had open before a reload. If there
+    /// wasn't one, starts whatever the URL requests, such as `?lesson=split-vote&step=3`. Returns
+    /// whether it's resuming.
     pub(super) fn start_guide(&mut self, has_saved_run: bool) -> bool {
-        let visit = &self.visit;
-        let left = visit.stored(StorageKey::Guide);
-        let left = left.and_then(|text| GuidePosition::parse(text, &visit.query));
-        let asked = match &left {
-            Some(left) => Ok(Entry::named(&left.id).map(|entry| (entry, left.number))),
-            None => Entry::asked_for(|name| visit.parameter(name)),
+        let startup = &self.visit;
+        let stored = startup.stored(StorageKey::Guide);
+        let saved_position = stored.and_then(|text| GuidePosition::parse(text, &startup.query));
+        let is_resuming = saved_position.is_some();
+
+        let requested = match &saved_position {
+            Some(position) => Entry::named(&position.id).map(|entry| (entry, position.number)),
+            None => match Entry::asked_for(|name| startup.parameter(name)) {
+                Ok(requested) => requested,
+                Err(error) => {
+                    self.show_problem(error);
+                    return false;
+                }
+            },
         };
-        // The user had left the lesson or the challenge of the address, and has a cluster of their
-        // own.
-        let has_left = |entry: &Entry| has_saved_run && (visit.is_reload || entry.is_challenge());
-        match asked {
-            Ok(Some((entry, _))) if left.is_none() && has_left(entry) => {}
-            Ok(Some((entry, step))) => {
-                self.upcoming.left = left.clone();
-                self.upcoming.stored = left.clone();
-                if let Some(file) = self.parse(entry) {
+
+        // The URL may still name a lesson or challenge that the user has left. Starting it again
+        // would replace the cluster that they've been working on since.
+        if let Some((entry, _)) = requested {
+            let has_left = has_saved_run && (startup.is_reload || entry.is_challenge());
+            if has_left && !is_resuming {
+                return false;
+            }
+        }
+
+        self.upcoming.left = saved_position.clone();
+        self.upcoming.stored_position = saved_position.clone();
+        match requested {
+            Some((entry, step)) => {
+                if let Some(file) = self.parse_course_entry(entry) {
                     self.handle_or_queue(Event::Guide(GuideRequest::AtStart(Rc::new(file), step)));
                 }
             }
-            Ok(None) => {
-                self.upcoming.left = left.clone();
-                self.upcoming.stored = left.clone();
-                self.emit(Effect::FindTalk(left.clone()));
-            }
-            Err(why) => self.show_problem(why),
+            // It isn't in the course, but it may be a walkthrough.
+            None => self.emit(Effect::FindTalk(saved_position)),
         }
-        left.is_some()
+        is_resuming
     }
 
+    /// Routes a request to the class, the lecture, or the current activity.
     pub(super) fn on_guide_request(&mut self, request: GuideRequest) {
-        match request {
-            // A participant mirrors the host's cluster, where no lesson can start.
-            GuideRequest::Answer(Some(choice)) if self.follows() => {
+        // A participant mirrors the host's cluster, so all they can do is answer questions.
+        if self.follows() {
+            if let GuideRequest::Answer(Some(choice)) = request {
                 self.on_participant_event(ParticipantEvent::Answer(choice));
+            } else if request.begins_run() {
+                self.show_error(&Problem::IsMirror);
             }
-            _ if self.follows() && request.begins_run() => self.show_error(&Problem::IsMirror),
-            _ if self.follows() => {}
-            _ if self.is_lecturing() && self.steer_lecture(&request) => {}
-            request => self.ask_guide(request),
+            return;
+        }
+
+        let is_handled = self.is_lecturing() && self.steer_lecture(&request);
+        if !is_handled {
+            self.ask_guide(request);
         }
     }
 
+    /// Carries out a request that starts or leaves an activity, and passes any other request to the
+    /// current activity.
     pub(super) fn ask_guide(&mut self, request: GuideRequest) {
         if request.opens_guide() && self.appearance.screen.embed.is_none() {
             self.emit(Effect::EnterGuide);
         }
+
         match (request, &self.activity) {
             (GuideRequest::Tour, _) => self.begin_tour(),
             (GuideRequest::Begin(id), _) => self.begin_entry(id, 1),
@@ -96,7 +114,7 @@ impl AppState {
             (GuideRequest::BeginChallenge(challenge), _) => self.begin_challenge(challenge, false),
             (GuideRequest::BeginFile(file, step), _) => self.begin_file(&file, step, false),
             (GuideRequest::AtStart(file, step), _) => self.begin_file(&file, step, true),
-            (GuideRequest::BeginPart(at), _) => self.begin_plan(at),
+            (GuideRequest::BeginPart(position), _) => self.begin_plan(position),
             (GuideRequest::ShowHomework, _) => self.show_homework(self.plan),
             (GuideRequest::Build(id), _) => self.build(Some(id)),
             (GuideRequest::StopBuilding, _) => self.build(None),
@@ -112,48 +130,58 @@ impl AppState {
                 self.ask_guide(GuideRequest::Leave);
                 self.set_mode(Mode::Play);
             }
-            (GuideRequest::Next, &Activity::Tour(tour)) => self.walk(tour, true),
-            (GuideRequest::Back, &Activity::Tour(tour)) => self.walk(tour, false),
+            (GuideRequest::Next, &Activity::Tour(tour)) => self.advance_tour(tour),
+            (GuideRequest::Back, &Activity::Tour(tour)) => {
+                let previous_step = tour.back(&self.shown().view());
+                self.show_tour_step(previous_step);
+            }
             (request, Activity::Lesson(_)) => self.steer_lesson(&request),
             (request, Activity::Challenge(_)) => self.steer_challenge(&request),
             _ => {}
         }
     }
 
-    /// Whether a teacher is showing this page to a room or to a live class.
+    /// Whether a teacher is presenting this tab to a room or a live class.
     pub(super) fn has_audience(&self) -> bool {
         self.plan.is_some() || self.hub.class().is_some() || self.appearance.screen.projector
     }
 
+    /// Applies a request to the active lesson.
     #[inline(never)]
     fn steer_lesson(&mut self, request: &GuideRequest) {
         self.record_answer();
-        let is_shown_to_others = self.has_audience();
+
+        let has_audience = self.has_audience();
         let Activity::Lesson(lesson) = &mut self.activity else { return };
-        let (caption, playground) = (lesson.player.caption(&self.playground), &mut self.playground);
-        let is_talk = Entry::named(caption.id.as_str()).is_none() && !lesson.is_assigned;
+        let playground = &mut self.playground;
+        let caption = lesson.player.caption(playground);
+        let is_walkthrough = Entry::named(caption.id.as_str()).is_none() && !lesson.is_assigned;
+        let shows_summary = lesson.is_after;
+
         match *request {
             GuideRequest::IsAssigned => lesson.is_assigned = true,
-            GuideRequest::ByItself(wanted) => lesson.player.go_on_by_itself(wanted),
+            GuideRequest::ByItself(auto_advance) => lesson.player.go_on_by_itself(auto_advance),
             GuideRequest::Resume => lesson.player.resume(playground),
-            GuideRequest::Answer(chosen) => {
-                lesson.player.answer(chosen, playground);
+            GuideRequest::Answer(choice) => {
+                lesson.player.answer(choice, playground);
                 self.focus("#guide-next");
             }
-            // A presenter's remote has only "next", so it also reveals the answer. The class has
-            // answered by then.
-            GuideRequest::Next if caption.asks() && (is_talk || is_shown_to_others) => {
+            // A presenter's remote can't pick an answer, so its Next button reveals the right one.
+            GuideRequest::Next if caption.asks() && (is_walkthrough || has_audience) => {
                 self.steer_lesson(&GuideRequest::Answer(None));
             }
+
             GuideRequest::RetryQuestions => self.steer_retry(request),
             GuideRequest::Next | GuideRequest::Back if lesson.quiz.is_retrying() => {
                 self.steer_retry(request);
             }
-            // Outside of a plan, the summary can only be left by a button.
-            GuideRequest::Next if lesson.is_after => {}
+
+            // Outside a lecture plan, the user moves on from the summary by clicking its buttons.
+            GuideRequest::Next if shows_summary => {}
             GuideRequest::Next if is_over(&caption) => self.show_summary(),
             GuideRequest::Next => lesson.player.next(playground),
-            GuideRequest::Back if lesson.is_after => lesson.is_after = false,
+
+            GuideRequest::Back if shows_summary => lesson.is_after = false,
             GuideRequest::Back if caption.asks() => {
                 lesson.player.back(playground);
                 // The answers had the focus, and they're about to disappear.
@@ -164,17 +192,22 @@ impl AppState {
         }
     }
 
+    /// Shows the summary that follows the last step of a lesson.
     pub(super) fn show_summary(&mut self) {
         let Activity::Lesson(lesson) = &mut self.activity else { return };
         lesson.is_after = true;
-        // The last lesson has no next one.
+
+        // Focus the button for the next lesson. The last lesson has none, so fall back to another.
         self.focus(".guide-onward .primary, .guide-onward:not(:has(.primary)) .onward");
     }
 
+    /// Applies a request to the active challenge.
     #[inline(never)]
     fn steer_challenge(&mut self, request: &GuideRequest) {
         let Activity::Challenge(challenge) = &mut self.activity else { return };
-        let (attempt, playground) = (&mut challenge.attempt, &mut self.playground);
+        let attempt = &mut challenge.attempt;
+        let playground = &mut self.playground;
+
         let mut result = Ok(());
         match request {
             GuideRequest::Hint => attempt.take_hint(),
@@ -183,68 +216,88 @@ impl AppState {
             GuideRequest::ShowSolution => {
                 result = attempt.show_solution(playground);
                 if result.is_ok() {
-                    result = playground.apply(Input::Play).map_err(|why| why.to_string());
+                    result = playground.apply(Input::Play).map_err(|error| error.to_string());
                 }
             }
             _ => {}
         }
-        challenge.view = challenge.attempt.view();
-        if let Err(why) = result {
-            self.show_error(&why);
+
+        challenge.view = attempt.view();
+        if let Err(error) = result {
+            self.show_error(&error);
         }
     }
 
-    /// The tour needs a cluster that has no leader yet, and the controls of the mode Watch.
+    /// Starts the tour in Watch mode, which has the controls that the tour points to.
     fn begin_tour(&mut self) {
         self.leave_activity();
         self.set_mode(Mode::Watch);
+
+        // The tour opens with an election, so it needs a cluster that has no leader yet.
         if self.shown().view().summary.leader.is_some() {
-            let seed = seed_with_one_candidate(5, self.random_seed());
-            self.apply_or_notify(Input::Restart { nodes: 5, seed });
+            let seed = seed_with_one_candidate(TOUR_NODES, self.random_seed());
+            self.apply_or_notify(Input::Restart { nodes: TOUR_NODES, seed });
         }
+
         self.apply_or_notify(Input::Play);
         self.activity = Activity::Tour(Tour::begin(&self.shown().view()));
         self.focus("#guide-next");
     }
 
-    /// Goes one step forward or back. The first lesson follows the last step.
-    fn walk(&mut self, tour: Tour, is_forward: bool) {
-        let view = self.shown().view();
-        let next = if is_forward { tour.next(&view) } else { Some(tour.back(&view)) };
-        let Some(next) = next else { return self.begin_entry(LESSONS[0].id, 1) };
-        let down = view.nodes.iter().filter(|node| node.status == Status::Down);
-        let restarts: Vec<Action> = down.map(|node| Action::Restart(node.id)).collect();
-        if next.is_last() && !restarts.is_empty() {
-            // The partition of the last step must leave one side with a majority.
-            self.apply_or_notify(Input::Together(restarts));
-            self.apply_or_notify(Input::Play);
+    /// Moves to the tour's next step, or starts the first lesson if the tour is over.
+    fn advance_tour(&mut self, tour: Tour) {
+        let next_step = tour.next(&self.shown().view());
+        match next_step {
+            Some(step) => self.show_tour_step(step),
+            None => self.begin_entry(LESSONS[0].id, 1),
         }
-        self.activity = Activity::Tour(next);
     }
 
-    fn parse(&mut self, entry: &Entry) -> Option<CourseFile> {
+    fn show_tour_step(&mut self, step: Tour) {
+        // The last step partitions the network. If any nodes were still down, neither side might
+        // have a majority.
+        if step.is_last() {
+            let view = self.shown().view();
+            let down_nodes = view.nodes.iter().filter(|node| node.status == Status::Down);
+            let restarts: Vec<Action> = down_nodes.map(|node| Action::Restart(node.id)).collect();
+            if !restarts.is_empty() {
+                self.apply_or_notify(Input::Together(restarts));
+                self.apply_or_notify(Input::Play);
+            }
+        }
+
+        self.activity = Activity::Tour(step);
+    }
+
+    /// Parses a built-in lesson or challenge, and shows the error if that fails.
+    fn parse_course_entry(&mut self, entry: &Entry) -> Option<CourseFile> {
         match CourseFile::parse(entry.text) {
             Ok(file) => Some(file),
-            Err(why) => {
-                self.show_error(&why);
+            Err(error) => {
+                self.show_error(&error);
                 None
             }
         }
     }
 
+    /// Starts the built-in lesson or challenge with this ID. A lesson opens at `step`, counting
+    /// from 1.
     #[inline(never)]
     pub(super) fn begin_entry(&mut self, id: &str, step: usize) {
         if let Some(entry) = Entry::named(id)
-            && let Some(file) = self.parse(entry)
+            && let Some(file) = self.parse_course_entry(entry)
         {
             self.begin_file(&file, step, false);
         }
     }
 
+    /// Starts a challenge, or a lesson at `step`.
     #[inline(never)]
-    fn begin_file(&mut self, file: &CourseFile, step: usize, is_at_start: bool) {
-        let asked = self.visit.parameter("mode").as_deref().and_then(Mode::named);
-        let keeps_drawers = is_at_start && asked.is_some_and(Mode::has_drawer);
+    fn begin_file(&mut self, file: &CourseFile, step: usize, is_startup: bool) {
+        // Lessons normally close the drawers, but a link can keep them open with `?mode=`.
+        let url_mode = self.visit.parameter("mode").as_deref().and_then(Mode::named);
+        let keeps_drawers = is_startup && url_mode.is_some_and(Mode::has_drawer);
+
         match file {
             CourseFile::Lesson(lesson) => self.begin_lesson(lesson.clone(), step, keeps_drawers),
             CourseFile::Challenge(challenge) => {
@@ -253,28 +306,39 @@ impl AppState {
         }
     }
 
+    /// Starts a lesson at `step`, or at the saved step if the tab had it open before a reload.
     pub(super) fn begin_lesson(&mut self, lesson: Lesson, step: usize, keeps_drawers: bool) {
-        self.forget_upcoming();
+        self.cancel_upcoming();
+        let lesson_id = lesson.heading.id.as_str();
+        // A saved position is only useful if it's in this lesson.
+        self.upcoming.left.take_if(|position| position.id != lesson_id);
+
+        // A lesson that runs a program has to wait for the JavaScript engine.
         if self.programs.engine() != LoadState::Loaded && lesson.has_program() {
-            self.upcoming.left.take_if(|left| left.id != lesson.heading.id.as_str());
             self.upcoming.next = Some(Box::new(Next::Lesson { lesson, step, keeps_drawers }));
             return self.await_engine_for_lesson();
         }
-        let resumed =
-            self.upcoming.left.take().filter(|left| left.id == lesson.heading.id.as_str());
-        let (left, entry) = (self.leave_run(), self.entry());
+
+        let saved_position = self.upcoming.left.take();
+        let is_resuming = saved_position.is_some();
+        let departure = self.leave_run();
+        let storage_entry = self.entry();
         self.emit(Effect::BeginsLesson(Some(lesson.clone())));
-        let quiz = self.quiz_for(&lesson, step, resumed.is_some());
-        let is_built_in = LESSONS.iter().any(|entry| entry.id == lesson.heading.id.as_str());
+
+        let quiz = self.quiz_for(&lesson, step, is_resuming);
+        let is_built_in = LESSONS.iter().any(|entry| entry.id == lesson_id);
         let mut player = Player::begin(lesson, &mut self.playground);
-        if resumed.is_none() {
-            self.offer_way_back(left);
-        } else if let Some(entry) = entry {
-            // The lesson is played to its step again, and that run replaces the saved one.
-            self.continue_entry(self.playground.run_id(), &entry);
+        if !is_resuming {
+            self.offer_way_back(departure);
+        } else if let Some(storage_entry) = storage_entry {
+            // Resuming replays the lesson in a new run, which should overwrite the saved one.
+            self.continue_entry(self.playground.run_id(), &storage_entry);
         }
-        self.arrange_for_course(keeps_drawers, "#guide-next, .answers");
-        player.skip_to(resumed.map_or(step, |left| left.number), &mut self.playground);
+
+        self.show_course_layout(keeps_drawers, "#guide-next, .answers");
+        let first_step = saved_position.map_or(step, |position| position.number);
+        player.skip_to(first_step, &mut self.playground);
+
         let lesson =
             ActiveLesson { player, quiz, is_after: false, is_assigned: false, is_built_in };
         self.activity = Activity::Lesson(Box::new(lesson));
@@ -283,160 +347,83 @@ impl AppState {
         }
     }
 
-    /// Continues a challenge that was begun in the shown run before a reload, or else begins it in
-    /// a new run.
+    /// Starts a challenge in a new run. If the user was working on it before a reload, resumes
+    /// their attempt in the current run instead.
     #[inline(never)]
     fn begin_challenge(&mut self, challenge: Rc<Challenge>, keeps_drawers: bool) {
-        self.forget_upcoming();
-        let left = self.upcoming.left.take().filter(|left| left.id == challenge.id().as_str());
-        let resumed = left.and_then(|left| {
-            let preparation = Preparation::begin(Rc::clone(&challenge)).ok()?;
-            preparation.take_up(&mut self.playground, left.number).ok()?
-        });
-        if let Some(attempt) = resumed {
+        self.cancel_upcoming();
+
+        if let Some(saved_position) = self.upcoming.left.take()
+            && saved_position.id == challenge.id().as_str()
+            && let Ok(setup) = Preparation::begin(Rc::clone(&challenge))
+            && let Ok(Some(attempt)) = setup.take_up(&mut self.playground, saved_position.number)
+        {
             self.activity = Activity::challenge(attempt);
             return self.appearance.begin_lesson(true);
         }
+
         match Preparation::begin(challenge) {
-            Ok(preparation) => self.prepare(preparation, BLOCKING_PIECES, keeps_drawers),
-            Err(why) => self.show_error(&why),
+            Ok(setup) => self.run_challenge_setup(setup, MAX_BLOCKING_SETUP_BATCHES, keeps_drawers),
+            Err(error) => self.show_error(&error),
         }
     }
 
-    /// Plays some pieces of a challenge's setup, and begins the challenge after the last. If it
-    /// fails, the shown run stays.
-    pub(super) fn prepare(
+    /// Runs up to `max_batches` batches of a challenge's setup, and starts the challenge if that
+    /// completes it. If the setup fails, the current run stays on screen.
+    fn run_challenge_setup(
         &mut self,
-        mut preparation: Preparation,
-        pieces: u32,
+        mut setup: Preparation,
+        max_batches: u32,
         keeps_drawers: bool,
     ) {
-        let notice = Notice::news("Setting up the challenge. It will start automatically.");
-        let is_known = self.notice.as_ref() == Some(&notice);
         let mut is_done = Ok(false);
-        for _ in 0..pieces {
-            is_done = preparation.go_on();
+        for _ in 0..max_batches {
+            is_done = setup.go_on();
             if !matches!(is_done, Ok(false)) {
                 break;
             }
         }
+
+        let setup_notice = Notice::news("Setting up the challenge. It will start automatically.");
         if matches!(is_done, Ok(false)) {
-            self.upcoming.next = Some(Box::new(Next::Challenge(preparation.into())));
-            if pieces > 1 {
-                self.show_notice(notice);
+            self.upcoming.next = Some(Box::new(Next::Challenge(setup.into())));
+            // Background calls run one batch each, and shouldn't bring back a dismissed notice.
+            let is_first_call = max_batches > 1;
+            if is_first_call {
+                self.show_notice(setup_notice);
             }
             return;
         }
-        if is_known {
-            self.notice = None;
-        }
-        let left = self.leave_run();
-        match is_done.and_then(|_| preparation.finish(&mut self.playground)) {
+        self.notice.take_if(|notice| *notice == setup_notice);
+
+        let departure = self.leave_run();
+        match is_done.and_then(|_| setup.finish(&mut self.playground)) {
             Ok(attempt) => {
-                self.offer_way_back(left);
+                self.offer_way_back(departure);
                 self.activity = Activity::challenge(attempt);
-                self.arrange_for_course(keeps_drawers, ".guide-text");
+                self.show_course_layout(keeps_drawers, ".guide-text");
             }
-            Err(why) => self.show_error(&why),
+            Err(error) => self.show_error(&error),
         }
     }
 
-    fn forget_upcoming(&mut self) {
+    /// Cancels any lesson or challenge that's waiting to start, and removes its notice.
+    fn cancel_upcoming(&mut self) {
         if self.upcoming.next.take().is_some() {
             self.notice = None;
         }
     }
 
-    fn arrange_for_course(&mut self, keeps_drawers: bool, focus: &str) {
+    /// Sets up the screen for a lesson or challenge, and focuses the element at `focus_selector`.
+    fn show_course_layout(&mut self, keeps_drawers: bool, focus_selector: &str) {
         if self.visit.parameter("speed").is_none() {
-            // A speed is never refused.
+            // Changing the speed can't fail.
             let _ = self.playground.apply(Input::Speed(Speed::Automatic));
         }
+
         self.appearance.begin_lesson(keeps_drawers);
         self.main_view.update(MainViewMessage::View(ViewMode::Cluster));
-        self.focus(focus);
+        self.focus(focus_selector);
         self.emit(Effect::Render);
-    }
-
-    #[inline(never)]
-    fn direct_talk(&mut self, request: WalkthroughRequest) {
-        let id = Slug::new(&format!("talk-{}", self.random_id())).expect("digits fit a name");
-        let config = self.playground.recording().cluster_config;
-        let result = match request {
-            WalkthroughRequest::RecordNew => {
-                let talk = Talk::new(id, ClusterConfig { seed: self.random_seed(), ..config });
-                let is_paper = self.has_chosen_paper();
-                self.record(|playground| {
-                    let recorder = Recorder::after(talk, 0, playground)?;
-                    if is_paper {
-                        let paper = Input::Together(Action::choose_raft(true));
-                        playground.apply(paper).map_err(|why| why.to_string())?;
-                    }
-                    Ok(recorder)
-                })
-            }
-            WalkthroughRequest::RecordRun if self.playground.base().is_some() => {
-                Err("The beginning of this run has been discarded. Record a new walkthrough \
-                    instead."
-                    .to_string())
-            }
-            WalkthroughRequest::RecordRun => {
-                self.record(|playground| Ok(Recorder::of_run(id, playground)))
-            }
-            WalkthroughRequest::RecordAfter(talk, kept) => {
-                let talk = Rc::unwrap_or_clone(talk);
-                self.record(|playground| Recorder::after(talk, kept, playground))
-            }
-            WalkthroughRequest::RecordAgain(id, stored, kept) => {
-                let talk = stored.map_or_else(|| Talk::new(id, config), Rc::unwrap_or_clone);
-                self.record(|playground| Recorder::again(talk, kept, playground))
-            }
-            WalkthroughRequest::Finish => self.finish_recording(),
-            WalkthroughRequest::Edit(talk) => return self.edit_talk(talk),
-            WalkthroughRequest::Share(lesson) => {
-                self.begin_lesson(Rc::unwrap_or_clone(lesson), 1, false);
-                return self.panels.open(Dialog::Share);
-            }
-        };
-        if let Err(why) = result {
-            self.show_notice(Notice::refusal(sentence(&why)));
-        }
-    }
-
-    fn record(
-        &mut self,
-        begin: impl FnOnce(&mut Playground) -> Result<Recorder, String>,
-    ) -> Result<(), String> {
-        if self.observation().is_some() {
-            return Err("Walkthroughs only work with a simulated cluster.".to_string());
-        }
-        self.forget_upcoming();
-        self.upcoming.left = None;
-        let left = self.leave_run();
-        lift_restrictions(&mut self.playground);
-        self.activity = Activity::Recording(Box::new(begin(&mut self.playground)?));
-        self.offer_way_back(left);
-        self.emit(Effect::BeginsLesson(None));
-        self.main_view.update(MainViewMessage::View(ViewMode::Cluster));
-        self.focus(".stage");
-        Ok(())
-    }
-
-    /// If the recording can't be ended, it continues.
-    fn finish_recording(&mut self) -> Result<(), String> {
-        let Activity::Recording(recorder) = &mut self.activity else {
-            return Err("You aren't recording a walkthrough.".to_string());
-        };
-        let talk = recorder.finish(&self.playground)?;
-        self.activity = Activity::FREE;
-        self.apply_or_notify(Input::Pause);
-        self.edit_talk(Rc::new(talk));
-        Ok(())
-    }
-
-    /// The editor shows the talk that was stored last.
-    fn edit_talk(&mut self, talk: Rc<Talk>) {
-        self.emit(Effect::KeepTalk(talk));
-        self.panels.open(Dialog::Talk);
     }
 }

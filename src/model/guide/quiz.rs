@@ -1,6 +1,6 @@
-//! Keeps the score of the active lesson, and steers the retry of its missed questions.
+//! Keeps score during a lesson, and lets the student retry the questions they missed.
 //!
-//! The tab stores the results of its latest lesson, so that they survive a reload or a break.
+//! Each tab stores the results of its latest lesson so that they survive a reload or a break.
 
 use kvorum_course::{Lesson, Quiz, QuizScore};
 
@@ -15,7 +15,10 @@ impl AppState {
     /// no score.
     pub(crate) fn score(&self) -> Option<QuizScore> {
         let Activity::Lesson(lesson) = &self.activity else { return None };
-        lesson.quiz.score().filter(|_| !self.has_audience() && !self.windows.is_open())
+        if self.has_audience() || self.windows.is_open() {
+            return None;
+        }
+        lesson.quiz.score()
     }
 
     /// During a retry, the number of the current question and the total number of questions.
@@ -24,12 +27,17 @@ impl AppState {
         lesson.quiz.retry_position(step)
     }
 
-    /// The results with which a lesson begins. Starting at the first step clears them, and only a
-    /// reload continues a retry.
+    /// The quiz results to start a lesson with. Starting over from the first step clears the
+    /// earlier results, and a retry that's in progress only survives a reload.
     pub(in crate::model) fn quiz_for(&self, lesson: &Lesson, step: usize, is_reload: bool) -> Quiz {
-        let stored = self.upcoming.quiz.as_deref().or(self.visit.stored(StorageKey::Quiz));
-        let stored = stored.filter(|_| is_reload || step > 1);
-        let restored = stored.and_then(|text| Quiz::restore(lesson, text));
+        // What this tab has stored since startup is newer than what it found in storage.
+        let stored = self.upcoming.stored_quiz.as_deref().or(self.visit.stored(StorageKey::Quiz));
+        let keeps_results = is_reload || step > 1;
+        let restored = match stored {
+            Some(text) if keeps_results => Quiz::restore(lesson, text),
+            _ => None,
+        };
+
         let mut quiz = restored.unwrap_or_else(|| Quiz::new(lesson));
         if !is_reload {
             quiz.cancel_retry();
@@ -41,23 +49,28 @@ impl AppState {
     pub(in crate::model) fn record_answer(&mut self) {
         let Activity::Lesson(lesson) = &mut self.activity else { return };
         lesson.quiz.record(&lesson.player.caption(&self.playground));
+
         let text = Some(lesson.quiz.to_text());
-        if text != self.upcoming.quiz {
-            self.upcoming.quiz.clone_from(&text);
+        if text != self.upcoming.stored_quiz {
+            self.upcoming.stored_quiz.clone_from(&text);
             self.store(StorageKey::Quiz, text);
         }
     }
 
-    /// Handles a request that starts a retry or moves within one.
+    /// Starts a retry of the missed questions or moves through one. After the last question,
+    /// returns to the summary.
     pub(in crate::model) fn steer_retry(&mut self, request: &GuideRequest) {
         let Activity::Lesson(lesson) = &mut self.activity else { return };
-        let (quiz, player) = (&mut lesson.quiz, &mut lesson.player);
+        let quiz = &mut lesson.quiz;
+        let player = &mut lesson.player;
         match request {
             GuideRequest::RetryQuestions => quiz.start_retry(player, &mut self.playground),
             GuideRequest::Back => quiz.back(player, &mut self.playground),
             _ => quiz.next(player, &mut self.playground),
         }
+
         if quiz.is_retrying() {
+            // Leave the summary so that the question is visible.
             lesson.is_after = false;
             self.focus("#guide-next, .answers");
         } else if is_over(&player.caption(&self.playground)) {

@@ -1,4 +1,4 @@
-//! The user's requests to the guide.
+//! Requests to start, control, or leave the tour, a lesson, a challenge, or a recording.
 
 use std::rc::Rc;
 
@@ -6,28 +6,27 @@ use kvorum_course::{Challenge, CourseFile, Lesson, Slug, Talk, Weakness};
 
 use crate::model::guide::lecture::PlanPosition;
 
-/// A request to the guide.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum GuideRequest {
     Tour,
-    /// Starts the course's lesson or challenge with this id.
+    /// Starts the built-in lesson or challenge with this ID.
     Begin(&'static str),
-    /// Resumes the lesson with this id at this step.
+    /// Starts the built-in lesson with this ID at this step.
     BeginAtStep(&'static str, usize),
-    /// Starts a challenge, which need not be part of the course.
+    /// Starts a challenge, which doesn't have to be part of the course.
     BeginChallenge(Rc<Challenge>),
-    /// Starts a lesson at this step, or a challenge; neither need be part of the course.
+    /// Starts a challenge, or a lesson at this step. It doesn't have to be part of the course.
     BeginFile(Rc<CourseFile>, usize),
-    /// The same for the lesson or challenge that the address names, or that the tab was in before a
-    /// reload.
+    /// Like `BeginFile`, but sent at startup for the lesson or challenge that the URL names or that
+    /// the tab had open before a reload.
     AtStart(Rc<CourseFile>, usize),
-    /// Follows the plan of a lecture from this part on.
+    /// Starts a lecture plan at this part.
     BeginPart(PlanPosition),
     /// Shows the link to the homework of the current lecture plan.
     ShowHomework,
-    /// Opens the exercise of *Build it* with this id.
+    /// Opens the *Build it* exercise with this ID.
     Build(&'static str),
-    /// Leaves the exercise; the editor keeps its program.
+    /// Leaves the exercise but keeps its program in the editor.
     StopBuilding,
     /// Opens the program with this weakness in the editor, and searches for a counterexample.
     Refute(&'static Weakness),
@@ -35,33 +34,34 @@ pub(crate) enum GuideRequest {
     Next,
     Back,
     Leave,
-    /// Leaves, and switches to the mode Play.
+    /// Leaves the activity and switches to Play mode.
     PlayFreely,
     /// Rewinds a disturbed lesson to the last point at which its text was still true.
     Resume,
     /// Sets whether a lesson advances automatically.
     ByItself(bool),
-    /// Answers the lesson's question with the index of a choice, or with `None` to see what
-    /// happens.
+    /// Answers the lesson's question with the index of a choice. `None` reveals the answer without
+    /// guessing.
     Answer(Option<usize>),
-    /// Asks the questions that the student has missed again.
+    /// Lets the student retry the questions they missed.
     RetryQuestions,
-    /// The next hint of a challenge.
+    /// Shows the challenge's next hint.
     Hint,
-    /// Returns to where the challenge began.
+    /// Returns to the start of the challenge.
     BeginAgain,
     ShowSolution,
-    /// Turns the solution of a challenge into a homework answer.
+    /// Opens the dialog for submitting the challenge's solution as homework.
     HandIn,
-    /// The lesson that has just begun is a part of the student's assignment.
+    /// Marks the lesson that just started as part of the student's assignment.
     IsAssigned,
-    /// The student has watched the solution of this challenge in an earlier attempt.
+    /// Records that the student watched this challenge's solution during an earlier attempt.
     HasWatched,
     Talk(WalkthroughRequest),
 }
 
 impl GuideRequest {
-    /// Whether the user begins a lesson, a challenge or the tour from within the page.
+    /// Whether the request starts a lesson, a challenge, or the tour from inside the app, rather
+    /// than from a URL.
     pub(in crate::model) fn opens_guide(&self) -> bool {
         matches!(
             self,
@@ -74,7 +74,7 @@ impl GuideRequest {
         )
     }
 
-    /// Whether the request may put another run in place of the shown one.
+    /// Whether the request might replace the current run.
     pub(in crate::model) fn begins_run(&self) -> bool {
         self.opens_guide() || matches!(self, Self::AtStart(..) | Self::Build(_) | Self::Refute(_))
     }
@@ -82,18 +82,18 @@ impl GuideRequest {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum WalkthroughRequest {
-    /// Records a new talk on a new cluster.
+    /// Records a new walkthrough on a new cluster.
     RecordNew,
-    /// Records a new talk that begins with everything that was done in this run.
+    /// Records a new walkthrough that opens with everything the user has done in this run.
     RecordRun,
-    /// Keeps this many steps of a talk, and records the others again.
+    /// Keeps this many steps of a walkthrough and records the rest again.
     RecordAfter(Rc<Talk>, usize),
-    /// Goes on with the recording from before a reload: the id of its talk, the stored talk, and
-    /// the steps that it keeps.
+    /// Resumes recording after a reload. Holds the walkthrough's ID, its stored version if there is
+    /// one, and the number of steps to keep.
     RecordAgain(Slug, Option<Rc<Talk>>, usize),
-    /// Ends the recording, and opens the editor.
+    /// Stops recording and opens the editor.
     Finish,
     Edit(Rc<Talk>),
-    /// Begins a talk, and opens the dialog *Share*.
+    /// Starts a walkthrough and opens the *Share* dialog.
     Share(Rc<Lesson>),
 }

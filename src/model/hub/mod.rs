@@ -1,10 +1,13 @@
-//! The page as the player of the hub's live run: it answers the requests of terminals and
-//! participants, and sends its state, so that a class can follow and the hub can continue the run.
+//! The app's connection to the Kvorum server, which the code calls the hub.
 //!
-//! Time doesn't advance in a hidden page. So the page hands a moving run over to the hub while it
-//! is hidden, and takes it back when it becomes visible.
+//! The server has one *live run*, and one tab at a time hosts it. That tab runs the simulation,
+//! responds to requests from HTTP clients and class participants, and sends its state to the server
+//! so that a class can follow along and the server can take over.
 //!
-//! A hub with `--data` or `--listen` lets no page play: see [`store`].
+//! Time doesn't advance in a hidden tab. If the cluster is playing when the tab is hidden, the tab
+//! hands it to the server, and takes it back when it becomes visible again.
+//!
+//! A server started with `--data` or `--listen` always runs the cluster itself. See [`store`].
 
 mod requests;
 pub(crate) mod store;
@@ -28,21 +31,22 @@ use crate::model::run::origin::RunSource;
 use crate::model::startup::Role;
 use crate::model::{AppState, Effect, Event};
 
-/// How long the user's actions wait for the hub's answer, which may replace the run.
-const ANSWER_TIMEOUT_MS: f64 = 5_000.0;
+/// How long the user's actions wait for the server to respond to an offer. They have to wait
+/// because the response may replace the run.
+const OFFER_TIMEOUT_MS: f64 = 5_000.0;
 
 const RECONNECT_DELAY_MS: f64 = 3_000.0;
 
 pub(crate) enum HubEvent {
     Connected,
     Message(FromHub),
-    /// Where the hub keeps its data, if it's a store.
+    /// Where the server keeps its data, or `None` if it isn't a store.
     Folder(Option<StoreLocation>),
     Store(ToFollower),
-    /// The connection has ended or could not be opened. With a reason, the hub has refused this
-    /// page, and would do so again.
+    /// The connection closed or couldn't be opened. If there's a reason, the server rejected this
+    /// tab, and retrying won't help.
     Closed(Option<String>),
-    /// A command of the host for its class.
+    /// A command from the host to the class.
     Command(Command),
 }
 
@@ -53,77 +57,95 @@ pub(crate) struct ServerSession {
     requests: Requests,
     class: Option<Rc<HostView>>,
     visibility: Visibility,
-    /// Whether the hub's last answer to an offer has made this page the player.
-    was_player: bool,
-    /// Whether the user has asked for the shown run in the address, and the hub has not answered
-    /// yet.
-    is_run_chosen: bool,
-    /// After a conflict with the hub's run, says where the replaced run is saved.
+    /// Whether the server accepted this tab's most recent offer to host the live run.
+    was_last_host: bool,
+    /// Whether the user explicitly opened the current run, through the URL or by resuming a lesson.
+    /// Cleared once the server responds.
+    is_run_from_url: bool,
+    /// After a conflict with the server's run, tells the user where to find the run that was
+    /// replaced.
     conflict_notice: Option<&'static str>,
 }
 
-/// Who plays the live run.
+/// Who is running the server's cluster.
 #[derive(Default)]
 enum Player {
-    /// There is no hub.
     #[default]
-    Nobody,
-    /// This page offers to. With `is_takeover`, another page that plays has to leave.
-    Undecided {
-        brings: OfferedRun,
-        awaited_until_ms: f64,
+    NoServer,
+    /// This tab is offering to host the live run, and the server hasn't responded yet.
+    Offering {
+        offer: OfferedRun,
+        deadline_ms: f64,
+        /// Whether to take the run away from any tab that's already hosting it.
         is_takeover: bool,
     },
-    /// The hub can't be reached, and this page plays on by itself.
-    Lost {
-        brings: OfferedRun,
+    /// The server is unreachable, so this tab is running on its own until it reconnects.
+    Disconnected {
+        offer: OfferedRun,
         retry_at_ms: f64,
     },
-    /// The hub, because it is a store.
+    /// The server is a store, so it always runs the cluster.
     Store,
-    /// This page; of a store, it only leads the class. Holds the state that the hub already knows.
-    Here(Box<SentToHub>),
-    /// The hub, because this page is hidden. The page left the run at this position.
-    Hub(Position),
-    OtherPage {
-        is_dismissed: bool,
+    /// This tab is the host. If the server is a store, this only means that it hosts the class.
+    ThisTab(Box<SentState>),
+    /// The server is running the cluster while this tab is hidden. The tab left at this position.
+    Server(Position),
+    OtherTab {
+        is_notice_dismissed: bool,
     },
 }
 
-struct SentToHub {
+/// What the hosting tab has already sent to the server, so that it only has to send changes.
+struct SentState {
     tracker: UpdateTracker,
-    /// `None` until the first update was sent.
-    kept_as: Option<Option<StorageEntry>>,
-    has_focus: bool,
+    /// Where the browser saves the run, if anywhere. The outer `None` means that no update has been
+    /// sent yet.
+    storage_entry: Option<Option<StorageEntry>>,
+    has_shared_focus: bool,
     questions: LessonQuestions,
 }
 
+impl SentState {
+    fn new(extent: Extent) -> Self {
+        Self {
+            tracker: UpdateTracker::new(extent),
+            storage_entry: None,
+            has_shared_focus: false,
+            questions: LessonQuestions::default(),
+        }
+    }
+}
+
 impl ServerSession {
-    /// The class, if this page leads one.
+    /// The class that this tab is hosting, if any.
     pub(crate) fn class(&self) -> Option<&Rc<HostView>> {
         self.class.as_ref()
     }
 
+    /// Whether there's a server, even if it's currently unreachable.
     pub(super) fn exists(&self) -> bool {
-        !matches!(self.player, Player::Nobody)
+        !matches!(self.player, Player::NoServer)
     }
 
-    /// Whether terminals use the cluster of another page.
+    /// Whether HTTP clients are using another tab's cluster.
     pub(crate) fn is_elsewhere(&self) -> bool {
-        matches!(self.player, Player::OtherPage { .. })
+        matches!(self.player, Player::OtherTab { .. })
     }
 
-    /// Whether terminals use the shown run, or will once the hub is back.
+    /// Whether HTTP clients are using the run on screen, or will be once the server is reachable
+    /// again.
     pub(super) fn is_served_here(&self) -> bool {
-        self.was_player || self.shows_store()
+        self.was_last_host || self.shows_store()
     }
 
+    /// Whether this tab is the host and has already sent its run to the server.
     pub(super) fn has_shown_run(&self) -> bool {
-        matches!(&self.player, Player::Here(sent) if sent.kept_as.is_some())
+        matches!(&self.player, Player::ThisTab(sent) if sent.storage_entry.is_some())
     }
 
+    /// The notice about the server that stays up until the user dismisses it, if there is one.
     pub(super) fn notice(&self) -> Option<Notice> {
-        if matches!(self.player, Player::OtherPage { is_dismissed: false }) {
+        if matches!(self.player, Player::OtherTab { is_notice_dismissed: false }) {
             let text = "HTTP clients are using a different cluster from the one in this tab.";
             return Some(Notice::news(text).offering(Offer::TakeOver));
         }
@@ -132,25 +154,30 @@ impl ServerSession {
 
     pub(super) fn dismiss_notice(&mut self) {
         self.conflict_notice = None;
-        if let Player::OtherPage { is_dismissed } = &mut self.player {
-            *is_dismissed = true;
+        if let Player::OtherTab { is_notice_dismissed } = &mut self.player {
+            *is_notice_dismissed = true;
         }
     }
 
-    /// Whether the hub is about to say which run this page shows.
+    /// Whether the app is waiting for the server to decide which run this tab shows.
     pub(super) fn is_awaited(&self, now_ms: f64) -> bool {
-        matches!(self.player, Player::Undecided { brings, awaited_until_ms, .. }
-            if !matches!(brings, OfferedRun::Run) && now_ms < awaited_until_ms)
-            || self.awaits_store()
+        let is_offer_pending = match self.player {
+            // A tab that insists on its own run has no reason to wait.
+            Player::Offering { offer: OfferedRun::Run, .. } => false,
+            Player::Offering { deadline_ms, .. } => now_ms < deadline_ms,
+            _ => false,
+        };
+        is_offer_pending || self.is_waiting_for_store()
     }
 
-    /// The question of the host's own that the class sees.
+    /// The question that the class is being asked, if it's the host's own rather than a lesson's.
     pub(super) fn poll(&self) -> Option<&ClassQuestion> {
-        self.class.as_ref()?.class.question.as_ref().filter(|question| !question.is_of_lesson)
+        let hosted = self.class.as_ref()?;
+        hosted.class.question.as_ref().filter(|question| !question.is_of_lesson)
     }
 }
 
-fn lost_class() -> Notice {
+fn lost_class_notice() -> Notice {
     Notice::problem(
         "Can't reach the class. The server may have stopped, or the network may be down. \
          Retrying…",
@@ -158,8 +185,8 @@ fn lost_class() -> Notice {
 }
 
 impl AppState {
-    /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so
-    /// that others can take over.
+    /// Whether the server could take over the cluster without disrupting the user. It has to be
+    /// playing at the end of its branch, outside any lesson, challenge, or recording.
     pub(crate) fn can_be_left(&self) -> bool {
         let is_past = match self.hub.follower() {
             Some(follower) => follower.shows_past(&self.playground),
@@ -168,31 +195,33 @@ impl AppState {
         !self.activity.owns_run() && self.playground.is_playing() && !is_past
     }
 
-    /// `resumes` says that the page continues a lesson or a challenge after a reload, whose run
-    /// becomes the class's.
-    pub(super) fn join_hub(&mut self, resumes: bool) {
+    /// Connects to the server at startup and offers to host the live run. `is_resuming` means that
+    /// the tab is resuming a lesson or challenge after a reload.
+    pub(super) fn join_hub(&mut self, is_resuming: bool) {
         let Role::Host { is_back, is_early, .. } = self.visit.role else { return };
-
         if !self.saving.is_on() {
             return;
         }
-        let brings = if resumes || self.visit.returns_home() {
+
+        let offer = if is_resuming || self.visit.returns_home() {
             OfferedRun::Run
         } else if is_back {
-            // The class has continued while the host was away.
+            // The class kept going while the host was away, so the server's run is newer.
             OfferedRun::Nothing
         } else if self.visit.asks_for_content || is_early {
-            // A hub that starts late must not replace the run that the user has worked on
-            // meanwhile.
+            // Keep the run that the URL asked for, or that the user has been working on while the
+            // server was starting up.
             OfferedRun::Run
         } else if self.is_placeholder_run() {
+            // The browser is still loading a saved run.
             OfferedRun::Kept
         } else {
             OfferedRun::Nothing
         };
-        self.hub.is_run_chosen =
-            resumes || self.visit.asks_for_content && !self.is_placeholder_run();
-        self.await_hub(brings, false);
+
+        self.hub.is_run_from_url =
+            is_resuming || (self.visit.asks_for_content && !self.is_placeholder_run());
+        self.await_offer_response(offer, false);
         self.emit(Effect::Connect);
     }
 
@@ -200,142 +229,165 @@ impl AppState {
         self.emit(Effect::ToHub(message.into()));
     }
 
-    fn await_hub(&mut self, brings: OfferedRun, is_takeover: bool) {
-        let awaited_until_ms = self.now_ms + ANSWER_TIMEOUT_MS;
-        self.hub.player = Player::Undecided { brings, awaited_until_ms, is_takeover };
+    /// Records this tab's offer to host the live run, and starts the timeout for the server's
+    /// response.
+    fn await_offer_response(&mut self, offer: OfferedRun, is_takeover: bool) {
+        let deadline_ms = self.now_ms + OFFER_TIMEOUT_MS;
+        self.hub.player = Player::Offering { offer, deadline_ms, is_takeover };
     }
 
-    /// Gets the live run from the page that plays it. This page's own run stays among the saved
-    /// ones.
+    /// Takes the live run over from the tab that's hosting it. This tab's own run remains available
+    /// under *Saved runs*.
     pub(super) fn take_over(&mut self) {
         if self.hub.is_elsewhere() {
             self.previous = None;
-            self.await_hub(OfferedRun::Nothing, true);
+            self.await_offer_response(OfferedRun::Nothing, true);
             self.emit(Effect::Connect);
         }
     }
 
-    fn offer(&mut self, brings: OfferedRun, is_takeover: bool) {
-        // The user may have made a run worth keeping while the hub was away.
-        let has_run = matches!(brings, OfferedRun::Nothing) && self.has_actions();
-        self.send_offer(if has_run { OfferedRun::Kept } else { brings }, is_takeover);
-    }
-
-    fn send_offer(&mut self, brings: OfferedRun, is_takeover: bool) {
+    /// Offers to host the live run. `offer` tells the server whether this tab has a run of its own.
+    fn send_offer(&mut self, mut offer: OfferedRun, is_takeover: bool) {
         let Role::Host { token, .. } = &self.visit.role else { return };
         let token = token.clone();
-        self.await_hub(brings, is_takeover);
+
+        // The user may have done something worth keeping while the server was unreachable.
+        if matches!(offer, OfferedRun::Nothing) && self.has_actions() {
+            offer = OfferedRun::Kept;
+        }
+
+        self.await_offer_response(offer, is_takeover);
         if is_takeover {
-            self.send_to_server(PageMessage::TakeOver { brings, token });
+            self.send_to_server(PageMessage::TakeOver { brings: offer, token });
         } else {
-            self.send_to_server(FromPage::Offer { brings, token });
+            self.send_to_server(FromPage::Offer { brings: offer, token });
         }
     }
 
     #[inline(never)]
     pub(super) fn on_hub_event(&mut self, event: HubEvent) {
-        if matches!(event, HubEvent::Closed(_)) && (self.hub.was_player || self.hub.is_store()) {
-            self.emit(Effect::NoteLostTab);
-            self.lose_store();
-        }
         match event {
             HubEvent::Connected => {
-                if let Player::Undecided { brings, is_takeover, .. } = self.hub.player {
+                if let Player::Offering { offer, is_takeover, .. } = self.hub.player {
                     self.send_to_server(PageMessage::Hello);
-                    self.offer(brings, is_takeover);
+                    self.send_offer(offer, is_takeover);
                 }
             }
             HubEvent::Message(message) => self.on_hub_message(message),
             HubEvent::Folder(Some(location)) => self.join_store(location),
             HubEvent::Folder(None) => self.hub.store = None,
             HubEvent::Store(message) => self.on_store_message(message),
-            HubEvent::Closed(Some(reason)) => {
-                self.hub.player = Player::Nobody;
-                self.show_error(&reason);
-            }
-            HubEvent::Closed(None) => {
-                if self.hub.class.take().is_some() {
-                    self.show_notice(lost_class());
-                }
-                self.reconnect_later(OfferedRun::Run);
-            }
+            HubEvent::Closed(rejection) => self.on_server_disconnect(rejection),
             HubEvent::Command(command) => self.send_to_server(FromPage::Class(command)),
         }
     }
 
-    /// `if_left` is the offer of a page that has left its run to the hub.
-    fn reconnect_later(&mut self, if_left: OfferedRun) {
-        let brings = match self.hub.player {
-            Player::Undecided { brings, .. } | Player::Lost { brings, .. } => brings,
-            Player::Here(_) | Player::Store => OfferedRun::Run,
-            Player::Hub(_) => if_left,
-            Player::Nobody | Player::OtherPage { .. } => return,
+    /// Schedules a reconnection, unless the server has rejected this tab.
+    fn on_server_disconnect(&mut self, rejection: Option<String>) {
+        if self.hub.was_last_host || self.hub.is_store() {
+            // If the user opens a new tab, it should pick up this tab's run.
+            self.emit(Effect::NoteLostTab);
+            self.on_store_disconnect();
+        }
+
+        if let Some(reason) = rejection {
+            self.hub.player = Player::NoServer;
+            return self.show_error(&reason);
+        }
+
+        if self.hub.class.take().is_some() {
+            self.show_notice(lost_class_notice());
+        }
+        self.reconnect_later(OfferedRun::Run);
+    }
+
+    /// Schedules a reconnection and decides what to offer when it succeeds. If the tab had handed
+    /// its run to the server, it will offer `offer_after_handover`.
+    fn reconnect_later(&mut self, offer_after_handover: OfferedRun) {
+        let offer = match self.hub.player {
+            Player::Offering { offer, .. } | Player::Disconnected { offer, .. } => offer,
+            Player::ThisTab(_) | Player::Store => OfferedRun::Run,
+            Player::Server(_) => offer_after_handover,
+            Player::NoServer | Player::OtherTab { .. } => return,
         };
-        self.hub.requests.forget_held();
-        self.hub.player = Player::Lost { brings, retry_at_ms: self.now_ms + RECONNECT_DELAY_MS };
+
+        self.hub.requests.clear_held();
+        self.hub.player =
+            Player::Disconnected { offer, retry_at_ms: self.now_ms + RECONNECT_DELAY_MS };
     }
 
     fn on_hub_message(&mut self, message: FromHub) {
         match message {
-            FromHub::Host(run) => {
-                let extent = if self.hub.is_store() { Extent::Branch } else { Extent::Run };
-                let (tracker, questions) = (UpdateTracker::new(extent), Default::default());
-                let sent = SentToHub { tracker, kept_as: None, has_focus: false, questions };
-                match (std::mem::replace(&mut self.hub.player, Player::Here(Box::new(sent))), run) {
-                    (_, None) => {}
-                    (Player::Undecided { brings: OfferedRun::Run, .. }, Some(run)) => {
-                        self.resolve_conflict(run)
-                    }
-                    (_, Some(run)) => self.load_live(run),
-                }
-                self.hub.is_run_chosen = false;
-                self.hub.was_player = !self.hub.is_store();
-                self.emit(Effect::Joined);
-                self.emit(Effect::Render);
-                if self.hub.visibility == Visibility::Hidden {
-                    self.hand_over_for(Visibility::Hidden);
-                }
-            }
-            // A store turns every offer away.
+            FromHub::Host(server_run) => self.become_host(server_run),
+            // A store declines every offer, so this doesn't mean that another tab is the host.
             FromHub::Hosted if self.hub.is_store() => {}
-            FromHub::Hosted => self.give_way(),
+            FromHub::Hosted => self.yield_to_other_tab(),
             FromHub::Class(class) => {
-                self.notice.take_if(|notice| *notice == lost_class());
+                self.notice.take_if(|notice| *notice == lost_class_notice());
                 self.hub.class = Some(class.into());
                 self.emit(Effect::Render);
             }
-            FromHub::Ask { ticket, request } => self.answer(ticket, Ok(request.into())),
+            FromHub::Ask { ticket, request } => self.serve_request(ticket, Ok(request.into())),
             FromHub::Request { ticket, line } => {
-                let request = ClientRequest::parse(&line).map_err(|why| why.to_string());
-                self.answer(ticket, request.map(LiveRequest::from));
+                let request = ClientRequest::parse(&line).map_err(|error| error.to_string());
+                self.serve_request(ticket, request.map(LiveRequest::from));
             }
         }
     }
 
-    /// This page has a run of its own, and the hub one with acknowledged writes. The hub's stays
-    /// the live run, unless the user has asked for this one. The other run is saved.
-    fn resolve_conflict(&mut self, live: LiveRun) {
-        let is_chosen = self.hub.is_run_chosen || self.activity.owns_run();
-        if !is_chosen && self.is_placeholder_run() {
-            return self.load_live(live);
+    /// Starts hosting after the server accepts this tab's offer. If the server didn't send a run,
+    /// the one on screen becomes the live run.
+    fn become_host(&mut self, server_run: Option<LiveRun>) {
+        let has_own_run =
+            matches!(self.hub.player, Player::Offering { offer: OfferedRun::Run, .. });
+        let extent = if self.hub.is_store() { Extent::Branch } else { Extent::Run };
+        self.hub.player = Player::ThisTab(Box::new(SentState::new(extent)));
+
+        match server_run {
+            Some(run) if has_own_run => self.resolve_conflict(run),
+            Some(run) => self.load_server_run(run),
+            None => {}
         }
-        let Ok(of_hub) = SavedRun::parse(&live.text) else { return self.load_live(live) };
-        let own = self.playground.saved_run();
-        if contains_actions(&own, &of_hub) {
+
+        self.hub.is_run_from_url = false;
+        self.hub.was_last_host = !self.hub.is_store();
+        self.emit(Effect::Joined);
+        self.emit(Effect::Render);
+
+        // A hidden tab can't advance the run, so it may have to hand it right back.
+        if self.hub.visibility == Visibility::Hidden {
+            self.hand_over_for(Visibility::Hidden);
+        }
+    }
+
+    /// Picks the live run when this tab has its own run and the server has one with acknowledged
+    /// writes. The server's run wins unless the user explicitly opened this one. The other run is
+    /// saved if the winner doesn't include its actions.
+    fn resolve_conflict(&mut self, live: LiveRun) {
+        let prefers_own_run = self.hub.is_run_from_url || self.activity.owns_run();
+        if !prefers_own_run && self.is_placeholder_run() {
+            return self.load_server_run(live);
+        }
+
+        let Ok(server_run) = SavedRun::parse(&live.text) else { return self.load_server_run(live) };
+        let own_run = self.playground.saved_run();
+        // There's no conflict if this tab's run already includes everything in the server's.
+        if contains_actions(&own_run, &server_run) {
             return;
         }
-        if is_chosen {
+
+        if prefers_own_run {
             self.save_other_run("Cluster used by HTTP clients", live.text);
             self.hub.conflict_notice = Some(
                 "HTTP clients are now using this cluster. You can find the one they wrote to \
                  earlier under “Saved runs”.",
             );
-        } else if contains_actions(&of_hub, &own) {
-            self.load_live(live);
+        } else if contains_actions(&server_run, &own_run) {
+            self.load_server_run(live);
         } else {
             self.save_run();
-            // With an entry, the hub's run would take the place of the saved one.
-            self.load_live(LiveRun { kept_as: None, ..live });
+            // Drop the storage entry, or the server's run would overwrite the one just saved.
+            self.load_server_run(LiveRun { kept_as: None, ..live });
             self.hub.conflict_notice = Some(
                 "HTTP clients wrote to this cluster while you were disconnected. You can find \
                  your previous cluster under “Saved runs”.",
@@ -344,13 +396,15 @@ impl AppState {
         self.emit(Effect::Render);
     }
 
-    fn load_live(&mut self, run: LiveRun) {
+    /// Replaces the current run with the server's, and closes any confirmation dialog about the old
+    /// one.
+    fn load_server_run(&mut self, run: LiveRun) {
         self.close_take_back();
         self.load(Some(run), true);
     }
 
-    /// Whether the shown cluster is about to be replaced by the live run, so that it must neither
-    /// answer nor be reported.
+    /// Whether the live run is about to replace the cluster on screen. If so, that cluster must not
+    /// serve requests or be sent to the server.
     fn awaits_live_run(&self) -> bool {
         let opens_tab_run = |event: &Event| match event {
             Event::Open(opening) => matches!(opening.source, RunSource::Tab(_)),
@@ -359,125 +413,150 @@ impl AppState {
         self.is_placeholder_run() || self.waiting.iter().any(opens_tab_run)
     }
 
-    /// Another page plays the live run, or takes it over from this one.
-    fn give_way(&mut self) {
-        self.hub.was_player = false;
-        if matches!(self.hub.player, Player::Here(_)) {
-            self.leave_to_hub();
+    /// Stops hosting, or offering to, because another tab has the live run.
+    fn yield_to_other_tab(&mut self) {
+        self.hub.was_last_host = false;
+        if matches!(self.hub.player, Player::ThisTab(_)) {
+            self.hand_run_to_server();
         }
-        let has_class = self.visit.leads_class();
-        self.hub.player =
-            if has_class { Player::Nobody } else { Player::OtherPage { is_dismissed: false } };
-        if has_class {
+
+        if self.visit.leads_class() {
+            self.hub.player = Player::NoServer;
             self.show_problem(
                 "Either another tab is hosting this class or the class was restarted. Open the \
                  host URL that's now shown in your terminal.",
             );
+        } else {
+            self.hub.player = Player::OtherTab { is_notice_dismissed: false };
         }
         self.emit(Effect::Render);
     }
 
-    /// Follows whatever the last event has done to the shown run.
+    /// Runs after every event, since any event may have replaced the run or unblocked held
+    /// requests.
     #[inline(never)]
     pub(super) fn reconcile_hub(&mut self) {
         self.reconcile_store();
-        self.release_requests();
+        self.retry_held_requests();
     }
 
+    /// Does the periodic work for the server connection: polls the store, sends updates, and
+    /// reconnects when it's time.
     pub(super) fn keep_hub_informed(&mut self) {
         if self.hub.is_store() {
             self.poll_store();
         }
+
         match self.hub.player {
-            Player::Here(_) => {
+            Player::ThisTab(_) => {
                 self.send_updates();
                 self.send_lesson_questions();
             }
-            Player::Lost { brings, retry_at_ms } if self.now_ms >= retry_at_ms => {
-                self.hub.player =
-                    Player::Undecided { brings, awaited_until_ms: 0.0, is_takeover: false };
+            Player::Disconnected { offer, retry_at_ms } if self.now_ms >= retry_at_ms => {
+                // The deadline is in the past so that retries don't hold up the user's actions.
+                self.hub.player = Player::Offering { offer, deadline_ms: 0.0, is_takeover: false };
                 self.emit(Effect::Connect);
             }
             _ => {}
         }
     }
 
-    /// Sends the changes of the run, then the answers that depend on them and, in a class, the
-    /// host's view.
+    /// Sends the server any changes to the run, any responses that are ready, and, during a class,
+    /// the host's view. Does nothing unless this tab is the host.
     #[inline(never)]
     pub(super) fn send_updates(&mut self) {
-        let kept_as = self.entry();
-        let reports = !self.awaits_live_run() && !self.hub.awaits_store();
-        let Player::Here(sent) = &mut self.hub.player else { return };
+        let storage_entry = self.entry();
+        let is_run_ready = !self.awaits_live_run() && !self.hub.is_waiting_for_store();
+        let Player::ThisTab(sent) = &mut self.hub.player else { return };
+
         let mut messages = Vec::new();
-        if reports {
+        if is_run_ready {
             messages.extend(sent.tracker.news(&self.playground).map(FromPage::Shows));
-            if sent.kept_as.as_ref() != Some(&kept_as) {
-                sent.kept_as = Some(kept_as.clone());
-                messages.push(FromPage::KeptAs(kept_as));
+            if sent.storage_entry.as_ref() != Some(&storage_entry) {
+                sent.storage_entry = Some(storage_entry.clone());
+                messages.push(FromPage::KeptAs(storage_entry));
             }
         }
-        messages.extend(self.hub.requests.take_answers(&mut self.playground, self.now_ms));
+
+        // Responses go last so that the server has each write before it's acknowledged.
+        messages.extend(self.hub.requests.take_responses(&mut self.playground, self.now_ms));
         self.effects.extend(messages.into_iter().map(|message| Effect::ToHub(message.into())));
+
         if self.hub.class.is_some() {
-            let is_first = !sent.has_focus;
-            sent.has_focus = true;
+            let is_first = !sent.has_shared_focus;
+            sent.has_shared_focus = true;
             self.effects.push(Effect::ShareFocus { with: Followers::Class, is_first });
         }
     }
 
+    /// Keeps the question that the class sees in sync with the host's lesson.
     #[inline(never)]
     fn send_lesson_questions(&mut self) {
-        // After a reload the lesson is not back yet, and withdrawing its question would discard the
-        // votes.
+        // Right after a reload, the lesson hasn't been restored yet. Withdrawing its question now
+        // would discard the votes.
         if self.is_loading() || self.is_waiting() || self.upcoming.next.is_some() {
             return;
         }
+
         let Some(hosted) = &self.hub.class else { return };
         let caption = self.caption();
-        let Player::Here(sent) = &mut self.hub.player else { return };
+        let Player::ThisTab(sent) = &mut self.hub.player else { return };
+
         let commands = sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
         for command in commands {
             self.send_to_server(FromPage::Class(command));
         }
     }
 
-    fn leave_to_hub(&mut self) {
+    /// Finishes any requests in progress, and then stops hosting so that the server takes over.
+    fn hand_run_to_server(&mut self) {
         self.close_take_back();
         self.finish_requests();
         self.send_to_server(FromPage::Leave);
+
         let left_at = Position::of(&self.playground);
-        self.hub.player = if self.hub.is_store() { Player::Store } else { Player::Hub(left_at) };
+        self.hub.player = if self.hub.is_store() { Player::Store } else { Player::Server(left_at) };
     }
 
+    /// Records a change in the tab's visibility, which may move the run to or from the server.
     pub(super) fn hand_over_for(&mut self, visibility: Visibility) {
         self.hub.visibility = visibility;
+
+        // `hand_over_run` isn't in the initial download, so don't call it without a server.
         if self.hub.exists() {
             self.hand_over_run(visibility);
         }
     }
 
+    /// Hands the run to the server when the tab is hidden, since time doesn't advance there, and
+    /// takes it back when the tab is visible again.
     #[inline(never)]
     fn hand_over_run(&mut self, visibility: Visibility) {
-        // A hidden page does not finish opening a run either.
+        // A hidden tab wouldn't finish opening a run, either.
         let is_opening = self.awaits_live_run() && !self.has_or_resumes_course();
-        let leaves = (self.can_be_left() || is_opening) && !self.hub.is_aside();
+        let should_hand_over = (self.can_be_left() || is_opening) && !self.hub.is_aside();
+
         match (visibility, &self.hub.player) {
-            (Visibility::Hidden, Player::Here(_)) if leaves => self.leave_to_hub(),
+            (Visibility::Hidden, Player::ThisTab(_)) if should_hand_over => {
+                self.hand_run_to_server()
+            }
             (Visibility::Hidden, _) => self.send_updates(),
-            (Visibility::Visible, &Player::Hub(position)) => {
-                self.offer(OfferedRun::Left(position), false);
+
+            (Visibility::Visible, &Player::Server(position)) => {
+                self.send_offer(OfferedRun::Left(position), false);
             }
             (Visibility::Visible, Player::Store) => self.announce_to_store(),
             (Visibility::Visible, _) => {}
-            // The browser may cache the page with its connection open, and then no other page could
-            // play the run.
+
+            // The browser may cache the page with its connection still open, which would keep any
+            // other tab from hosting.
             (Visibility::Gone, _) => {
                 self.send_updates();
-                self.lose_store();
+                self.on_store_disconnect();
                 self.emit(Effect::Disconnect);
             }
-            (Visibility::Restored, &Player::Hub(position)) => {
+
+            (Visibility::Restored, &Player::Server(position)) => {
                 self.reconnect_later(OfferedRun::Left(position));
             }
             (Visibility::Restored, _) => self.reconnect_later(OfferedRun::Run),

@@ -1,5 +1,7 @@
-//! The requests that the hub passes on to the page. A lone one travels at the page's speed, so that
-//! the user can watch it. A stream of them is answered frame by frame.
+//! Serves the client requests that the server forwards to the hosting tab.
+//!
+//! A single request runs at playback speed so that the user can watch it. If an HTTP client sends a
+//! stream of them, each frame runs the pending requests to completion instead.
 
 use kvorum_hub_protocol::{FromPage, Gateway, LiveRequest};
 use kvorum_playground::{Chain, Playground};
@@ -8,129 +10,158 @@ use kvorum_script::CurlAnswer;
 use super::Player;
 use crate::model::AppState;
 
-/// A stream has at least this many requests of terminals, with no longer gap after an answer. A
-/// `set` and its `get` are still told.
-const STREAM_REQUESTS: u32 = 3;
-const STREAM_GAP_MS: f64 = 1_000.0;
+/// How many HTTP requests in a row count as a stream. It's more than two so that the user can still
+/// watch a `set` followed by a `get`.
+const MIN_STREAM_LENGTH: u32 = 3;
 
-const STREAM: &str =
+/// A stream ends if no request arrives for this long after the last response.
+const MAX_STREAM_GAP_MS: f64 = 1_000.0;
+
+const STREAM_CAPTION: &str =
     "An HTTP client is sending a lot of requests, so the cluster is running at full speed.";
-const IN_COURSE: &str = "the app has a lesson or challenge open, and outside requests would \
+const IN_COURSE_ERROR: &str = "the app has a lesson or challenge open, and outside requests would \
     interfere with it; exit it and try again";
 
 #[derive(Default)]
 pub(super) struct Requests {
     gateway: Gateway,
-    /// The requests that wait for the live run to open or for the user to decide, with their
-    /// tickets.
+    /// Requests that are waiting for the live run to open or for the user to answer a confirmation
+    /// dialog, with their tickets.
     held: Vec<(u64, LiveRequest)>,
-    /// The number of requests since the last gap.
-    in_a_row: u32,
-    busy_at_ms: f64,
+    /// The number of HTTP requests since the last gap.
+    stream_length: u32,
+    /// The last time a request was in progress.
+    last_busy_ms: f64,
 }
 
 impl Requests {
-    pub(super) fn take_answers(
+    /// Collects the responses that are ready, as messages for the server.
+    pub(super) fn take_responses(
         &mut self,
         playground: &mut Playground,
         now_ms: f64,
     ) -> Vec<FromPage> {
         if self.gateway.is_busy() {
-            self.busy_at_ms = now_ms;
+            self.last_busy_ms = now_ms;
         }
-        let answers = self.gateway.take_answers(playground).into_iter();
-        answers.map(|(ticket, answer)| FromPage::answer(ticket, answer)).collect()
+
+        let responses = self.gateway.take_answers(playground).into_iter();
+        responses.map(|(ticket, response)| FromPage::answer(ticket, response)).collect()
     }
 
-    /// The hub ends the requests of a lost connection itself.
-    pub(super) fn forget_held(&mut self) {
+    /// Drops the held requests after a disconnect. They need no response, because the server
+    /// handles a lost connection's requests itself.
+    pub(super) fn clear_held(&mut self) {
         self.held.clear();
     }
 
-    fn ask(
+    /// Submits a request to the cluster, and returns the response if it's available immediately.
+    /// Otherwise, [`Self::take_responses`] returns it later.
+    fn submit(
         &mut self,
         ticket: u64,
         request: &LiveRequest,
         playground: &mut Playground,
         now_ms: f64,
     ) -> Option<CurlAnswer> {
-        if !self.gateway.is_busy() && now_ms - self.busy_at_ms > STREAM_GAP_MS {
-            self.in_a_row = 0;
+        let has_stream_ended =
+            !self.gateway.is_busy() && now_ms - self.last_busy_ms > MAX_STREAM_GAP_MS;
+        if has_stream_ended {
+            self.stream_length = 0;
         }
-        let answer = self.gateway.ask(ticket, request, playground);
-        if answer.is_none() && matches!(request, LiveRequest::Store(_)) {
-            self.in_a_row = self.in_a_row.saturating_add(1);
+
+        let response = self.gateway.ask(ticket, request, playground);
+        if response.is_none() && matches!(request, LiveRequest::Store(_)) {
+            self.stream_length = self.stream_length.saturating_add(1);
         }
-        answer
+        response
     }
 }
 
 impl AppState {
-    /// Passes a request to the cluster, or declines it if this page doesn't play the run.
-    pub(super) fn answer(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
-        if self.hub.shows_store() || !matches!(self.hub.player, Player::Here(_)) {
+    /// Serves a request that the server has forwarded, or declines it if this tab isn't running the
+    /// cluster. `request` is an error if it couldn't be parsed.
+    pub(super) fn serve_request(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
+        if self.hub.shows_store() || !matches!(self.hub.player, Player::ThisTab(_)) {
             return self.send_to_server(FromPage::Declined { ticket });
         }
-        let must_wait = self.awaits_live_run() || self.asks_to_take_back() && self.can_be_left();
-        let answer = match request {
-            Err(why) => Some(CurlAnswer::bad_request(why)),
-            Ok(_) if self.activity.owns_run() => {
-                Some(CurlAnswer::unavailable(IN_COURSE.to_string()))
-            }
-            Ok(request) if must_wait => {
-                return self.hub.requests.held.push((ticket, request));
-            }
-            Ok(request) => {
-                self.make_room();
-                self.hub.requests.ask(ticket, &request, &mut self.playground, self.now_ms)
-            }
-        };
-        let Some(answer) = answer else { return self.adopt_run_for_http_client() };
-        // A list of keys may show a write that the hub does not have yet.
-        self.send_updates();
-        self.send_to_server(FromPage::answer(ticket, answer));
-    }
 
-    /// Tries the held requests again.
-    pub(super) fn release_requests(&mut self) {
-        for (ticket, request) in std::mem::take(&mut self.hub.requests.held) {
-            self.answer(ticket, Ok(request));
+        let request = match request {
+            Ok(request) => request,
+            Err(error) => return self.send_response(ticket, CurlAnswer::bad_request(error)),
+        };
+        if self.activity.owns_run() {
+            let response = CurlAnswer::unavailable(IN_COURSE_ERROR.to_string());
+            return self.send_response(ticket, response);
+        }
+
+        // If the run may be about to be replaced or rewound, a write could be lost.
+        let is_confirming = self.asks_to_take_back() && self.can_be_left();
+        if self.awaits_live_run() || is_confirming {
+            return self.hub.requests.held.push((ticket, request));
+        }
+
+        self.drop_history_if_too_long();
+        match self.hub.requests.submit(ticket, &request, &mut self.playground, self.now_ms) {
+            Some(response) => self.send_response(ticket, response),
+            None => self.adopt_run_for_http_client(),
         }
     }
 
+    fn send_response(&mut self, ticket: u64, response: CurlAnswer) {
+        // Update the server first, because a list of keys could reveal a write that it doesn't
+        // have yet.
+        self.send_updates();
+        self.send_to_server(FromPage::answer(ticket, response));
+    }
+
+    /// Serves the held requests. Any that still have to wait are held again.
+    pub(super) fn retry_held_requests(&mut self) {
+        for (ticket, request) in std::mem::take(&mut self.hub.requests.held) {
+            self.serve_request(ticket, Ok(request));
+        }
+    }
+
+    /// If an HTTP client is sending a stream of requests, finishes them right away instead of
+    /// making it wait for the animation.
     #[inline(never)]
     pub(in crate::model) fn hurry_stream(&mut self) {
-        let Requests { gateway, in_a_row, .. } = &self.hub.requests;
-        if gateway.is_busy() && *in_a_row >= STREAM_REQUESTS && self.playground.is_playing() {
+        let requests = &self.hub.requests;
+        let is_streaming =
+            requests.gateway.is_busy() && requests.stream_length >= MIN_STREAM_LENGTH;
+        if is_streaming && self.playground.is_playing() {
             self.finish_requests();
-            self.playground.say(STREAM.to_string());
+            self.playground.say(STREAM_CAPTION.to_string());
         }
     }
 
-    /// Plays until all requests have ended, and sends their answers.
+    /// Runs the cluster until every request in progress has finished, and sends the responses.
     #[inline(never)]
     pub(in crate::model) fn finish_requests(&mut self) {
-        // Errors of a running script are printed in the console.
+        // An error can only come from a running script, and the console already shows those.
         let _ = self.playground.finish_outside_requests();
         self.send_updates();
     }
 
-    /// Drops the history if the run has grown. For the user, the next run is the same cluster.
-    fn make_room(&mut self) {
+    /// If the run has grown too long, drops its history and continues in a new run. To the user,
+    /// it's still the same cluster.
+    fn drop_history_if_too_long(&mut self) {
         if !self.playground.is_outgrown() {
             return;
         }
-        // The hub recognizes a successor by the run before it.
+
+        // The server needs all of the old run to recognize the new one as its continuation.
         self.send_updates();
-        let entry = self.entry();
+        let storage_entry = self.entry();
         if !self.playground.drop_history() {
             return;
         }
-        let run = self.playground.run_id();
-        if let Some(entry) = &entry {
-            self.continue_entry(run, entry);
+
+        let new_run = self.playground.run_id();
+        if let Some(storage_entry) = &storage_entry {
+            self.continue_entry(new_run, storage_entry);
         }
-        self.editor.keep_run(run);
+        self.editor.keep_run(new_run);
         self.send_updates();
     }
 }

@@ -1,4 +1,6 @@
-//! The user's key bindings: the default keys, and custom ones in addition.
+//! The user's key bindings, which consist of the default keys plus any custom ones.
+//!
+//! Commands are identified by their row, meaning their index in [`KEYS`].
 
 use std::fmt;
 
@@ -9,23 +11,30 @@ use crate::model::keys::{Focus, KEYS, Shortcut};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Keymap {
-    /// The custom keys, each with the index of its row in [`KEYS`].
-    own: Vec<(String, usize)>,
-    /// Whether the default keys are disabled: speech input or a shaking hand types letters by
+    custom: Vec<CustomBinding>,
+    /// Users can turn off the default keys because speech input or a tremor can trigger them by
     /// accident (WCAG 2.1.4).
     are_defaults_off: bool,
 }
 
-/// The reason why a key can't be bound.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct CustomBinding {
+    key: String,
+    /// The command's index in [`KEYS`].
+    row: usize,
+}
+
+/// Why a key can't be bound.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BindError {
-    /// The key navigates the page, or means nothing alone.
+    /// The key is reserved for navigation, or doesn't mean anything on its own.
     Needed,
-    /// The key is bound to the command with this description.
+    /// The key is already bound to the command with this description.
     Taken(&'static str),
 }
 
-/// Keys that navigate the page and its lessons, or mean nothing alone.
+/// Keys that are used to navigate the app and its lessons, or that don't mean anything on their
+/// own.
 const RESERVED: [&str; 16] = [
     "Enter",
     "Tab",
@@ -50,31 +59,34 @@ impl Keymap {
     pub(crate) fn parse(text: &str) -> Self {
         let mut keymap = Self::default();
         for line in text.lines() {
-            match line.split_once('\t') {
-                Some((key, usual)) => {
-                    if let Some(place) = KEYS.iter().position(|row| row.keys[0] == usual) {
-                        // Also skip a key that has become taken since it was saved.
-                        let _ = keymap.choose(place, key);
-                    }
-                }
-                None => keymap.are_defaults_off |= line == "off",
+            if line == "off" {
+                keymap.are_defaults_off = true;
+            } else if let Some((custom_key, default_key)) = line.split_once('\t')
+                && let Some(row) = KEYS.iter().position(|binding| binding.keys[0] == default_key)
+            {
+                // Skip the key if another command has claimed it since it was saved.
+                let _ = keymap.choose(row, custom_key);
             }
         }
         keymap
     }
 
-    /// Binds a custom key to the command at this index of [`KEYS`], replacing its previous custom
-    /// key. Fails without a change if the key is not free.
-    pub(crate) fn choose(&mut self, place: usize, key: &str) -> Result<(), BindError> {
+    /// Binds a custom key to the command in this row of [`KEYS`], replacing its previous custom
+    /// key. If the key isn't available, nothing changes.
+    pub(crate) fn choose(&mut self, row: usize, key: &str) -> Result<(), BindError> {
         if RESERVED.contains(&key) || key.is_empty() {
             return Err(BindError::Needed);
         }
-        if let Some(taken) = self.row(key).filter(|taken| *taken != place) {
-            return Err(BindError::Taken(KEYS[taken].description));
+        if let Some(bound_row) = self.row_for_key(key)
+            && bound_row != row
+        {
+            return Err(BindError::Taken(KEYS[bound_row].description));
         }
-        self.forget(place);
-        if !KEYS[place].keys.contains(&key) || self.are_defaults_off {
-            self.own.push((key.to_string(), place));
+
+        self.forget(row);
+        let works_by_default = self.has_defaults() && KEYS[row].keys.contains(&key);
+        if !works_by_default {
+            self.custom.push(CustomBinding { key: key.to_string(), row });
         }
         Ok(())
     }
@@ -84,53 +96,61 @@ impl Keymap {
         !self.are_defaults_off
     }
 
-    /// Enables or disables the default keys. Enabling them unbinds the custom keys that are another
-    /// command's default, and returns those keys.
-    pub(crate) fn enable_defaults(&mut self, is_on: bool) -> Vec<String> {
-        self.are_defaults_off = !is_on;
-        if is_on {
-            // Drop the custom keys that are their command's default anyway.
-            self.own.retain(|(key, place)| !KEYS[*place].keys.contains(&key.as_str()));
+    /// Enables or disables the default keys. Enabling them unbinds any custom keys that conflict
+    /// with another command's default, and returns those keys.
+    pub(crate) fn enable_defaults(&mut self, enable: bool) -> Vec<String> {
+        self.are_defaults_off = !enable;
+        if !enable {
+            return Vec::new();
         }
-        let is_usual = |key: &str| KEYS.iter().any(|row| row.keys.contains(&key));
-        let theirs = self.own.extract_if(.., |(key, _)| is_on && is_usual(key));
-        theirs.map(|(key, _)| key).collect()
+
+        // A custom key that matches its own command's default is redundant, but not a conflict.
+        self.custom.retain(|binding| !KEYS[binding.row].keys.contains(&binding.key.as_str()));
+
+        let conflicts = self.custom.extract_if(.., |binding| default_row(&binding.key).is_some());
+        conflicts.map(|binding| binding.key).collect()
     }
 
-    /// The label of the key for the command at this index of [`KEYS`]: its custom key, or else its
-    /// default.
-    pub(crate) fn written(&self, place: usize) -> &str {
-        let usual = if self.are_defaults_off { "" } else { KEYS[place].label };
-        self.chosen(place).map_or(usual, key_name)
+    /// The key label to show for the command in this row of [`KEYS`], or an empty string if the
+    /// command has no key.
+    pub(crate) fn written(&self, row: usize) -> &str {
+        match self.chosen(row) {
+            Some(custom_key) => key_name(custom_key),
+            None if self.are_defaults_off => "",
+            None => KEYS[row].label,
+        }
     }
 
-    /// Unbinds the custom key of the command at this index of [`KEYS`].
-    pub(crate) fn forget(&mut self, place: usize) {
-        self.own.retain(|(_, of)| *of != place);
+    /// Unbinds the custom key for the command in this row of [`KEYS`].
+    pub(crate) fn forget(&mut self, row: usize) {
+        self.custom.retain(|binding| binding.row != row);
     }
 
-    /// The custom key of the command at this index of [`KEYS`].
-    pub(crate) fn chosen(&self, place: usize) -> Option<&str> {
-        self.own.iter().find(|(_, of)| *of == place).map(|(key, _)| key.as_str())
+    /// The custom key for the command in this row of [`KEYS`].
+    pub(crate) fn chosen(&self, row: usize) -> Option<&str> {
+        let binding = self.custom.iter().find(|binding| binding.row == row)?;
+        Some(&binding.key)
     }
 
-    /// The index of the row that a key is bound to.
-    fn row(&self, key: &str) -> Option<usize> {
-        let own = self.own.iter().find(|(of, _)| of == key).map(|(_, place)| *place);
-        let usual = || KEYS.iter().position(|row| row.keys.contains(&key));
-        own.or_else(|| usual().filter(|_| !self.are_defaults_off))
+    /// The row of [`KEYS`] that a key is currently bound to.
+    fn row_for_key(&self, key: &str) -> Option<usize> {
+        if let Some(binding) = self.custom.iter().find(|binding| binding.key == key) {
+            return Some(binding.row);
+        }
+        if self.are_defaults_off { None } else { default_row(key) }
     }
 
-    /// The command of a key press, if it has one. The typed character takes precedence over the
-    /// key's position, so a custom `ф` wins over the default `a`.
+    /// The command for a key press, if any. The typed character takes precedence over the key's
+    /// position, so a custom `ф` wins over the default `a`.
     pub(crate) fn shortcut_of(&self, press: &KeyPress, focus: Focus) -> Option<Shortcut> {
         let typed = press.typed();
         let key = if press.is_modified() {
             press.name()
-        } else if self.row(&typed).is_some() {
+        } else if self.row_for_key(&typed).is_some() {
             typed
-        } else if self.own.iter().any(|(key, _)| *key == press.key) {
-            // A saved key's case may not follow from Shift.
+        } else if self.custom.iter().any(|binding| binding.key == press.key) {
+            // `typed` assumes that Shift makes a letter uppercase, but some layouts need Shift to
+            // type `è`.
             press.key.clone()
         } else {
             press.name()
@@ -138,47 +158,58 @@ impl Keymap {
         self.shortcut(&key, focus, press.is_modified())
     }
 
-    /// The command of a key, if it has one. `modified` means that Ctrl, Alt or Meta is held.
-    pub(crate) fn shortcut(&self, key: &str, focus: Focus, modified: bool) -> Option<Shortcut> {
-        let is_palette = modified && matches!(key, "k" | "K");
-        if focus == Focus::Text && !is_palette {
-            return None;
-        }
-        if modified {
-            // Leave all other combinations to the browser.
+    /// The command for a key, if any. `is_modified` means that Ctrl, Alt, or Meta is held down.
+    pub(crate) fn shortcut(&self, key: &str, focus: Focus, is_modified: bool) -> Option<Shortcut> {
+        if is_modified {
             return match key {
-                "z" | "Z" => Some(Shortcut::Undo),
                 "k" | "K" => Some(Shortcut::Commands),
+                // Text fields have their own undo.
+                "z" | "Z" if focus != Focus::Text => Some(Shortcut::Undo),
+                // Leave all other combinations to the browser.
                 _ => None,
             };
         }
-        let is_taken = match focus {
+
+        let is_used_by_focused_element = match focus {
+            Focus::Text => true,
             Focus::Choice => key == " ",
             Focus::Adjustable => matches!(key, "ArrowRight" | "ArrowLeft" | "-" | "+"),
-            Focus::Text | Focus::Pressable | Focus::Elsewhere => false,
+            Focus::Pressable | Focus::Elsewhere => false,
         };
-        if is_taken {
+        if is_used_by_focused_element {
             return None;
         }
-        Some(match KEYS[self.row(key)?].shortcut {
-            Shortcut::Node(_) => Shortcut::Node(NodeId(key.parse().ok()?)),
-            shortcut => shortcut,
-        })
+
+        let row = self.row_for_key(key)?;
+        match KEYS[row].shortcut {
+            // The digit keys share one row, and the digit itself picks the node.
+            Shortcut::Node(_) => Some(Shortcut::Node(NodeId(key.parse().ok()?))),
+            shortcut => Some(shortcut),
+        }
     }
 }
 
-/// A line `off` if the default keys are disabled, then a line for each custom key: the key, a tab,
-/// and its row's default.
+/// The row of [`KEYS`] that a key is bound to by default.
+fn default_row(key: &str) -> Option<usize> {
+    KEYS.iter().position(|binding| binding.keys.contains(&key))
+}
+
+/// The storage format. It starts with the line `off` if the default keys are disabled. Then each
+/// custom binding gets a line with its key, a tab, and the command's default key.
 impl fmt::Display for Keymap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.are_defaults_off {
             writeln!(f, "off")?;
         }
-        self.own.iter().try_for_each(|(key, place)| writeln!(f, "{key}\t{}", KEYS[*place].keys[0]))
+        for CustomBinding { key, row } in &self.custom {
+            let default_key = KEYS[*row].keys[0];
+            writeln!(f, "{key}\t{default_key}")?;
+        }
+        Ok(())
     }
 }
 
-/// The label of a key: the browser calls the space bar " ", which is invisible.
+/// A key's label. The browser's name for the space bar is " ", which would be invisible.
 pub(crate) fn key_name(key: &str) -> &str {
     if key == " " { "Space" } else { key }
 }
@@ -187,7 +218,7 @@ pub(crate) fn key_name(key: &str) -> &str {
 mod tests {
     use super::*;
 
-    fn place(shortcut: Shortcut) -> usize {
+    fn row_of(shortcut: Shortcut) -> usize {
         KEYS.iter().position(|row| row.shortcut == shortcut).expect("it has a row")
     }
 
@@ -197,7 +228,7 @@ mod tests {
 
     #[test]
     fn a_chosen_key_does_the_same_as_the_usual_one() {
-        let (mut keymap, share) = (Keymap::default(), place(Shortcut::Share));
+        let (mut keymap, share) = (Keymap::default(), row_of(Shortcut::Share));
         assert_eq!(keymap.choose(share, "F9"), Ok(()));
         assert_eq!(
             (press(&keymap, "F9"), press(&keymap, "s")),
@@ -217,26 +248,26 @@ mod tests {
     fn a_key_that_is_taken_or_needed_is_refused() {
         let mut keymap = Keymap::default();
         assert_eq!(
-            keymap.choose(place(Shortcut::Share), "r"),
+            keymap.choose(row_of(Shortcut::Share), "r"),
             Err(BindError::Taken("Show saved runs"))
         );
-        assert_eq!(keymap.choose(place(Shortcut::Share), "F9"), Ok(()));
+        assert_eq!(keymap.choose(row_of(Shortcut::Share), "F9"), Ok(()));
         assert_eq!(
-            keymap.choose(place(Shortcut::Runs), "F9"),
+            keymap.choose(row_of(Shortcut::Runs), "F9"),
             Err(BindError::Taken("Share this run"))
         );
         for key in ["Tab", "Enter", "Escape", "Shift", ""] {
-            assert_eq!(keymap.choose(place(Shortcut::Runs), key), Err(BindError::Needed), "{key}");
+            assert_eq!(keymap.choose(row_of(Shortcut::Runs), key), Err(BindError::Needed), "{key}");
         }
-        assert_eq!(keymap.chosen(place(Shortcut::Runs)), None);
+        assert_eq!(keymap.chosen(row_of(Shortcut::Runs)), None);
     }
 
     #[test]
     fn without_the_usual_keys_only_chosen_ones_do_something() {
         let mut keymap = Keymap::default();
         assert!(keymap.enable_defaults(false).is_empty());
-        assert_eq!(keymap.choose(place(Shortcut::Share), "r"), Ok(()), "it is free now");
-        assert_eq!(keymap.choose(place(Shortcut::Help), "?"), Ok(()), "the usual one again");
+        assert_eq!(keymap.choose(row_of(Shortcut::Share), "r"), Ok(()), "it is free now");
+        assert_eq!(keymap.choose(row_of(Shortcut::Help), "?"), Ok(()), "the usual one again");
         assert_eq!((press(&keymap, "r"), press(&keymap, "s")), (Some(Shortcut::Share), None));
         assert_eq!(press(&keymap, "?"), Some(Shortcut::Help));
         assert_eq!(
@@ -244,8 +275,8 @@ mod tests {
             Some(Shortcut::Commands),
             "Ctrl+K"
         );
-        assert_eq!(keymap.written(place(Shortcut::Share)), "r");
-        assert_eq!(keymap.written(place(Shortcut::Runs)), "");
+        assert_eq!(keymap.written(row_of(Shortcut::Share)), "r");
+        assert_eq!(keymap.written(row_of(Shortcut::Runs)), "");
         assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
         assert_eq!(keymap.enable_defaults(true), ["r"], "it is the usual one of something else");
         assert_eq!(
@@ -258,7 +289,7 @@ mod tests {
     #[test]
     fn what_a_browser_kept_is_read_as_far_as_it_makes_sense() {
         let mut keymap = Keymap::default();
-        assert_eq!(keymap.choose(place(Shortcut::PlayOrPause), "F5"), Ok(()));
+        assert_eq!(keymap.choose(row_of(Shortcut::PlayOrPause), "F5"), Ok(()));
         assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
         for text in ["", "nonsense", "F9\tnobody\n\n\t\n", "Tab\ts", "s\tr"] {
             assert_eq!(Keymap::parse(text), Keymap::default(), "{text:?}");

@@ -1,7 +1,7 @@
-//! The keyboard shortcuts.
+//! Keyboard shortcuts.
 //!
-//! They are a plain table, so that the dialogs that list them and the listener that handles them
-//! can't disagree.
+//! The default keys are defined in one table so that the dialogs that list them always agree with
+//! the listener that handles them.
 
 pub(crate) mod keymap;
 pub(crate) mod press;
@@ -16,7 +16,8 @@ use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::Topic;
 use crate::model::layout::main_view::ViewMode;
 
-/// The command of a key.
+/// A command that a key, the command palette, or a button can run. Only the ones listed in [`KEYS`]
+/// have a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shortcut {
     PlayOrPause,
@@ -24,9 +25,13 @@ pub(crate) enum Shortcut {
     StepBack,
     End,
     Undo,
+    /// Jumps to the next marker on the timeline.
     Next,
+    /// Jumps to the previous marker on the timeline.
     Previous,
+    /// Zooms in on the timeline.
     Closer,
+    /// Zooms out of the timeline.
     Wider,
     Share,
     Runs,
@@ -37,13 +42,14 @@ pub(crate) enum Shortcut {
     AddNode,
     Heal,
     Messages,
+    /// Focuses the form for setting or getting a key.
     Key,
     Console,
     Events,
     Inspector,
     Checks,
     Theme,
-    /// The card of a node, which then has keys of its own.
+    /// Focuses a node's card, which has shortcuts of its own.
     Node(NodeId),
     Leader,
     RestartLeader,
@@ -52,7 +58,7 @@ pub(crate) enum Shortcut {
     Commands,
     /// Opens the next drawer, or closes all.
     Mode,
-    /// To the mode Code; it has no key.
+    /// Switches to Code mode.
     Code,
     Projector,
     Spotlight,
@@ -60,41 +66,41 @@ pub(crate) enum Shortcut {
     Help,
     View(ViewMode),
     Pin,
-    /// Both branches of the counterexample at this index of the table, side by side; it has no key.
+    /// Shows both branches of the counterexample at this index, side by side.
     Counterexample(usize),
-    /// The lesson or the challenge of this id; it has no key.
+    /// Starts the lesson or challenge with this ID.
     Course(&'static str),
-    /// The lesson or the story of this id, at this step; it has no key.
+    /// Starts the lesson or story with this ID at this step.
     LessonStep(&'static str, usize),
-    /// All lessons and challenges.
+    /// Opens the list of lessons and challenges.
     Lessons,
-    /// The dialog *Explore*, at the topic that was shown last; it has no key.
+    /// Opens the *Explore* dialog at the most recently viewed topic.
     Explore,
-    /// The dialog *Explore* at this topic; it has no key.
+    /// Opens the *Explore* dialog at this topic.
     Topic(Topic),
-    /// The exercise of *Build it* with this id; it has no key.
+    /// Opens the *Build it* exercise with this ID.
     Exercise(&'static str),
-    /// The table that compares the protocols; it has no key.
+    /// Opens the table that compares the protocols.
     CompareProtocols,
-    /// Starts a practice set of these kinds, or opens the practice menu. It has no key.
+    /// Starts a practice set with these kinds of problems, or opens the practice menu.
     Practice(Option<Kinds>),
-    /// The dialog for a class; it has no key.
+    /// Opens the class dialog.
     Class,
-    /// A dialog of homework; it has no key.
+    /// Opens one of the homework dialogs.
     Homework(HomeworkDialog),
-    /// A new cluster like the first one; it has no key.
+    /// Starts a new cluster like the initial one.
     StartOver,
-    /// Switches between the default Raft and that of the paper; it has no key.
+    /// Switches between the default Raft and the paper's version.
     Paper,
-    /// Holds all timers and messages, or lets them go on; it has no key.
+    /// Toggles manual mode, which holds all timers and messages.
     ByHand,
-    /// The blackboard, with the figure at this index of the list or as it was left; it has no key.
+    /// Opens the blackboard with the figure at this index, or as the user left it.
     Blackboard(Option<usize>),
-    /// The dialog for a new cluster of any size and seed; it has no key.
+    /// Opens the dialog for starting a cluster with any size and seed.
     NewCluster,
-    /// Back to the cluster that something has replaced; it has no key.
+    /// Returns to the cluster that was most recently replaced.
     Back,
-    /// Makes this page the one that terminals use; it has no key.
+    /// Makes this the tab that HTTP clients use.
     TakeOver,
 }
 
@@ -118,7 +124,7 @@ impl Shortcut {
         )
     }
 
-    /// Whether the command also works with an observed cluster: a real one, or a recording of one.
+    /// Whether the command also works on a real cluster or a recording of one.
     pub(crate) fn is_for_observed(self) -> bool {
         !matches!(
             self,
@@ -148,13 +154,13 @@ impl Shortcut {
 /// Where the focus was when a key was pressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Focus {
-    /// In a field that takes text: letters belong to it.
+    /// In a text field, which needs every key for typing.
     Text,
-    /// On a choice that only the space bar changes, or in an open menu.
+    /// On a control that's toggled with the space bar, or in an open menu.
     Choice,
-    /// On something that Enter presses.
+    /// On something that Enter activates, such as a button.
     Pressable,
-    /// On a control that arrow keys change, such as a slider.
+    /// On a control that the arrow keys adjust, such as a slider.
     Adjustable,
     /// Anywhere else.
     Elsewhere,
@@ -163,9 +169,10 @@ pub(crate) enum Focus {
 /// A row of [`KEYS`].
 #[derive(Clone, Copy)]
 pub(crate) struct DefaultBinding {
-    /// The keys as the browser names them.
+    /// The keys, as the browser names them. Stored custom bindings use the first one to identify
+    /// the command, so changing it would discard them.
     pub(crate) keys: &'static [&'static str],
-    /// The keys as the user reads them.
+    /// The keys, as they're shown to the user.
     pub(crate) label: &'static str,
     pub(crate) shortcut: Shortcut,
     pub(crate) description: &'static str,
@@ -180,7 +187,8 @@ const fn bind(
     DefaultBinding { keys, label, shortcut, description }
 }
 
-/// The default keys in the order of the dialog. [`Keymap`](keymap::Keymap) has those of this user.
+/// The default keys, in the order that the dialog lists them. [`Keymap`](keymap::Keymap) adds the
+/// user's custom ones.
 pub(crate) const KEYS: [DefaultBinding; 46] = [
     bind(&[" "], "Space", Shortcut::PlayOrPause, "Play or pause"),
     bind(&[".", "ArrowRight"], ". or →", Shortcut::Step, "Step forward one event"),
@@ -260,21 +268,22 @@ pub(crate) const KEYS: [DefaultBinding; 46] = [
     bind(&["?"], "?", Shortcut::Help, "Legend and keyboard shortcuts"),
 ];
 
-/// The command of a key on a node's focused card.
+/// What a key does while a node's card has the focus.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NodeKey {
     Act(Action),
     Inspect,
     Menu,
-    /// To the next card, or the one before.
+    /// Focuses the next card.
     Next,
+    /// Focuses the previous card.
     Previous,
-    /// The key does not apply to the node in its current state, and must not act as a global
+    /// The key doesn't apply to the node in its current state, but it shouldn't trigger a global
     /// shortcut either.
     Nothing,
 }
 
-/// The keys of a card, as the dialog lists them.
+/// The labels and descriptions of a card's keys, for the dialog that lists them.
 pub(crate) const NODE_KEYS: [(&str, &str); 9] = [
     ("k", "Kill or restart the node"),
     ("p", "Pause or resume the node"),
@@ -287,17 +296,19 @@ pub(crate) const NODE_KEYS: [(&str, &str); 9] = [
     ("↑ or ↓", "Go to the previous or next card"),
 ];
 
-/// The command of a key on this node's card, if it has one.
+/// What a key does on this node's card. Returns `None` for keys that cards don't use.
 pub(crate) fn node_key(key: &str, node: &NodeView) -> Option<NodeKey> {
-    let (id, is_up) = (node.id, node.status == Status::Running);
-    let follows = is_up && node.role != Some(RoleView::Leader);
+    let id = node.id;
+    let is_running = node.status == Status::Running;
+    let can_become_leader = is_running && node.role != Some(RoleView::Leader);
+
     Some(match key {
         "k" if node.status == Status::Down => NodeKey::Act(Action::Restart(id)),
         "k" => NodeKey::Act(Action::Kill(id)),
         "p" if node.status == Status::Paused => NodeKey::Act(Action::Resume(id)),
-        "p" if is_up => NodeKey::Act(Action::Pause(id)),
-        "t" if follows => NodeKey::Act(Action::Timeout(id)),
-        "l" if follows => NodeKey::Act(Action::Transfer(id)),
+        "p" if is_running => NodeKey::Act(Action::Pause(id)),
+        "t" if can_become_leader => NodeKey::Act(Action::Timeout(id)),
+        "l" if can_become_leader => NodeKey::Act(Action::Transfer(id)),
         "s" if node.status != Status::Down => NodeKey::Act(Action::Snapshot(id)),
         "x" => NodeKey::Act(Action::Remove(id)),
         "m" => NodeKey::Menu,

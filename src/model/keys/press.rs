@@ -1,7 +1,7 @@
-//! Interprets a key press, whatever the keyboard layout and the state of Caps Lock.
+//! Interprets key presses consistently across keyboard layouts, with or without Caps Lock.
 //!
 //! Shortcuts follow the character that a key types, so they match the labels on a French or Dvorak
-//! keyboard. The key's position counts only if the layout has no Latin letter or digit there.
+//! keyboard. The key's position only matters if the layout has no Latin letter or digit there.
 
 /// The punctuation keys of a US keyboard, with their characters without and with Shift.
 const US_PUNCTUATION: [(&str, &str); 11] = [
@@ -18,7 +18,10 @@ const US_PUNCTUATION: [(&str, &str); 11] = [
     ("Slash", "/?"),
 ];
 
-/// The parts of a keyboard event that decide what it means.
+/// The start of Unicode's Greek block. Cyrillic, Arabic, and other non-Latin scripts follow it.
+const FIRST_NON_LATIN: char = '\u{370}';
+
+/// The parts of a keyboard event that determine what it means.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyPress {
     /// The typed character, or a name such as `Enter`.
@@ -33,53 +36,72 @@ pub(crate) struct KeyPress {
 }
 
 impl KeyPress {
-    /// Whether Ctrl, Alt, or Meta is held for a command. Many layouts need Option or AltGr just to
-    /// type `[`, and Windows may report AltGr as Ctrl+Alt.
+    /// Whether Ctrl, Alt, or Meta is held down as part of a command.
     pub(crate) fn is_modified(&self) -> bool {
-        let is_symbol = |symbol: char| symbol.is_ascii_punctuation();
-        let types_symbol = self.alt
-            && self.character().is_some_and(is_symbol)
+        // Many layouts need Option or AltGr just to type a symbol such as `[`, and Windows may
+        // report AltGr as Ctrl+Alt. That's typing, not a command.
+        let is_typing_symbol = self.alt
+            && self.character().is_some_and(|character| character.is_ascii_punctuation())
             && self.character() != self.us_character();
-        self.meta || (self.ctrl || self.alt) && !types_symbol
+
+        self.meta || ((self.ctrl || self.alt) && !is_typing_symbol)
     }
 
     /// What the key would type with Caps Lock off.
     pub(crate) fn typed(&self) -> String {
-        let letter = self.character().filter(|_| !self.code.is_empty());
-        let letter = letter.and_then(|letter| match (letter.is_ascii(), self.shift) {
-            (true, true) => Some(letter.to_ascii_uppercase()),
-            (true, false) => Some(letter.to_ascii_lowercase()),
-            (false, is_upper) => with_unicode_case(letter, is_upper),
-        });
-        letter.map_or_else(|| self.key.clone(), String::from)
+        // On-screen keyboards can send a capital letter without Shift, so trust their case.
+        let is_on_screen_keyboard = self.code.is_empty();
+        if is_on_screen_keyboard {
+            return self.key.clone();
+        }
+        let Some(character) = self.character() else { return self.key.clone() };
+
+        let recased = if !character.is_ascii() {
+            with_unicode_case(character, self.shift)
+        } else if self.shift {
+            Some(character.to_ascii_uppercase())
+        } else {
+            Some(character.to_ascii_lowercase())
+        };
+        recased.map_or_else(|| self.key.clone(), String::from)
     }
 
-    /// The key as a US keyboard would name it, if this layout has a non-Latin letter there, or
-    /// needs Shift for the digit. Otherwise, this is the typed character.
+    /// The name to match against the default shortcuts. It's usually the typed character, but falls
+    /// back to the US layout for non-Latin letters and for the digit row, where some layouts need
+    /// Shift to type a digit.
     pub(crate) fn name(&self) -> String {
-        let is_non_latin = self.key.starts_with(|letter: char| letter >= '\u{370}');
-        let is_third_level = self.alt || self.alt_graph;
-        let us_character = self.us_character().filter(|character| {
-            !is_third_level && (is_non_latin || character.is_ascii_digit() && !self.shift)
-        });
-        us_character.map_or_else(|| self.typed(), String::from)
+        // With Alt or AltGr, the user is typing a specific character on purpose.
+        if self.alt || self.alt_graph {
+            return self.typed();
+        }
+        let Some(us_character) = self.us_character() else { return self.typed() };
+
+        let is_non_latin = self.key.starts_with(|character: char| character >= FIRST_NON_LATIN);
+        let is_digit_key = us_character.is_ascii_digit() && !self.shift;
+        if is_non_latin || is_digit_key { String::from(us_character) } else { self.typed() }
     }
 
+    /// The typed character, or `None` for a named key such as `Enter`.
     fn character(&self) -> Option<char> {
         self.key.parse().ok()
     }
 
+    /// The character at this key's position on a US keyboard. Shift affects letters and
+    /// punctuation, but not digits.
     fn us_character(&self) -> Option<char> {
         if let Some(name) = self.code.strip_prefix("Key").or(self.code.strip_prefix("Digit")) {
             let character: char = name.parse().ok()?;
             return Some(if self.shift { character } else { character.to_ascii_lowercase() });
         }
+
         let (_, characters) = US_PUNCTUATION.iter().find(|(code, _)| *code == self.code)?;
-        characters.chars().nth(usize::from(self.shift))
+        let index = if self.shift { 1 } else { 0 };
+        characters.chars().nth(index)
     }
 }
 
-/// This is a separate function so that Unicode's case tables stay out of the first download.
+/// Converts a letter to uppercase or lowercase. This is a separate function so that Unicode's case
+/// tables stay out of the initial download.
 #[inline(never)]
 fn with_unicode_case(letter: char, is_upper: bool) -> Option<char> {
     if is_upper { letter.to_uppercase().next() } else { letter.to_lowercase().next() }

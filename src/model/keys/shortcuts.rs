@@ -1,4 +1,4 @@
-//! Runs the commands of keyboard shortcuts, the command palette and the header's buttons.
+//! Runs commands from keyboard shortcuts, the command palette, and the header's buttons.
 
 use kvorum_course::COUNTEREXAMPLES;
 use kvorum_determinism::time::RealTime;
@@ -29,36 +29,22 @@ impl AppState {
                  recording”.",
             );
         }
-        if let Some(event) = self.event_of(shortcut) {
-            return self.handle_or_queue(event);
+
+        if let Some(input) = self.input_for_shortcut(shortcut) {
+            self.handle_or_queue(Event::Input(input));
+        } else if let Some(event) = event_for_shortcut(shortcut) {
+            self.handle_or_queue(event);
+        } else if let Some(dialog) = self.dialog_for_shortcut(shortcut) {
+            self.panels.open(dialog);
+        } else {
+            self.run_command(shortcut);
         }
-        let dialog = match shortcut {
-            Shortcut::Share => Dialog::Share,
-            Shortcut::Runs if self.lists_runs() => Dialog::Runs,
-            Shortcut::Commands => Dialog::Commands,
-            Shortcut::Lessons => Dialog::Lessons,
-            Shortcut::Explore => Dialog::Explore,
-            Shortcut::Topic(topic) => {
-                self.panels.topic = topic;
-                if self.panels.dialog == Some(Dialog::Explore) {
-                    return;
-                }
-                Dialog::Explore
-            }
-            Shortcut::NewCluster => Dialog::New,
-            Shortcut::Class => Dialog::Class,
-            Shortcut::Homework(homework) => Dialog::Homework(homework),
-            Shortcut::Settings => Dialog::Settings,
-            Shortcut::Help => Dialog::Help,
-            shortcut => return self.run_command(shortcut),
-        };
-        self.panels.open(dialog);
     }
 
-    /// The event that a shortcut is short for, if there is one.
-    fn event_of(&self, shortcut: Shortcut) -> Option<Event> {
+    /// The input that a shortcut sends to the cluster or its playback controls, if any.
+    fn input_for_shortcut(&self, shortcut: Shortcut) -> Option<Input> {
         let shown = self.shown();
-        Some(Event::Input(match shortcut {
+        let input = match shortcut {
             Shortcut::PlayOrPause if shown.is_playing() => Input::Pause,
             Shortcut::PlayOrPause => Input::Play,
             Shortcut::Step => Input::Step,
@@ -69,34 +55,40 @@ impl AppState {
             Shortcut::Faster => Input::Speed(next_speed(shown.time_scale(), true)),
             Shortcut::Slower => Input::Speed(next_speed(shown.time_scale(), false)),
             Shortcut::AutomaticSpeed => Input::Speed(Speed::Automatic),
+
             Shortcut::Heal => Input::Act(Action::Heal),
             Shortcut::Paper => Input::Together(Action::choose_raft(!self.playground.is_paper())),
-            Shortcut::Blackboard(figure) => {
-                return Some(figure.map_or(BoardEvent::Open, BoardEvent::Figure).into());
-            }
             Shortcut::RestartLeader => {
                 let leader = shown.view().summary.leader?;
                 Input::Together(vec![Action::Kill(leader), Action::Restart(leader)])
             }
             Shortcut::ReviveAll => {
-                Input::Together(shown.view().nodes.iter().filter_map(revival).collect())
-            }
-            Shortcut::Messages => return Some(MainViewMessage::Open(Some(Popup::Messages)).into()),
-            Shortcut::Closer => return Some(TimelineMessage::ZoomIn.into()),
-            Shortcut::Wider => return Some(TimelineMessage::ZoomOut.into()),
-            Shortcut::Course(id) => return Some(GuideRequest::Begin(id).into()),
-            Shortcut::LessonStep(id, step) => {
-                return Some(GuideRequest::BeginAtStep(id, step).into());
-            }
-            Shortcut::Exercise(id) => return Some(GuideRequest::Build(id).into()),
-            Shortcut::CompareProtocols => return Some(GuideRequest::CompareProtocols.into()),
-            Shortcut::Practice(kinds) => {
-                return Some(PracticeEvent::Open(kinds.map_or(Link::Menu, Link::Study)).into());
+                Input::Together(shown.view().nodes.iter().filter_map(revive_action).collect())
             }
             _ => return None,
-        }))
+        };
+        Some(input)
     }
 
+    /// The dialog that a shortcut opens, if any.
+    fn dialog_for_shortcut(&self, shortcut: Shortcut) -> Option<Dialog> {
+        let dialog = match shortcut {
+            Shortcut::Share => Dialog::Share,
+            Shortcut::Runs if self.lists_runs() => Dialog::Runs,
+            Shortcut::Commands => Dialog::Commands,
+            Shortcut::Lessons => Dialog::Lessons,
+            Shortcut::Explore => Dialog::Explore,
+            Shortcut::NewCluster => Dialog::New,
+            Shortcut::Class => Dialog::Class,
+            Shortcut::Homework(homework) => Dialog::Homework(homework),
+            Shortcut::Settings => Dialog::Settings,
+            Shortcut::Help => Dialog::Help,
+            _ => return None,
+        };
+        Some(dialog)
+    }
+
+    /// Runs a shortcut that doesn't simply map to an input, an event, or a dialog.
     fn run_command(&mut self, shortcut: Shortcut) {
         match shortcut {
             Shortcut::AddNode => {
@@ -107,6 +99,7 @@ impl AppState {
             Shortcut::StartOver => self.start_over(),
             Shortcut::Back => self.go_back(),
             Shortcut::TakeOver => self.take_over(),
+
             Shortcut::Key => {
                 self.change_panels(PanelMessage::ShowSheet(Sheet::Request));
                 self.focus("#key");
@@ -117,104 +110,145 @@ impl AppState {
             Shortcut::Inspector => self.go_to_tab(Tab::Inspector, "#panel-inspector"),
             Shortcut::Checks => self.go_to_tab(Tab::Checks, "#panel-verdicts"),
             Shortcut::Branches => self.go_to_tab(Tab::Branches, "#panel-branches"),
-            Shortcut::Node(node) => self.go_to_card(Some(node)),
-            Shortcut::Leader => self.go_to_card(None),
+            Shortcut::Node(node) => self.go_to_card(node),
+            Shortcut::Leader => {
+                let leader = self.shown().view().summary.leader;
+                if let Some(leader) = leader {
+                    self.go_to_card(leader);
+                }
+            }
+
+            Shortcut::Topic(topic) => {
+                self.panels.topic = topic;
+                if self.panels.dialog != Some(Dialog::Explore) {
+                    self.panels.open(Dialog::Explore);
+                }
+            }
             Shortcut::View(view_mode) => {
                 self.change_main_view(MainViewMessage::View(view_mode));
                 if view_mode == ViewMode::Rules {
-                    // The view of rules is a form: focus it, so that the next Tab enters it.
+                    // The Rules view is a form, so focus it to let the user tab into it.
                     self.focus(".laboratory");
                 }
             }
             Shortcut::Pin => self.pin(),
-            Shortcut::Counterexample(place) => self.open_counterexample(place),
+            Shortcut::Counterexample(index) => self.open_counterexample(index),
+
             Shortcut::Mode => {
                 self.set_mode(self.appearance.screen.mode.next(self.appearance.has_lesson()));
             }
             Shortcut::Code => self.open_code(),
             Shortcut::Projector => self.toggle_projector(),
-            Shortcut::Spotlight => self.appearance.screen.spotlight ^= true,
+            Shortcut::Spotlight => {
+                self.appearance.screen.spotlight = !self.appearance.screen.spotlight;
+            }
             Shortcut::Theme => self.emit(Effect::NextTheme),
-            // There is no leader to restart, or no list of runs.
+            // The rest only get here when they don't apply, as when there's no leader to restart.
             _ => {}
         }
     }
 
+    /// Toggles manual mode, in which the user fires each timer and delivers each message.
     #[inline(never)]
     fn toggle_by_hand(&mut self) {
-        let (hold, words) = if self.playground.is_by_hand() {
+        let (hold, caption) = if self.playground.is_by_hand() {
             (Hold::Off, "Manual mode is off. Press Play to let timers and messages run again.")
         } else {
             (Hold::All, "Manual mode is on. Choose a timer to fire or a message to deliver.")
         };
+
         match self.apply_for_user(Input::Act(hold.action())) {
-            Ok(()) => self.playground.say(words.into()),
-            Err(why) => self.show_notice(Notice::refusal(why)),
+            Ok(()) => self.playground.say(caption.into()),
+            Err(error) => self.show_notice(Notice::refusal(error)),
         }
     }
 
-    /// Shows the failing branch of a rule's counterexample from its beginning, beside the correct
-    /// one.
+    /// Opens the counterexample for a rule, with the failing branch beside the correct one.
     #[inline(never)]
-    fn open_counterexample(&mut self, place: usize) {
-        let Some(counterexample) = COUNTEREXAMPLES.get(place) else { return };
-        let archive = counterexample.archive().map_err(|why| sentence(&why.to_string()));
-        let result = archive.and_then(|archive| self.open_at_once(archive, ViewMode::SplitView));
-        let result = result.and_then(|()| self.apply(Input::Compare(Some(1))));
-        if let Err(why) = result {
-            self.show_problem(why);
+    fn open_counterexample(&mut self, index: usize) {
+        let Some(counterexample) = COUNTEREXAMPLES.get(index) else { return };
+
+        let result = match counterexample.archive() {
+            Ok(archive) => self.open_side_by_side(archive),
+            Err(error) => Err(sentence(&error.to_string())),
+        };
+        if let Err(error) = result {
+            self.show_problem(error);
         }
     }
 
-    /// Opens a short run, which plays in one or two calls.
-    fn open_at_once(&mut self, archive: Archive, view_mode: ViewMode) -> Result<(), String> {
+    /// Opens a short run and shows its first two branches side by side.
+    fn open_side_by_side(&mut self, archive: Archive) -> Result<(), String> {
         self.apply_for_user(Input::Open(Box::new(archive)))?;
+        // Opening normally continues over several frames, but a short run needs only one or two.
         while self.playground.opening_id().is_some() {
             self.apply(Input::Advance(RealTime::ZERO))?;
         }
-        self.main_view.update(MainViewMessage::View(view_mode));
+
+        self.main_view.update(MainViewMessage::View(ViewMode::SplitView));
         self.focus(".stage");
-        Ok(())
+        self.apply(Input::Compare(Some(1)))
     }
 
-    /// Focuses the card of a node, or else of the leader. Switches to the stage if the current view
+    /// Focuses a node's card, if the node exists. Switches to the cluster view if the current view
     /// has no cards.
-    fn go_to_card(&mut self, node: Option<NodeId>) {
-        let view = self.shown().view();
-        let node = node.or(view.summary.leader);
-        let Some(node) = node.filter(|id| view.nodes.iter().any(|node| node.id == *id)) else {
+    fn go_to_card(&mut self, id: NodeId) {
+        let exists = self.shown().view().nodes.iter().any(|node| node.id == id);
+        if !exists {
             return;
-        };
+        }
+
         if !matches!(self.main_view.view_mode, ViewMode::Cluster | ViewMode::SplitView) {
             self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         }
-        self.focus(&format!("#card-{}", node.0));
+        self.focus(&format!("#card-{}", id.0));
     }
 
-    fn go_to_tab(&mut self, tab: Tab, focus: &str) {
+    fn go_to_tab(&mut self, tab: Tab, focus_selector: &str) {
         self.change_panels(PanelMessage::ShowTab(tab));
-        self.focus(focus);
+        self.focus(focus_selector);
     }
 
-    /// Pins the current instant. A note confirms it, unless the view of differences shows the pin.
+    /// Pins the current moment so that the user can compare it with others.
     #[inline(never)]
     fn pin(&mut self) {
-        if let Err(why) = self.apply(Input::Pin(true)) {
-            self.show_problem(why);
+        if let Err(error) = self.apply(Input::Pin(true)) {
+            self.show_problem(error);
         }
+
+        // The Difference view shows the pin itself, so it doesn't need a note.
         if let Some(pin) = self.playground.pin()
             && pin.is_shown
             && self.main_view.view_mode != ViewMode::Difference
         {
-            let at = clock_text(pin.at);
+            let time = clock_text(pin.at);
             self.main_view.note =
-                format!("Pinned {at}. Press Shift+d to compare other moments with it.").into();
+                format!("Pinned {time}. Press Shift+d to compare other moments with it.").into();
         }
     }
 }
 
-/// Restarts a node that is down, or resumes one that is paused.
-fn revival(node: &NodeView) -> Option<Action> {
+/// The event that a shortcut sends to another part of the app, if any.
+fn event_for_shortcut(shortcut: Shortcut) -> Option<Event> {
+    let event = match shortcut {
+        Shortcut::Blackboard(figure) => figure.map_or(BoardEvent::Open, BoardEvent::Figure).into(),
+        Shortcut::Messages => MainViewMessage::Open(Some(Popup::Messages)).into(),
+        Shortcut::Closer => TimelineMessage::ZoomIn.into(),
+        Shortcut::Wider => TimelineMessage::ZoomOut.into(),
+        Shortcut::Course(id) => GuideRequest::Begin(id).into(),
+        Shortcut::LessonStep(id, step) => GuideRequest::BeginAtStep(id, step).into(),
+        Shortcut::Exercise(id) => GuideRequest::Build(id).into(),
+        Shortcut::CompareProtocols => GuideRequest::CompareProtocols.into(),
+        Shortcut::Practice(kinds) => {
+            PracticeEvent::Open(kinds.map_or(Link::Menu, Link::Study)).into()
+        }
+        _ => return None,
+    };
+    Some(event)
+}
+
+/// The action that gets a node running again, or `None` if it's already running.
+fn revive_action(node: &NodeView) -> Option<Action> {
     match node.status {
         Status::Down => Some(Action::Restart(node.id)),
         Status::Paused => Some(Action::Resume(node.id)),
@@ -222,9 +256,9 @@ fn revival(node: &NodeView) -> Option<Action> {
     }
 }
 
-/// The next faster or slower of [`SPEEDS`].
-fn next_speed(scale: TimeScale, is_faster: bool) -> Speed {
-    let position = nearest(SPEEDS, u64::from(scale.get()));
-    let next = if is_faster { position + 1 } else { position.saturating_sub(1) };
-    fixed_speed(SPEEDS[next.min(SPEEDS.len() - 1)])
+/// The entry in [`SPEEDS`] that's one step faster or slower than `current`, stopping at either end.
+fn next_speed(current: TimeScale, is_faster: bool) -> Speed {
+    let index = nearest(SPEEDS, u64::from(current.get()));
+    let next_index = if is_faster { index + 1 } else { index.saturating_sub(1) };
+    fixed_speed(SPEEDS[next_index.min(SPEEDS.len() - 1)])
 }

@@ -1,11 +1,14 @@
-//! What is open around the stage. None of it changes the run: whatever pauses it for reading says
-//! so, or lets it go on.
+//! Opens and closes the drawers, popups, and explanations around the cluster.
+//!
+//! None of this changes the run. Anything that pauses playback so that the user can read either
+//! says so or resumes it afterward.
 
 use kvorum_playground::Input;
 use kvorum_playground::director::{Beat, Director};
 use kvorum_raft::NodeId;
 use kvorum_script::Question;
 
+use crate::model::class::HostFocus;
 use crate::model::layout::main_view::{MainViewMessage, Note, Popup, PopupChange, ViewMode};
 use crate::model::layout::panels::{PanelMessage, Sheet, Tab};
 use crate::model::layout::screen::{Drawer, Mode, Screen};
@@ -16,7 +19,7 @@ use crate::model::{AppState, Effect};
 pub(crate) enum AppearanceMessage {
     /// Opens or closes a drawer.
     Drawer(Drawer),
-    /// Opens a drawer as a sheet, of which a narrow page shows one, or closes it.
+    /// Opens or closes a drawer on a narrow screen, where it's a sheet and only one fits at a time.
     Sheet(Drawer),
     /// Opens or closes the editor.
     Code,
@@ -27,320 +30,408 @@ pub(crate) enum AppearanceMessage {
 pub(crate) struct Appearance {
     pub(crate) screen: Screen,
     pub(crate) hides_log_table: bool,
-    /// The mode before the active lesson or challenge, during which it is Lesson unless the user
-    /// chooses another.
-    before_lesson: Option<Mode>,
+    /// The mode to return to when the active lesson or challenge ends.
+    mode_before_lesson: Option<Mode>,
+    /// The mode to return to when the editor closes.
     pub(in crate::model) before_code: Mode,
-    /// What *Why?* has changed, until the user closes its answer or plays on.
+    /// Set while the answer to *Why?* is open, until the user closes it or resumes playback.
     pub(in crate::model) before_why: Option<BeforeWhy>,
-    /// Whether the address, an earlier visit or the user chose the mode.
+    /// Whether the mode was chosen explicitly, whether in the URL, on an earlier visit, or just
+    /// now.
     is_mode_chosen: bool,
 }
 
+/// The state to restore when the user closes the answer to *Why?*.
 pub(in crate::model) struct BeforeWhy {
     mode: Mode,
     was_playing: bool,
-    /// The short answer and the sentence that it explains, until the user asks for the events.
-    reason: Option<(String, Beat)>,
+    /// The answer that's shown in the caption, until the user asks to see the events behind it.
+    short_answer: Option<ShortAnswer>,
+}
+
+struct ShortAnswer {
+    text: String,
+    /// The caption that the answer explains.
+    caption: Beat,
+}
+
+/// The mode to start in, or `None` to use the one in the URL or the default.
+fn initial_mode(startup: &StartupContext) -> Option<Mode> {
+    let stored_mode = |key| startup.stored(key).and_then(Mode::named);
+
+    // After a reload, the tab keeps its mode, no matter what the URL says.
+    let tab_mode = stored_mode(StorageKey::TabMode);
+    if startup.is_reload && tab_mode.is_some() {
+        return tab_mode;
+    }
+    if startup.parameter("mode").is_some() {
+        return None;
+    }
+
+    // A real cluster starts without drawers, even if the user had them open in other tabs.
+    if matches!(startup.role, Role::Observer) {
+        return tab_mode;
+    }
+    // `?stage=` opens a *Build it* exercise, which needs the editor.
+    if startup.parameter("stage").is_some() {
+        return Some(Mode::Code);
+    }
+    stored_mode(StorageKey::Mode)
 }
 
 impl Appearance {
-    /// The mode is the one that this tab had before a reload, or that the address asks for, or that
-    /// was chosen last.
-    pub(in crate::model) fn of(visit: &StartupContext) -> Self {
-        let stored = |key| visit.stored(key).and_then(Mode::named);
-        let mut screen = Screen::from_query(&visit.query);
-        let is_asked = visit.parameter("mode").is_some();
-        let usual = match visit.role {
-            _ if is_asked => None,
-            // A real cluster starts without drawers.
-            Role::Observer => stored(StorageKey::TabMode),
-            _ => visit.parameter("stage").map(|_| Mode::Code).or(stored(StorageKey::Mode)),
-        };
-        let of_tab = stored(StorageKey::TabMode).filter(|_| visit.is_reload);
-        screen.mode = of_tab.or(usual).unwrap_or(screen.mode);
-        let is_mode_chosen = is_asked || stored(StorageKey::Mode).is_some();
+    /// The appearance at startup, based on the URL and the stored settings.
+    pub(in crate::model) fn of(startup: &StartupContext) -> Self {
+        let mut screen = Screen::from_query(&startup.query);
+        if let Some(mode) = initial_mode(startup) {
+            screen.mode = mode;
+        }
+
+        let has_stored_mode = startup.stored(StorageKey::Mode).and_then(Mode::named).is_some();
         Self {
             screen,
-            hides_log_table: visit.stored(StorageKey::HidesLogTable).is_some(),
-            before_lesson: None,
+            hides_log_table: startup.stored(StorageKey::HidesLogTable).is_some(),
+            mode_before_lesson: None,
             before_code: Mode::Watch,
             before_why: None,
-            is_mode_chosen,
+            is_mode_chosen: startup.parameter("mode").is_some() || has_stored_mode,
         }
     }
 
-    /// Records that a lesson or a challenge has begun. Unless `keeps_drawers`, the mode becomes
-    /// Lesson.
+    /// Switches to Lesson mode and remembers the mode to return to. If `keeps_drawers` is set and a
+    /// drawer is open, the mode stays as it is.
     pub(in crate::model) fn begin_lesson(&mut self, keeps_drawers: bool) {
-        self.before_lesson.get_or_insert(self.screen.mode);
+        self.mode_before_lesson.get_or_insert(self.screen.mode);
         if !keeps_drawers || !self.screen.mode.has_drawer() {
             self.screen.mode = Mode::Lesson;
         }
     }
 
+    /// Whether the app is laid out for a lesson, a challenge, or following a class.
     pub(crate) fn has_lesson(&self) -> bool {
-        self.before_lesson.is_some()
+        self.mode_before_lesson.is_some()
     }
 
-    /// Whether one sentence below the stage says what happens. A lesson has its own text.
+    /// Whether to show the caption below the cluster. Lessons have their own text instead.
     pub(crate) fn has_caption(&self) -> bool {
         self.screen.embed.is_none() && !self.has_lesson()
     }
 
-    /// The short answer to *Why?*, while it is open.
+    /// The short answer to *Why?*, if it's open and there's a caption to show it in.
     pub(crate) fn reason(&self) -> Option<&str> {
-        let (reason, _) = self.before_why.as_ref()?.reason.as_ref()?;
-        self.has_caption().then_some(reason)
+        let answer = self.short_answer()?;
+        self.has_caption().then_some(&answer.text)
     }
 
-    /// The sentence that the caption keeps while that answer is open.
+    /// The caption that the short answer to *Why?* explains. It stays up while that answer is open.
     pub(crate) fn explained(&self) -> Option<&Beat> {
-        self.before_why.as_ref()?.reason.as_ref().map(|(_, beat)| beat)
+        self.short_answer().map(|answer| &answer.caption)
     }
 
-    /// The mode, if it was chosen explicitly. Never Lesson, which a lesson sets itself.
+    fn short_answer(&self) -> Option<&ShortAnswer> {
+        self.before_why.as_ref()?.short_answer.as_ref()
+    }
+
+    /// The current mode, if it was chosen explicitly. Lesson mode never counts, because lessons
+    /// select it automatically.
     pub(crate) fn chosen_mode(&self) -> Option<Mode> {
-        Some(self.screen.mode).filter(|mode| self.is_mode_chosen && *mode != Mode::Lesson)
+        let mode = self.screen.mode;
+        (self.is_mode_chosen && mode != Mode::Lesson).then_some(mode)
     }
 }
 
 impl AppState {
     pub(in crate::model) fn change_appearance(&mut self, message: AppearanceMessage) {
-        let (mode, with_lesson) = (self.appearance.screen.mode, self.appearance.has_lesson());
         match message {
-            AppearanceMessage::Drawer(drawer) => {
-                self.set_mode(mode.toggled(drawer, with_lesson));
-                if !mode.has(drawer) {
-                    self.focus(drawer.selector());
-                }
+            AppearanceMessage::Drawer(drawer) => self.toggle_drawer(drawer),
+            AppearanceMessage::Sheet(drawer) => self.toggle_sheet(drawer),
+            AppearanceMessage::Code if self.appearance.screen.mode == Mode::Code => {
+                self.close_code()
             }
-            AppearanceMessage::Sheet(drawer) => {
-                let (sheet, closed) = (Sheet::of(drawer), Mode::choices(with_lesson)[0]);
-                if self.panels.sheet == Some(sheet) && mode.has(drawer) {
-                    self.panels.sheet = None;
-                    return self.set_mode(closed);
-                }
-                self.panels.sheet = Some(sheet);
-                self.set_mode(closed.toggled(drawer, with_lesson));
-                self.focus(drawer.selector());
-            }
-            AppearanceMessage::Code if mode == Mode::Code => self.close_code(),
             AppearanceMessage::Code => self.open_code(),
             AppearanceMessage::LogTable => {
-                self.appearance.hides_log_table ^= true;
+                self.appearance.hides_log_table = !self.appearance.hides_log_table;
                 let stored = self.appearance.hides_log_table.then(|| "yes".to_string());
                 self.store(StorageKey::HidesLogTable, stored);
             }
         }
     }
 
-    /// Switches to this mode, and remembers the choice.
+    /// Closes a drawer, or opens and focuses it.
+    fn toggle_drawer(&mut self, drawer: Drawer) {
+        let old_mode = self.appearance.screen.mode;
+        self.set_mode(old_mode.toggled(drawer, self.appearance.has_lesson()));
+        if !old_mode.has(drawer) {
+            self.focus(drawer.selector());
+        }
+    }
+
+    /// Opens or closes a drawer on a narrow screen. Only one fits there, so opening it closes the
+    /// other.
+    fn toggle_sheet(&mut self, drawer: Drawer) {
+        let sheet = Sheet::of(drawer);
+        let has_lesson = self.appearance.has_lesson();
+        let all_closed = Mode::without_drawers(has_lesson);
+
+        let is_open = self.panels.sheet == Some(sheet) && self.appearance.screen.mode.has(drawer);
+        if is_open {
+            self.panels.sheet = None;
+            self.set_mode(all_closed);
+        } else {
+            self.panels.sheet = Some(sheet);
+            self.set_mode(all_closed.toggled(drawer, has_lesson));
+            self.focus(drawer.selector());
+        }
+    }
+
+    /// Switches to a mode and remembers the choice.
     pub(in crate::model) fn set_mode(&mut self, mode: Mode) {
-        let before = std::mem::replace(&mut self.appearance.screen.mode, mode);
+        let old_mode = std::mem::replace(&mut self.appearance.screen.mode, mode);
         self.store(StorageKey::TabMode, Some(mode.name().into()));
+        // A choice made during a lesson shouldn't become the default for future visits.
         if !self.appearance.has_lesson() {
             self.appearance.is_mode_chosen = true;
             self.store(StorageKey::Mode, Some(mode.name().into()));
         }
-        if mode == Mode::Code && before != Mode::Code {
-            self.appearance.before_code = before;
+
+        let opens_editor = mode == Mode::Code && old_mode != Mode::Code;
+        let closes_editor = mode != Mode::Code && old_mode == Mode::Code;
+        if opens_editor {
+            self.appearance.before_code = old_mode;
         }
-        if (mode == Mode::Code) != (before == Mode::Code) {
+        if opens_editor || closes_editor {
             self.follow_code();
         }
+
         if !mode.has(Drawer::Details) {
-            self.end_why();
+            self.close_why();
         }
     }
 
-    /// A participant has the mode of a lesson too. After either, the earlier mode returns, unless
-    /// the user has chosen another.
+    /// Switches to Lesson mode during a lesson or challenge, or while following a class. Afterward,
+    /// restores the earlier mode unless the user has chosen another one in the meantime.
     pub(in crate::model) fn follow_lesson(&mut self) {
         let is_guided = self.activity.is_course() || self.follows();
-        if is_guided && !self.appearance.has_lesson() {
-            self.appearance.begin_lesson(false);
-        } else if !is_guided && let Some(before) = self.appearance.before_lesson.take() {
-            let mode = &mut self.appearance.screen.mode;
-            if *mode == Mode::Lesson {
-                *mode = before;
+        if is_guided {
+            if !self.appearance.has_lesson() {
+                self.appearance.begin_lesson(false);
             }
-            let name = mode.name().into();
-            self.store(StorageKey::TabMode, Some(name));
-            self.follow_code();
+            return;
         }
+
+        let Some(earlier_mode) = self.appearance.mode_before_lesson.take() else { return };
+        if self.appearance.screen.mode == Mode::Lesson {
+            self.appearance.screen.mode = earlier_mode;
+        }
+        self.store(StorageKey::TabMode, Some(self.appearance.screen.mode.name().into()));
+        self.follow_code();
     }
 
-    /// Stores the view, the tab and the inspected node for a reload.
+    /// Stores the view, the tab, and the selected node so that they survive a reload.
     pub(in crate::model) fn store_view(&mut self) {
-        let node = self.panels.selected.map_or(0, |node| node.0);
-        let text = format!("{} {} {node}", self.main_view.view_mode as u8, self.panels.tab as u8);
-        self.store(StorageKey::View, Some(text));
+        let view_index = self.main_view.view_mode as u8;
+        let tab_index = self.panels.tab as u8;
+        // Node IDs start at 1, so 0 means that nothing is selected.
+        let node_id = self.panels.selected.map_or(0, |node| node.0);
+        self.store(StorageKey::View, Some(format!("{view_index} {tab_index} {node_id}")));
     }
 
+    /// Restores what [`Self::store_view`] stored, using the default for anything that's missing or
+    /// invalid.
     pub(in crate::model) fn recall_view(&mut self) {
         let stored = self.visit.stored(StorageKey::View).unwrap_or_default();
-        let mut numbers = stored.split(' ').map(|number| number.parse::<usize>().ok());
-        let mut next = || numbers.next().flatten();
-        self.main_view.view_mode =
-            next().and_then(|index| ViewMode::ALL.get(index)).copied().unwrap_or_default();
-        self.panels.tab = next().and_then(|index| Tab::ALL.get(index)).copied().unwrap_or_default();
-        self.panels.selected =
-            next().and_then(|id| id.try_into().ok()).filter(|id| *id > 0).map(NodeId);
+        let mut fields = stored.split(' ');
+        let mut next_number = || fields.next()?.parse::<usize>().ok();
+
+        let view_mode = next_number().and_then(|index| ViewMode::ALL.get(index));
+        let tab = next_number().and_then(|index| Tab::ALL.get(index));
+        let node_id = next_number().and_then(|id| id.try_into().ok());
+
+        self.main_view.view_mode = view_mode.copied().unwrap_or_default();
+        self.panels.tab = tab.copied().unwrap_or_default();
+        self.panels.selected = node_id.filter(|id| *id > 0).map(NodeId);
     }
 
+    /// Turns projector mode on or off. During a lesson, this also closes any open drawers.
     pub(in crate::model) fn toggle_projector(&mut self) {
-        self.appearance.screen.projector ^= true;
+        self.appearance.screen.projector = !self.appearance.screen.projector;
         self.withdraw_projector_offer();
         if self.appearance.has_lesson() {
             self.appearance.screen.mode = Mode::Lesson;
         }
     }
 
-    /// Shows what the host of the class shows, without moving the focus. With a tab, that includes
-    /// the drawers.
-    pub(in crate::model) fn follow_host(
-        &mut self,
-        view_mode: ViewMode,
-        details: Option<(Tab, Option<NodeId>)>,
-    ) {
-        let details = details.filter(|_| !self.appearance.screen.projector);
-        self.appearance.screen.mode = if details.is_some() { Mode::Study } else { Mode::Lesson };
-        if self.main_view.view_mode != view_mode {
-            self.main_view.update(MainViewMessage::View(view_mode));
+    /// Switches to the host's view without moving the keyboard focus. If `shows_details` is set,
+    /// also opens the drawers at the host's tab, except in projector mode.
+    pub(in crate::model) fn follow_host(&mut self, host: &HostFocus, shows_details: bool) {
+        let opens_drawers = shows_details && !self.appearance.screen.projector;
+        self.appearance.screen.mode = if opens_drawers { Mode::Study } else { Mode::Lesson };
+
+        if self.main_view.view_mode != host.view_mode {
+            self.main_view.update(MainViewMessage::View(host.view_mode));
         }
-        if let Some((tab, inspected)) = details {
-            if let Some(node) = inspected {
+
+        if opens_drawers {
+            if let Some(node) = host.inspected {
                 self.panels.update(PanelMessage::Inspect(node));
             }
-            self.panels.update(PanelMessage::SelectTab(tab));
+            self.panels.update(PanelMessage::SelectTab(host.tab));
         }
     }
 
-    /// A request for a tab opens the details and turns the projector off, so that the tab is
-    /// visible.
+    /// Applies a message to the panels. If it asks to show a tab, first makes that possible by
+    /// leaving projector mode and opening the Details drawer.
     pub(in crate::model) fn change_panels(&mut self, message: PanelMessage) {
-        if message.shows_a_tab() && self.appearance.screen.projector {
-            self.toggle_projector();
+        if message.shows_a_tab() {
+            if self.appearance.screen.projector {
+                self.toggle_projector();
+            }
+            if !self.appearance.screen.mode.has(Drawer::Details) {
+                // The user wants to see more of this run, so keep it even if it's only a preview
+                // of a program.
+                self.editor.forget_preview();
+                self.set_mode(Mode::Study);
+            }
         }
-        if message.shows_a_tab() && !self.appearance.screen.mode.has(Drawer::Details) {
-            // The user wants to see more of this run, also if it is only a preview of a program.
-            self.editor.forget_preview();
-            self.set_mode(Mode::Study);
-        }
+
         self.panels.update(message);
     }
 
+    /// Applies a message to the main view, and pauses playback for popups that need time to read.
     pub(in crate::model) fn change_main_view(&mut self, message: MainViewMessage) {
-        if let MainViewMessage::View(view_mode) = message {
-            if let Some(cluster) = self.observed()
-                && let Some(why) = view_mode.refuses(cluster.source, cluster.system)
-            {
-                return self.show_problem(why);
-            }
-            if view_mode == ViewMode::SplitView {
-                self.begin_twin();
-            }
-            self.emit(Effect::Point(None));
-        }
         match message {
-            // An embedded page has no switch that would lead back to the stage.
+            MainViewMessage::View(view_mode) => {
+                if let Some(cluster) = self.observed()
+                    && let Some(reason) = view_mode.refuses(cluster.source, cluster.system)
+                {
+                    return self.show_problem(reason);
+                }
+                if view_mode == ViewMode::SplitView {
+                    // A real cluster needs a simulated twin to be compared with.
+                    self.begin_twin();
+                }
+                self.emit(Effect::Point(None));
+            }
+            // An embedded app has no view switcher, so the user couldn't get back to the cluster.
             MainViewMessage::ShowKey(_) if self.appearance.screen.embed.is_some() => return,
             MainViewMessage::ShowKey(_) => self.focus(".view"),
-            MainViewMessage::Open(Some(Popup::Part(..)))
-                if !self.is_live() && self.shown().is_playing() =>
-            {
+            // A card's explanation pauses playback only for as long as it's open.
+            MainViewMessage::Open(Some(Popup::Part(..))) if self.can_pause_for_reading() => {
                 self.main_view.resumes_on_close = self.apply(Input::Pause).is_ok();
             }
             _ => {}
         }
-        let wants_a_pause =
+
+        let needs_pause =
             matches!(message, MainViewMessage::Open(Some(popup)) if popup.wants_a_pause());
         let change = self.main_view.update(message);
-        self.report_popup(change);
-        let pauses = wants_a_pause && !self.is_live() && self.shown().is_playing();
-        if pauses && self.apply(Input::Pause).is_ok() {
+        self.on_popup_change(change);
+
+        if needs_pause && self.can_pause_for_reading() && self.apply(Input::Pause).is_ok() {
             self.main_view.note = "Paused to give you time to read.".to_string().into();
         }
     }
 
-    fn report_popup(&mut self, change: Option<PopupChange>) {
-        if change == Some(PopupChange::Closed) && self.main_view.resumes_on_close {
+    /// Whether the cluster is playing and pausing would stop it. A live cluster would keep running.
+    fn can_pause_for_reading(&self) -> bool {
+        !self.is_live() && self.shown().is_playing()
+    }
+
+    /// Moves the focus after a popup opens or closes, and resumes playback if the popup paused it.
+    fn on_popup_change(&mut self, change: Option<PopupChange>) {
+        let Some(change) = change else { return };
+
+        if change == PopupChange::Closed && self.main_view.resumes_on_close {
             self.main_view.resumes_on_close = false;
             self.apply_or_notify(Input::Play);
         }
-        if let Some(change) = change {
-            self.emit(Effect::Popup(change));
-            self.emit(Effect::Render);
-        }
+        self.emit(Effect::Popup(change));
+        self.emit(Effect::Render);
     }
 
-    /// Closes the popup of a node or a message that is gone.
+    /// Closes the popup if the node or message that it describes no longer exists.
     pub(in crate::model) fn close_what_is_gone(&mut self) {
         if self.main_view.opened.is_none() {
             return;
         }
-        let (mut main_view, shown) = (self.main_view.clone(), self.shown());
-        let has = |node| shown.view().nodes.iter().any(|known| known.id == node);
-        let change = main_view.close_what_is_gone(has, |id| shown.message(id).is_some());
+
+        // Work on a clone, because `shown` borrows all of `self`.
+        let mut main_view = self.main_view.clone();
+        let shown = self.shown();
+        let node_exists = |id| shown.view().nodes.iter().any(|node| node.id == id);
+        let is_in_flight = |id| shown.message(id).is_some();
+        let change = main_view.close_stale_popup(node_exists, is_in_flight);
+
         self.main_view = main_view;
-        self.report_popup(change);
+        self.on_popup_change(change);
     }
 
-    /// Pauses, and explains the caption in place.
+    /// Toggles the short answer to *Why?*, which pauses playback and appears in the caption. If the
+    /// caption has no short answer, shows the full explanation in the inspector instead.
     #[inline(never)]
     pub(in crate::model) fn explain_briefly(&mut self, node: NodeId, question: Question) {
         if self.appearance.reason().is_some() {
-            return self.end_why();
+            return self.close_why();
         }
-        let beat = self.shown().director().and_then(Director::read_beat).cloned();
-        let Some(reason) = self.shown().reason().zip(beat) else {
+
+        let caption = self.shown().director().and_then(Director::read_beat).cloned();
+        let Some((text, caption)) = self.shown().reason().zip(caption) else {
             return self.explain(node, question);
         };
+
         let before = self.take_before_why();
         self.apply_or_notify(Input::Pause);
-        self.appearance.before_why = Some(BeforeWhy { reason: Some(reason), ..before });
+        let short_answer = Some(ShortAnswer { text, caption });
+        self.appearance.before_why = Some(BeforeWhy { short_answer, ..before });
         self.focus(".caption-reason");
     }
 
-    /// The state to which the page returns after *Why?*.
+    /// The state to restore when *Why?* closes. If an answer is already open, that's the state from
+    /// before it opened.
     fn take_before_why(&mut self) -> BeforeWhy {
-        let mode = self.appearance.screen.mode;
-        let was_playing = self.shown().is_playing() && !self.is_live();
-        self.appearance.before_why.take().unwrap_or(BeforeWhy { mode, was_playing, reason: None })
+        let current = BeforeWhy {
+            mode: self.appearance.screen.mode,
+            was_playing: self.can_pause_for_reading(),
+            short_answer: None,
+        };
+        self.appearance.before_why.take().unwrap_or(current)
     }
 
-    /// Pauses, and shows in the inspector what led to a part of a node's state.
+    /// Answers *Why?* in full by pausing and showing, in the inspector, the events that led to part
+    /// of a node's state.
     #[inline(never)]
     pub(in crate::model) fn explain(&mut self, node: NodeId, question: Question) {
         let mode = self.appearance.screen.mode;
         let before = self.take_before_why();
+
         if !self.is_live() {
             self.apply_or_notify(Input::Pause);
         }
         self.apply_or_notify(Input::Why(question));
+
         self.editor.forget_preview();
         if !mode.has(Drawer::Details) {
             self.set_mode(mode.toggled(Drawer::Details, self.appearance.has_lesson()));
         }
-        self.appearance.before_why = Some(BeforeWhy { reason: None, ..before });
+        self.appearance.before_why = Some(BeforeWhy { short_answer: None, ..before });
         self.panels.update(PanelMessage::Inspect(node));
         self.focus("#panel-inspector");
     }
 
-    fn end_why(&mut self) {
+    /// Closes the answer to *Why?*, and resumes playback if asking paused it.
+    fn close_why(&mut self) {
         let before = self.appearance.before_why.take();
         if before.is_some_and(|before| before.was_playing) {
-            // The search for the causes may not have ended, and time would wait for it.
+            // Cancel the search for causes, or playback would wait for it to finish.
             self.apply_or_notify(Input::GiveUp);
             self.apply_or_notify(Input::Play);
         }
     }
 
-    /// Closes the topmost of: a popup on the stage, the answer to *Why?*, a sheet on a phone, a
-    /// notice.
+    /// Handles the Escape key by closing the topmost layer: a dialog, a popup, the answer to
+    /// *Why?*, a sheet on a phone, a notice, or the note.
     pub(in crate::model) fn close_top(&mut self, has_sheet: bool) {
-        // The key may come before the dialog is rendered.
+        // Dialogs normally handle Escape themselves, but this one may not have rendered yet.
         if self.panels.dialog.is_some() {
             self.panels.dialog = None;
             return;
@@ -348,12 +439,14 @@ impl AppState {
         if self.main_view.opened.is_some() {
             return self.change_main_view(MainViewMessage::Open(None));
         }
+
         if let Some(before) = &self.appearance.before_why {
             self.set_mode(before.mode);
-            self.end_why();
+            self.close_why();
             self.panels.sheet = None;
             return self.focus(".why");
         }
+
         if has_sheet {
             self.panels.sheet = None;
         } else if self.notice().is_some() {

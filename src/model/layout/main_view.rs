@@ -1,5 +1,5 @@
-//! The middle of the page: which view is shown there, what is open on the stage, and the note over
-//! it.
+//! The center of the screen: the current view, the popup that's open over it, and the note about
+//! the user's last action.
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
@@ -7,7 +7,8 @@ use kvorum_trace::Source;
 use kvorum_trace::trace::System;
 use serde::{Deserialize, Serialize};
 
-/// The view in the middle of the page.
+/// The view in the center of the screen. Views are stored and sent to followers by index, so don't
+/// reorder them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum ViewMode {
     #[default]
@@ -30,7 +31,7 @@ impl ViewMode {
         [Cluster, SplitView, Logs, Spacetime, Clients, Charts, Difference, Rules, Data]
     };
 
-    /// The reason why this view can't show an observed cluster, or `None` if it can.
+    /// Why this view can't show a real cluster or a recording of one, or `None` if it can.
     #[inline(never)]
     pub(crate) fn refuses(self, source: Source, system: System) -> Option<&'static str> {
         match self {
@@ -54,11 +55,11 @@ impl ViewMode {
     }
 }
 
-/// The item that the user points at.
+/// The item that the user is pointing at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Highlight {
     Node(NodeId),
-    /// An entry, by its index, in every log.
+    /// The entry at this index in every log.
     Entry(u64),
     /// A message, by its number.
     Message(u64),
@@ -67,7 +68,7 @@ pub(crate) enum Highlight {
     Instant(Time),
 }
 
-/// A part of a card that can be explained. Rows are counted from 0.
+/// A part of a node's card that has an explanation. Rows are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CardPart {
     Timer,
@@ -76,20 +77,20 @@ pub(crate) enum CardPart {
     Applied(u8),
     Waiting(u8),
     Lost,
-    /// For those who can't point at one part.
+    /// The whole card, for users who can't point at an individual part.
     All,
 }
 
-/// A popup on the stage.
+/// A popup over the cluster view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Popup {
-    /// The menu of a node's actions.
+    /// A node's action menu.
     Menu(NodeId),
-    /// The explanation of a part of a card.
+    /// The explanation for part of a node's card.
     Part(NodeId, CardPart),
-    /// The links of a node.
+    /// All of a node's network links.
     Links(NodeId),
-    /// A link; the lower number first.
+    /// The link between two nodes, with the lower ID first.
     Link(NodeId, NodeId),
     /// The messages in flight.
     Messages,
@@ -109,7 +110,7 @@ impl Popup {
 pub(crate) struct Note {
     /// Empty if there is no note.
     pub(crate) text: String,
-    /// The branch that it offers to compare with.
+    /// The branch that the note offers to compare with the current one.
     pub(crate) compare: Option<usize>,
 }
 
@@ -123,34 +124,35 @@ impl From<String> for Note {
 pub(crate) enum MainViewMessage {
     /// Shows another view.
     View(ViewMode),
-    /// Shows the data, at this key.
+    /// Shows the Data view at this key.
     ShowKey(Option<String>),
-    /// Opens a popup on the stage in place of the current one; `None` closes it.
+    /// Opens a popup in place of the current one, or closes the current one if it's `None`.
     Open(Option<Popup>),
-    /// Writes a note about what was done. An empty one takes the note away.
+    /// Replaces the note. An empty note removes it.
     Note(Note),
 }
 
-/// A change of the stage's popup that moves the focus. One popup that replaces another is none.
+/// A change that has to move the keyboard focus. Replacing one popup with another doesn't count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PopupChange {
     Opened,
     Closed,
 }
 
-/// The state of the middle of the page.
+/// The state of the center of the screen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MainView {
     pub(crate) view_mode: ViewMode,
     pub(crate) opened: Option<Popup>,
     pub(crate) note: Note,
-    /// The key that has led to the view *Data*.
+    /// The key that the user clicked to open the Data view.
     pub(crate) key: Option<String>,
-    /// Whether an explanation has paused the cluster, until it is closed.
+    /// Whether the open popup paused the cluster and should resume it when it closes.
     pub(in crate::model) resumes_on_close: bool,
 }
 
 impl MainView {
+    /// Applies a message, and reports whether it opened or closed a popup.
     pub(crate) fn update(&mut self, message: MainViewMessage) -> Option<PopupChange> {
         match message {
             MainViewMessage::View(view_mode) => {
@@ -162,11 +164,11 @@ impl MainView {
             MainViewMessage::ShowKey(key) => {
                 self.view_mode = ViewMode::Data;
                 self.key = key;
-                self.open(None)
+                self.set_popup(None)
             }
-            MainViewMessage::Open(opened) => {
+            MainViewMessage::Open(popup) => {
                 self.note = Note::default();
-                self.open(opened)
+                self.set_popup(popup)
             }
             MainViewMessage::Note(note) => {
                 self.note = note;
@@ -175,38 +177,42 @@ impl MainView {
         }
     }
 
-    fn open(&mut self, opened: Option<Popup>) -> Option<PopupChange> {
-        let before = std::mem::replace(&mut self.opened, opened);
-        match (before, opened) {
+    /// Replaces the popup, and reports whether that went from none to one or from one to none.
+    fn set_popup(&mut self, popup: Option<Popup>) -> Option<PopupChange> {
+        let old_popup = std::mem::replace(&mut self.opened, popup);
+        match (old_popup, popup) {
             (None, Some(_)) => Some(PopupChange::Opened),
             (Some(_), None) => Some(PopupChange::Closed),
             (None, None) | (Some(_), Some(_)) => None,
         }
     }
 
-    /// Closes the card of a node or a message that is gone: `has` is asked for nodes,
-    /// `is_in_flight` for messages.
-    pub(crate) fn close_what_is_gone(
+    /// Closes the popup if the node or message that it describes no longer exists.
+    pub(crate) fn close_stale_popup(
         &mut self,
-        has: impl Fn(NodeId) -> bool,
+        node_exists: impl Fn(NodeId) -> bool,
         is_in_flight: impl Fn(u64) -> bool,
     ) -> Option<PopupChange> {
-        let is_there = match self.opened {
+        let is_still_valid = match self.opened {
             None | Some(Popup::Messages) => true,
-            Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => has(node),
-            Some(Popup::Link(a, b)) => has(a) && has(b),
+            Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => {
+                node_exists(node)
+            }
+            Some(Popup::Link(a, b)) => node_exists(a) && node_exists(b),
             Some(Popup::Message(id)) => is_in_flight(id),
         };
-        if is_there {
+        if is_still_valid {
             return None;
         }
+
         if let Some(Popup::Message(id)) = self.opened {
             self.note = format!("Message m{id} is no longer in flight.").into();
         }
-        self.open(None)
+        self.set_popup(None)
     }
 
-    /// Closes the popup without a change of focus, as when a new cluster starts.
+    /// Closes the popup without moving the focus or resuming playback, as when a new cluster
+    /// starts.
     pub(crate) fn forget_opened(&mut self) {
         self.opened = None;
         self.resumes_on_close = false;
@@ -258,10 +264,7 @@ mod tests {
         for (opened, change, note) in cases {
             let mut main_view = MainView::default();
             main_view.update(MainViewMessage::Open(Some(opened)));
-            assert_eq!(
-                main_view.close_what_is_gone(|node| node <= NodeId(3), |id| id == 8),
-                change
-            );
+            assert_eq!(main_view.close_stale_popup(|node| node <= NodeId(3), |id| id == 8), change);
             assert_eq!(
                 main_view.opened.is_none(),
                 change == Some(PopupChange::Closed),

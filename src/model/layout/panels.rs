@@ -1,5 +1,5 @@
-//! The panels around the stage: which tab, sheet and dialog is open, and which node the inspector
-//! shows.
+//! The panels around the cluster: which tab, sheet, and dialog are open, and which node the
+//! inspector is showing.
 
 use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
@@ -8,7 +8,8 @@ use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::explore::Topic;
 use crate::model::layout::screen::Drawer;
 
-/// A tab beside the stage.
+/// A tab in the Details drawer. Tabs are stored and sent to followers by index, so don't reorder
+/// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Tab {
     #[default]
@@ -24,17 +25,18 @@ impl Tab {
         [Self::Events, Self::Inspector, Self::Checks, Self::Console, Self::Branches];
 }
 
-/// The panels that are sheets on a phone.
+/// A panel that slides over the cluster on a phone. Only one can be open at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sheet {
     Controls,
-    /// The paths of requests. It also shows the bar for requests where that is hidden at first, as
-    /// in a lesson.
+    /// The paths that requests have taken. Opening it also reveals the request bar in places where
+    /// that starts out hidden, such as lessons.
     Request,
     Log,
 }
 
 impl Sheet {
+    /// The sheet that stands in for a drawer on a phone.
     pub(crate) fn of(drawer: Drawer) -> Self {
         match drawer {
             Drawer::Faults => Self::Controls,
@@ -46,39 +48,39 @@ impl Sheet {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Dialog {
     Help,
-    /// The course: its lessons and challenges.
+    /// The list of lessons and challenges.
     Lessons,
     Explore,
-    /// The comparison of the protocols.
+    /// The table that compares the protocols.
     Protocols,
     New,
     Share,
     Runs,
     Commands,
     Settings,
-    /// The participants of a class, and the second window.
+    /// Lists the participants in a class, and offers a second window.
     Class,
-    /// The editor of a talk.
+    /// The walkthrough editor.
     Talk,
     Homework(HomeworkDialog),
-    /// The homework of the lecture plan with this index.
+    /// The homework for the lecture plan with this index.
     PlanHomework(usize),
-    /// Asks before acknowledged writes are taken back.
+    /// Asks for confirmation before acknowledged writes are lost.
     Confirmation,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PanelMessage {
-    /// Selects a tab; a sheet stays as it is.
+    /// Selects a tab without opening or closing a sheet.
     SelectTab(Tab),
-    /// Selects a tab and opens the sheet that it is in.
+    /// Selects a tab and opens the sheet that contains it.
     ShowTab(Tab),
     /// Selects a node and shows it in the inspector.
     Inspect(NodeId),
     ShowSheet(Sheet),
     CloseSheet(Sheet),
-    /// Closes the dialog of this [opening](Panels::opening). The browser reports a closing late,
-    /// when the same dialog or another one may be open again.
+    /// Closes the dialog with this [opening number](Panels::opening). The browser reports that a
+    /// dialog has closed after a delay, and by then a new one may be open.
     CloseDialog(u32),
 }
 
@@ -95,11 +97,11 @@ pub(crate) struct Panels {
     pub(crate) tab: Tab,
     pub(crate) sheet: Option<Sheet>,
     pub(crate) dialog: Option<Dialog>,
-    /// Counts the openings of dialogs.
+    /// Increases whenever a dialog opens, so that it identifies the current one.
     pub(crate) opening: u32,
-    /// The topic that the dialog *Explore* shows.
+    /// The topic that the *Explore* dialog is showing.
     pub(crate) topic: Topic,
-    /// The node that was selected last.
+    /// The most recently selected node.
     pub(crate) selected: Option<NodeId>,
 }
 
@@ -129,7 +131,7 @@ impl Panels {
 
     /// The selected node, while the inspector is the active tab.
     pub(crate) fn inspected(&self) -> Option<NodeId> {
-        self.selected.filter(|_| self.tab == Tab::Inspector)
+        if self.tab == Tab::Inspector { self.selected } else { None }
     }
 }
 

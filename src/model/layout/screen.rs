@@ -1,12 +1,13 @@
-//! Which parts of the page are shown, and how large. That depends on the mode, the projector, and
-//! the parts that an embedding page asks for.
+//! Decides which parts of the app are visible and how large they are, based on the mode, projector
+//! mode, and the parts that an embedding page asks for.
 //!
-//! CSS reads the result from attributes of the page. Nothing here knows what a panel shows.
+//! CSS reads the result from attributes on the page. This module doesn't know what the panels
+//! contain.
 
 use kvorum_render::format::address::parameter;
 use serde::{Deserialize, Serialize};
 
-/// The parameters that the address can have, for the dialog that explains them.
+/// The supported URL parameters, each with an example and a description for the help dialog.
 pub(crate) const QUERY: [(&str, &str); 13] = [
     ("?seed=42", "Get the same run every time (for a given number of nodes)"),
     ("&nodes=7", "Set the number of nodes (1 to 51)"),
@@ -33,7 +34,7 @@ pub(crate) const QUERY: [(&str, &str); 13] = [
 /// The parts that `?embed=` accepts.
 pub(crate) const PARTS: [&str; 5] = ["stage", "timeline", "request", "events", "controls"];
 
-/// A drawer beside the stage.
+/// A drawer beside the cluster view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Drawer {
     Faults,
@@ -41,7 +42,7 @@ pub(crate) enum Drawer {
 }
 
 impl Drawer {
-    /// Selects its first panel.
+    /// The CSS selector for the drawer's first panel.
     pub(in crate::model) fn selector(self) -> &'static str {
         match self {
             Self::Faults => "#sheet-controls",
@@ -50,32 +51,37 @@ impl Drawer {
     }
 }
 
-/// Which drawers are open, under the names that addresses and stored settings use.
+/// Which drawers are open. The variants have the same names as in URLs and stored settings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Mode {
-    /// No drawer.
+    /// No drawers.
     #[default]
     Watch,
-    /// The faults, and of the details only the paths of requests.
+    /// The Faults drawer, plus the request paths from the Details drawer.
     Play,
     /// Both drawers.
     Study,
     Faults,
     Details,
-    /// The active lesson or challenge, with the controls that it needs.
+    /// The active lesson or challenge, with only the controls that it needs.
     Lesson,
-    /// An editor for the nodes' program beside the stage.
+    /// An editor for the nodes' program, beside the cluster.
     Code,
 }
 
 impl Mode {
     /// The modes that the shortcut cycles through. During a lesson or a challenge, Lesson replaces
     /// Watch.
-    pub(crate) fn choices(with_lesson: bool) -> [Self; 3] {
-        [if with_lesson { Self::Lesson } else { Self::Watch }, Self::Play, Self::Study]
+    pub(crate) fn choices(has_lesson: bool) -> [Self; 3] {
+        [Self::without_drawers(has_lesson), Self::Play, Self::Study]
     }
 
-    /// As in the address: `watch`, `play`, `study`.
+    /// The mode in which both drawers are closed.
+    pub(super) fn without_drawers(has_lesson: bool) -> Self {
+        if has_lesson { Self::Lesson } else { Self::Watch }
+    }
+
+    /// The mode's name in URLs and stored settings.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Watch => "watch",
@@ -88,16 +94,17 @@ impl Mode {
         }
     }
 
-    /// The mode after this one; the first after the last.
-    pub(crate) fn next(self, with_lesson: bool) -> Self {
+    /// The mode that the keyboard shortcut switches to. It opens Faults, then Details, and then
+    /// closes both.
+    pub(crate) fn next(self, has_lesson: bool) -> Self {
         match self {
             Self::Watch | Self::Lesson => Self::Play,
             Self::Play | Self::Faults => Self::Study,
-            Self::Study | Self::Details | Self::Code => Self::choices(with_lesson)[0],
+            Self::Study | Self::Details | Self::Code => Self::without_drawers(has_lesson),
         }
     }
 
-    /// The mode of this name that can be chosen without a lesson.
+    /// Parses a mode's name. Lesson isn't accepted, because only a lesson can select it.
     pub(crate) fn named(name: &str) -> Option<Self> {
         Self::choices(false)
             .into_iter()
@@ -105,6 +112,7 @@ impl Mode {
             .find(|mode| mode.name() == name)
     }
 
+    /// Whether a drawer is open in this mode.
     pub(crate) fn has(self, drawer: Drawer) -> bool {
         match drawer {
             Drawer::Faults => matches!(self, Self::Play | Self::Study | Self::Faults),
@@ -116,23 +124,25 @@ impl Mode {
         self.has(Drawer::Faults) || self.has(Drawer::Details)
     }
 
-    /// Opens or closes one drawer, and leaves the other as it is.
-    pub(crate) fn toggled(self, drawer: Drawer, with_lesson: bool) -> Self {
+    /// The mode that results from opening or closing one drawer and leaving the other as it is.
+    pub(crate) fn toggled(self, drawer: Drawer, has_lesson: bool) -> Self {
         let mut has_faults = self.has(Drawer::Faults);
         let mut has_details = self.has(Drawer::Details);
         match drawer {
             Drawer::Faults => has_faults = !has_faults,
             Drawer::Details => has_details = !has_details,
         }
+
         match (has_faults, has_details) {
-            (false, false) => Self::choices(with_lesson)[0],
+            (false, false) => Self::without_drawers(has_lesson),
             (true, false) => Self::Faults,
             (false, true) => Self::Details,
             (true, true) => Self::Study,
         }
     }
 
-    /// The nearest mode that the hub's messages can name. Followers have no editor.
+    /// The closest mode that followers support. They have no editor, and the server's messages
+    /// can't describe a single open drawer.
     pub(crate) fn for_followers(self) -> Self {
         match self {
             Self::Faults => Self::Play,
@@ -143,55 +153,59 @@ impl Mode {
     }
 }
 
-/// How the page is shown.
+/// The settings that determine the app's layout.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Screen {
     pub(crate) mode: Mode,
     pub(crate) projector: bool,
     pub(crate) spotlight: bool,
-    /// The parts that an embedded page shows, separated by spaces.
+    /// If the app is embedded in another page, the parts to show, separated by spaces.
     pub(crate) embed: Option<String>,
 }
 
 impl Screen {
-    /// Reads a query such as `?projector` or `?embed=stage,request`. Values that make no sense are
-    /// ignored.
+    /// Reads the layout from a query string such as `?projector` or `?embed=stage,request`.
+    /// Invalid values are ignored.
     pub(crate) fn from_query(query: &str) -> Self {
         let get = |name: &str| parameter(query, name);
-        let is_on = |value: &String| value != "0" && value != "false";
+        let is_enabled = |value: &String| value != "0" && value != "false";
         Self {
             mode: get("mode").as_deref().and_then(Mode::named).unwrap_or_default(),
-            projector: get("projector").filter(is_on).is_some(),
+            projector: get("projector").filter(is_enabled).is_some(),
             spotlight: false,
-            embed: get("embed").filter(is_on).map(|wanted| parts(&wanted)),
+            embed: get("embed").filter(is_enabled).map(|list| parse_embed_parts(&list)),
         }
     }
 
-    /// The value of `data-mode` for CSS. A projector uses Watch, except for Lesson. An embedded
-    /// page has no mode.
+    /// The value of the `data-mode` attribute, which CSS uses to pick a layout. An embedded app
+    /// doesn't have one.
     pub(crate) fn mode_of_styles(&self) -> Option<&'static str> {
-        match (&self.embed, self.projector) {
-            (Some(_), _) => None,
-            (None, true) if self.mode != Mode::Lesson => Some(Mode::Watch.name()),
-            // CSS adds the editor to the layout of Watch, and hides one side of Play or Study.
-            (None, _) => Some(self.mode.for_followers().name()),
+        if self.embed.is_some() {
+            return None;
         }
+        if self.projector && self.mode != Mode::Lesson {
+            return Some(Mode::Watch.name());
+        }
+
+        // CSS has the same four layouts that followers do. It builds the others by adding the
+        // editor to Watch, or by hiding one side of Play or Study.
+        Some(self.mode.for_followers().name())
     }
 
-    /// The value of `data-only` for CSS: the drawer, if nothing is open on the other side of the
-    /// stage.
+    /// The value of the `data-only` attribute, which tells CSS that only this drawer is open and
+    /// the other side is empty.
     pub(crate) fn only_drawer(&self) -> Option<&'static str> {
         matches!(self.mode, Mode::Faults | Mode::Details).then(|| self.mode.name())
     }
 
-    /// Whether nothing is beside the stage.
+    /// Whether the cluster view has the full width of the app, with no drawer or editor beside it.
     pub(crate) fn shows_only_the_stage(&self) -> bool {
         self.embed.is_none()
             && self.mode != Mode::Code
             && (self.projector || !self.mode.has_drawer())
     }
 
-    /// Whether the paths of requests have a panel.
+    /// Whether to show the panel with the paths that requests have taken.
     pub(crate) fn has_request_panel(&self) -> bool {
         match &self.embed {
             Some(parts) => parts.contains("request"),
@@ -199,7 +213,7 @@ impl Screen {
         }
     }
 
-    /// Whether events, verdicts and the other tabs are shown when they are asked for.
+    /// Whether the Events, Checks, and other tabs are available.
     pub(crate) fn has_tabs(&self) -> bool {
         match &self.embed {
             Some(parts) => parts.contains("events"),
@@ -208,9 +222,10 @@ impl Screen {
     }
 }
 
-/// The known parts of a comma-separated list; the stage and the timeline if there are none.
-fn parts(wanted: &str) -> String {
-    let wanted: Vec<&str> = wanted.split(',').map(str::trim).collect();
-    let known: Vec<&str> = PARTS.into_iter().filter(|part| wanted.contains(part)).collect();
+/// Converts the comma-separated value of `?embed=` to a space-separated list of known parts. The
+/// default is the cluster view and the timeline.
+fn parse_embed_parts(list: &str) -> String {
+    let requested: Vec<&str> = list.split(',').map(str::trim).collect();
+    let known: Vec<&str> = PARTS.into_iter().filter(|part| requested.contains(part)).collect();
     if known.is_empty() { "stage timeline".to_string() } else { known.join(" ") }
 }

@@ -1,0 +1,118 @@
+//! Records, edits, and shares walkthroughs, which the course crate calls talks.
+
+use std::rc::Rc;
+
+use kvorum_course::{Recorder, Slug, Talk};
+use kvorum_playground::{Chain, Input, Playground};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::{Action, ClusterConfig};
+
+use crate::model::guide::activity::{Activity, lift_restrictions};
+use crate::model::guide::request::WalkthroughRequest;
+use crate::model::layout::main_view::{MainViewMessage, ViewMode};
+use crate::model::layout::panels::Dialog;
+use crate::model::notice::Notice;
+use crate::model::{AppState, Effect};
+
+impl AppState {
+    /// Carries out a request to record, edit, or share a walkthrough, and shows any error.
+    #[inline(never)]
+    pub(super) fn direct_talk(&mut self, request: WalkthroughRequest) {
+        let new_id = Slug::new(&format!("talk-{}", self.random_id())).expect("digits fit a name");
+        let config = self.playground.recording().cluster_config;
+
+        let result = match request {
+            WalkthroughRequest::RecordNew => self.record_new_cluster(new_id, config),
+            WalkthroughRequest::RecordRun => self.record_current_run(new_id),
+            WalkthroughRequest::RecordAfter(talk, kept_steps) => {
+                let talk = Rc::unwrap_or_clone(talk);
+                self.start_recording(|playground| Recorder::after(talk, kept_steps, playground))
+            }
+            WalkthroughRequest::RecordAgain(id, stored_talk, kept_steps) => {
+                let talk = stored_talk.map_or_else(|| Talk::new(id, config), Rc::unwrap_or_clone);
+                self.start_recording(|playground| Recorder::again(talk, kept_steps, playground))
+            }
+            WalkthroughRequest::Finish => self.finish_recording(),
+            WalkthroughRequest::Edit(talk) => return self.open_walkthrough_editor(talk),
+            WalkthroughRequest::Share(lesson) => {
+                self.begin_lesson(Rc::unwrap_or_clone(lesson), 1, false);
+                return self.panels.open(Dialog::Share);
+            }
+        };
+
+        if let Err(error) = result {
+            self.show_notice(Notice::refusal(sentence(&error)));
+        }
+    }
+
+    /// Starts recording a walkthrough on a new cluster that has this configuration and a new seed.
+    fn record_new_cluster(&mut self, id: Slug, config: ClusterConfig) -> Result<(), String> {
+        let talk = Talk::new(id, ClusterConfig { seed: self.random_seed(), ..config });
+        let uses_paper_raft = self.has_chosen_paper();
+
+        self.start_recording(|playground| {
+            let recorder = Recorder::after(talk, 0, playground)?;
+            if uses_paper_raft {
+                let switch_to_paper = Input::Together(Action::choose_raft(true));
+                playground.apply(switch_to_paper).map_err(|error| error.to_string())?;
+            }
+            Ok(recorder)
+        })
+    }
+
+    /// Starts recording a walkthrough that opens with everything the user has done in this run.
+    fn record_current_run(&mut self, id: Slug) -> Result<(), String> {
+        let starts_from_checkpoint = self.playground.base().is_some();
+        if starts_from_checkpoint {
+            return Err("The beginning of this run has been discarded. Record a new walkthrough \
+                instead."
+                .to_string());
+        }
+
+        self.start_recording(|playground| Ok(Recorder::of_run(id, playground)))
+    }
+
+    /// Switches from the current activity to recording a walkthrough. `new_recorder` may replace
+    /// the run, in which case the user is offered a way back to it.
+    fn start_recording(
+        &mut self,
+        new_recorder: impl FnOnce(&mut Playground) -> Result<Recorder, String>,
+    ) -> Result<(), String> {
+        if self.observation().is_some() {
+            return Err("Walkthroughs only work with a simulated cluster.".to_string());
+        }
+
+        self.cancel_upcoming();
+        self.upcoming.left = None;
+        let departure = self.leave_run();
+        lift_restrictions(&mut self.playground);
+
+        let recorder = new_recorder(&mut self.playground)?;
+        self.activity = Activity::Recording(Box::new(recorder));
+        self.offer_way_back(departure);
+
+        self.emit(Effect::BeginsLesson(None));
+        self.main_view.update(MainViewMessage::View(ViewMode::Cluster));
+        self.focus(".stage");
+        Ok(())
+    }
+
+    /// Stops recording and opens the walkthrough in the editor. On failure, recording continues.
+    fn finish_recording(&mut self) -> Result<(), String> {
+        let Activity::Recording(recorder) = &mut self.activity else {
+            return Err("You aren't recording a walkthrough.".to_string());
+        };
+        let talk = recorder.finish(&self.playground)?;
+
+        self.activity = Activity::FREE;
+        self.apply_or_notify(Input::Pause);
+        self.open_walkthrough_editor(Rc::new(talk));
+        Ok(())
+    }
+
+    fn open_walkthrough_editor(&mut self, talk: Rc<Talk>) {
+        // The editor always shows the most recently saved walkthrough.
+        self.emit(Effect::KeepTalk(talk));
+        self.panels.open(Dialog::Talk);
+    }
+}
