@@ -122,7 +122,8 @@ impl Shard {
 
         while next_seed < self.end {
             let seed = next_seed;
-            next_seed += stride;
+            // The user can start at any seed, and wrapping around would restart the search near 0.
+            next_seed = next_seed.saturating_add(stride);
             let is_last_seed = next_seed >= self.end;
 
             let (trial, recording) =
@@ -432,6 +433,26 @@ mod tests {
             if let WorkerReport::Ran { runs, .. } = report { *runs } else { 0 }
         };
         assert_eq!(all.iter().map(runs).sum::<u64>(), 4, "seeds 0, 2, 4 and 6: {all:?}");
+    }
+
+    #[test]
+    fn a_search_ends_at_the_highest_seed_instead_of_wrapping_around() {
+        let mut shard = shard(Rule::StepDown, u64::MAX - 1..u64::MAX);
+        shard.search.switched.clear();
+        shard.stride = 2;
+
+        let mut total_runs = 0;
+        let mut last_report = None;
+        shard.run(&mut |report| {
+            if let WorkerReport::Ran { runs, .. } = report {
+                total_runs += runs;
+            }
+            // Check this as we go, because a search that wrapped around would never return.
+            assert_eq!(total_runs, 1);
+            last_report = Some(report.clone());
+        });
+
+        assert_eq!(last_report, Some(WorkerReport::Over));
     }
 
     #[test]
