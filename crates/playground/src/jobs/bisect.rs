@@ -226,7 +226,7 @@ fn find_violation(
 
     // The property holds at the moment on screen, but a *Why?* question may have already found a
     // violation later in the branch.
-    let position = cause_cache.break_of(run.current, property_name)?;
+    let position = cause_cache.violation_position(run.current, property_name)?;
     Some(TargetViolation { property, at: position.instant.at, seen_at: position })
 }
 

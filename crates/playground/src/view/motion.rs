@@ -271,7 +271,7 @@ impl From<ClientId> for MessageEnd {
             return Self::You;
         }
 
-        // Only the clients of the background workload are unnamed.
+        // Any other client without a name belongs to the background workload.
         match client.name() {
             Some(number) => Self::Named(number),
             None => Self::Client(client.0),

@@ -8,7 +8,7 @@ use kvorum_raft::{Config, NodeId, Payload};
 use kvorum_sim::cluster::{Blockage, DiskState, Status, what};
 use kvorum_sim::program::ProgramValue;
 
-use super::program::entry_words;
+use super::program::describe_entry;
 use super::{Part, Parts, ProcessView, ProgramView, StoreHead, cut};
 
 /// A node's role, as the app displays it.
@@ -238,7 +238,7 @@ impl fmt::Display for EntryText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Payload(payload) => f.write_str(&cut(what(payload))),
-            Self::Program(entry) => f.write_str(&entry_words(entry)),
+            Self::Program(entry) => f.write_str(&describe_entry(entry)),
             Self::Told(text) => f.write_str(&cut(text.to_string())),
         }
     }

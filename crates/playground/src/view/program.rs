@@ -146,7 +146,7 @@ pub fn label_of_type(name: &str) -> String {
 
 /// Summarizes an entry in a program's log. It leaves out the term, which is displayed separately.
 #[inline(never)]
-pub(super) fn entry_words(entry: &ProgramValue) -> String {
+pub(super) fn describe_entry(entry: &ProgramValue) -> String {
     let other_fields = fields(entry).iter().filter(|(name, _)| name.as_ref() != "term");
     let entry_without_term = ProgramValue::Record(other_fields.cloned().collect());
     excerpt(&entry_without_term, MAX_EXCERPT_CHARS)

@@ -117,7 +117,7 @@ impl fmt::Display for TimeScale {
             return write!(f, "max");
         }
 
-        // Each division below adds half of the divisor first, to round to the nearest integer.
+        // Adding half of the divisor before dividing rounds the result to the nearest integer.
         let scale = self.0;
         if scale < MICROS_PER_MILLI {
             let slowdown = (MICROS_PER_MILLI + scale / 2) / scale;

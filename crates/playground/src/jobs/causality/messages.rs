@@ -85,8 +85,8 @@ fn sending_cause<'a>(
 }
 
 /// Records that a leader is sending entries to a follower, with its leadership as the cause.
-/// Returns `None` if the leader has only just appended them, since that event already mentions
-/// sending them.
+/// Returns `None` if the leader has only just appended them, because the append is then enough
+/// to explain the follower's copies.
 fn record_sent_entries(
     event: &ReplayEvent,
     leader: NodeId,

@@ -195,7 +195,7 @@ impl CauseCache {
     fn position_for(&self, run: &ShownRun, question: &Question) -> RunPosition {
         let shown_position = run.playback.position();
         if let Question::Broken(property) = question
-            && let Some(violated_at) = self.break_of(run.current, property)
+            && let Some(violated_at) = self.violation_position(run.current, property)
             && violated_at.instant > shown_position.instant
         {
             return violated_at;
@@ -204,7 +204,7 @@ impl CauseCache {
     }
 
     /// The position at which `property` is violated in a branch, if a replay has found it.
-    pub(crate) fn break_of(&self, branch: usize, property: &str) -> Option<RunPosition> {
+    pub(crate) fn violation_position(&self, branch: usize, property: &str) -> Option<RunPosition> {
         let contradiction = self.broken_in(branch).find(|known| known.property == property)?;
         Some(contradiction.broken_by.spot.position)
     }

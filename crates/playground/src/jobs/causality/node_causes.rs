@@ -79,7 +79,7 @@ pub(crate) struct MessageCauses {
     pub(crate) sending: Option<CauseRef>,
     /// The event that set the sender's term.
     pub(crate) term: Option<CauseRef>,
-    /// The event that made the sender leader, if it's one.
+    /// If the sender is a leader, the event in which it won the election.
     pub(crate) leadership: Option<CauseRef>,
     /// The causes of the message's entries in the sender's log.
     pub(crate) entries: Vec<EntryCause>,

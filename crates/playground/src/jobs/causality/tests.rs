@@ -82,7 +82,7 @@ macro_rules! script {
 
 mod contradictions;
 mod recorded;
-mod stretches;
+mod windows;
 
 #[test]
 fn without_the_commit_rule_of_figure_8_this_led_to_a_leader_without_a_committed_entry() {

@@ -69,8 +69,8 @@ fn the_facts_of_a_contradiction_are_listed() {
     "#]].assert_eq(&listing);
 }
 
-/// The contradictory facts if a judge found this evidence at the end of a script. With all of Raft
-/// in force no node breaks the property.
+/// Lists the facts that would contradict each other if a checker found this evidence at the end of
+/// a script. The evidence is made up, because the property holds as long as all rules are on.
 fn facts(script: &str, property: Property, evidence: impl Fn(&CausalReplay) -> Evidence) -> String {
     let playground = play_script(script);
     let recording = &playground.history().recording;

@@ -195,7 +195,7 @@ fn they_are_answered_as_they_always_were() {
 
 /// Only a full replay needs a number of pieces proportional to the run's length.
 #[test]
-fn a_stretch_of_a_long_run_is_enough_for_an_answer() {
+fn a_window_of_a_long_run_is_enough_for_an_answer() {
     let mut playground = played(RUNS[0]);
     // Make the run long compared with the distance between keyframes.
     (0..SECONDS).for_each(|_| second(&mut playground));

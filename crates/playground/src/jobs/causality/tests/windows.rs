@@ -1,4 +1,4 @@
-//! A stretch of a branch gives the answers that the whole branch gives.
+//! Replaying a window of a branch gives the same answers as replaying all of it.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::Question;
@@ -33,14 +33,14 @@ fn check(playground: &mut Playground, seed: u64) {
     while !whole.replay.advance_to(&run.history().recording, until, REPLAY_WORK_PER_PIECE) {}
     let spot = |position: RunPosition| Spot { run: id, branch, position };
     for question in questions(playground) {
-        let expected = whole.find_cause(&question).map(|why| causal_slice(&why, spot));
+        let expected = whole.find_cause(&question).map(|cause| causal_slice(&cause, spot));
         let explanation = ask(playground, question.clone());
         assert_eq!(explanation.answer, expected, "seed {seed}, {until:?}: {question}");
     }
 }
 
 #[test]
-fn a_stretch_gives_the_answers_of_the_whole_branch() {
+fn a_window_gives_the_same_answers_as_a_full_replay() {
     for seed in 0..sweep::size(2, 12) {
         let mut playground = Playground::new(3 + (seed % 3) as u32, seed);
         playground.shown.run.branches[0].history.set_distance(3_000);
