@@ -19,7 +19,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Index, Node, NodeId, Progress, ProgressState, Role, Term, count};
 
 use super::liveness::{MAX_LOSS_PPM, is_healthy, is_healthy_ignoring_fsync};
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use crate::cluster::{Cluster, Server};
 
 /// How long a healthy, connected follower may go without progress.
@@ -82,7 +82,7 @@ impl CatchUp {
 
             if let Some(since) = tracked.left_behind_since(now, leader_node, progress, current) {
                 let evidence = Evidence::LeftBehind { node: id, leader: leader.id(), since };
-                result = broken(Property::CatchUp, evidence);
+                result = violation(Property::CatchUp, evidence);
             }
         }
         result
@@ -123,7 +123,7 @@ impl LaggingFollower {
     ) -> Option<Time> {
         // A follower with a slow disk may lag, as long as it isn't stuck installing snapshots.
         if self.conditions.slow_fsync.is_some() {
-            return self.endless_snapshots(now, leader, leader_view);
+            return self.stuck_on_snapshots_since(now, leader, leader_view);
         }
 
         let keeps_falling_behind = self.lag_trend.record(now, lag_of(leader, leader_view));
@@ -143,7 +143,12 @@ impl LaggingFollower {
     /// Detects a follower whose disk is so slow that each snapshot is out of date by the time it's
     /// installed. If that has gone on for too long, returns the time when it began.
     #[inline(never)]
-    fn endless_snapshots(&mut self, now: Time, leader: &Node, progress: &Progress) -> Option<Time> {
+    fn stuck_on_snapshots_since(
+        &mut self,
+        now: Time,
+        leader: &Node,
+        progress: &Progress,
+    ) -> Option<Time> {
         let has_advanced = progress.match_index > self.best_progress.match_index;
         self.best_progress.match_index = progress.match_index;
 

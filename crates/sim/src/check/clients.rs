@@ -6,7 +6,7 @@ use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, NodeId};
 
 use super::bounded_map::BoundedMap;
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use crate::cluster::RequestId;
 
 /// How many of a session's latest requests to remember. A client waits for each request before it
@@ -46,7 +46,7 @@ impl Clients {
         {
             let (session, seq) = acked_write;
             let evidence = Evidence::LostWrite { node, client: session.client, seq, index };
-            return broken(Property::AcknowledgedWrites, evidence);
+            return violation(Property::AcknowledgedWrites, evidence);
         }
 
         let Some((session, seq, was_executed)) = request else { return Ok(()) };
@@ -58,7 +58,7 @@ impl Clients {
         let first = self.executed_at.or_default(session).get_or_insert(seq, index);
         if first != index {
             let evidence = Evidence::Twice { client: session.client, seq, first, second: index };
-            return broken(Property::ExactlyOnce, evidence);
+            return violation(Property::ExactlyOnce, evidence);
         }
         Ok(())
     }
@@ -68,7 +68,7 @@ impl Clients {
     pub fn answered(&mut self, id: RequestId, (session, seq): WriteId) -> Result<(), Violation> {
         let Some(index) = self.place(session, seq) else {
             let evidence = Evidence::NeverExecuted { request: id };
-            return broken(Property::AcknowledgedWrites, evidence);
+            return violation(Property::AcknowledgedWrites, evidence);
         };
 
         self.acked_writes.insert(index, (session, seq));

@@ -157,7 +157,7 @@ impl Run {
                 self.count_evidence(Property::ElectionSafety)
             }
             Property::StateMachineSafety => {
-                (commits.max(self.steps.applied_commands()), Unit::COMMITS)
+                (commits.max(self.steps.applied_command_count()), Unit::COMMITS)
             }
             Property::Liveness if has_programs => (self.coverage.answers, Unit::ANSWERS),
             Property::CatchUp if has_programs => {

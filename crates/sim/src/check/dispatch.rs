@@ -7,7 +7,7 @@
 use kvorum_determinism::digest::Digest;
 use kvorum_raft::{Node, NodeId};
 
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use super::{Observation, Run};
 use crate::cluster::{
     Answer, CallEvent, Cluster, Operation, ProgramStep, RaftFields, Server, ServerEvent, Status,
@@ -64,13 +64,13 @@ impl Run {
     /// none.
     pub(super) fn check_programs(&mut self) {
         if !self.cluster.program_steps().is_empty() {
-            self.judge_program_steps();
+            self.check_program_steps();
         }
     }
 
     /// Checks that no custom program crashed or broke Raft's rules in the last event or action.
     #[inline(never)]
-    fn judge_program_steps(&mut self) {
+    fn check_program_steps(&mut self) {
         self.coverage.program_steps += self.cluster.program_steps().len() as u64;
 
         // Every step has to be observed, but only the first violation is recorded.
@@ -84,7 +84,7 @@ impl Run {
                 let is_module = step.source.module().is_some();
                 let line = if is_module { None } else { failure.place.map(|(line, _)| line) };
                 let evidence = Evidence::Failed { node: step.node(), line };
-                result = result.and(broken(Property::Program, evidence));
+                result = result.and(violation(Property::Program, evidence));
             }
         }
         self.record(result);
@@ -162,13 +162,13 @@ impl Run {
     /// are none.
     pub(super) fn check_clients(&mut self) {
         if !self.cluster.calls().is_empty() {
-            self.judge_calls();
+            self.check_calls();
         }
     }
 
     /// Passes the client operations that just began or ended to each checker that tracks them.
     #[inline(never)]
-    fn judge_calls(&mut self) {
+    fn check_calls(&mut self) {
         let now = self.cluster.now();
         let mut writes_result = Ok(());
         let mut linearizability_result = Ok(());
@@ -208,7 +208,7 @@ impl Run {
 
                     if self.linearizability.ended(*id, answer).is_err() {
                         let evidence = Evidence::NoOrder { request: *id };
-                        linearizability_result = broken(Property::Linearizability, evidence);
+                        linearizability_result = violation(Property::Linearizability, evidence);
                     }
                 }
             }
@@ -217,27 +217,29 @@ impl Run {
         self.record(writes_result);
         self.record(linearizability_result);
         self.record(changes_result);
-        self.steps.note_calls(self.cluster.calls());
+        self.steps.record_ended_requests(self.cluster.calls());
     }
 
     /// Records the violation that a checker reported, if any.
     fn record(&mut self, result: Result<(), Violation>) {
         if let Err(violation) = result {
-            self.keep_violation(violation);
+            self.record_violation(violation);
         }
     }
 
     /// Stores a violation if it's the first one of its property, and looks for a program step to
     /// blame for it.
     #[cold]
-    fn keep_violation(&mut self, violation: Violation) {
+    fn record_violation(&mut self, violation: Violation) {
         if self.violation_of(violation.property).is_some() {
             return;
         }
 
         let now = self.cluster.now();
         self.violations.push((now, violation));
-        self.steps.blame((now, self.cluster.events()), violation, self.cluster.program_steps());
+
+        let instant = (now, self.cluster.events());
+        self.steps.blame_violation(instant, violation, self.cluster.program_steps());
     }
 }
 

@@ -12,7 +12,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_program::module::Part;
 use kvorum_raft::{Config, Index, Node, NodeId};
 
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use crate::cluster::{Cluster, Hold, Server, Status};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
@@ -115,9 +115,9 @@ impl Liveness {
         }
 
         if cluster.has_programs() {
-            broken(Property::Liveness, Evidence::Unanswered { since })
+            violation(Property::Liveness, Evidence::Unanswered { since })
         } else {
-            broken(Property::Liveness, Evidence::Stalled { since })
+            violation(Property::Liveness, Evidence::Stalled { since })
         }
     }
 
@@ -130,7 +130,7 @@ impl Liveness {
 
         let since = *self.leaderless_since.get_or_insert(cluster.now());
         if cluster.now().since(since) > LAB_LEADER_TIMEOUT {
-            return broken(Property::Liveness, Evidence::Stalled { since });
+            return violation(Property::Liveness, Evidence::Stalled { since });
         }
         Ok(())
     }

@@ -227,7 +227,7 @@ impl Run {
     /// Returns the first step in which a custom program did something that Raft forbids or that
     /// violated a property. There can be a wrong step before any property is violated.
     pub fn wrong_step(&self) -> Option<WrongStep> {
-        self.steps.first()
+        self.steps.first_wrong_step()
     }
 
     /// Returns whether there's a [wrong step](Self::wrong_step). This is much cheaper than getting

@@ -11,7 +11,7 @@ use kvorum_raft::{NodeId, Term, count};
 use super::Run;
 use super::catch_up::has_good_link;
 use super::liveness::is_healthy;
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use crate::cluster::{Cluster, Server};
 
 /// How long the Raft lab's tests wait for agreement. An RPC (`Call`) that was sent before the
@@ -100,7 +100,7 @@ impl ProgramCatchUp {
             if now > stall.deadline {
                 let since = stall.since;
                 let evidence = Evidence::LeftBehind { node, leader: leader.id(), since };
-                result = result.and(broken(Property::CatchUp, evidence));
+                result = result.and(violation(Property::CatchUp, evidence));
             }
         }
         result

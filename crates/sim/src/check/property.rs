@@ -231,7 +231,7 @@ pub struct Violation {
 /// Returns a violation as an error. It's marked cold to keep the checkers' normal path fast.
 #[cold]
 #[inline(never)]
-pub(super) fn broken(property: Property, evidence: Evidence) -> Result<(), Violation> {
+pub(super) fn violation(property: Property, evidence: Evidence) -> Result<(), Violation> {
     Err(Violation { property, evidence })
 }
 
@@ -251,7 +251,7 @@ pub enum Evidence {
     Different { node: NodeId, index: Index },
     /// The node applied the same entries as another node, but their stores differ.
     Diverged { node: NodeId, index: Index },
-    /// The node committed or applied an entry that it doesn't have.
+    /// The node committed an entry that it doesn't have, or applied one that it hasn't committed.
     Beyond { node: NodeId, index: Index },
     /// The node voted for both candidates in the same term.
     TwoVotes { node: NodeId, term: Term, first: NodeId, second: NodeId },

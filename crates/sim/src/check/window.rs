@@ -33,7 +33,7 @@ impl<T: Default> Window<T> {
 
     /// Returns the item at `index`, extending the window with default items if necessary. Returns
     /// `None` if the item was dropped.
-    pub(super) fn slot(&mut self, index: u64) -> Option<&mut T> {
+    pub(super) fn get_or_extend(&mut self, index: u64) -> Option<&mut T> {
         let offset = self.offset(index)?;
         while self.items.len() <= offset {
             self.items.push_back(T::default());
@@ -66,15 +66,15 @@ mod tests {
     #[test]
     fn dropped_items_stay_dropped_and_the_rest_keeps_its_place() {
         let mut window = Window::default();
-        *window.slot(4).unwrap() = Some('e');
-        *window.slot(2).unwrap() = Some('c');
+        *window.get_or_extend(4).unwrap() = Some('e');
+        *window.get_or_extend(2).unwrap() = Some('c');
         window.forget_before(3);
-        assert!(window.get(2).is_none() && window.slot(2).is_none());
+        assert!(window.get(2).is_none() && window.get_or_extend(2).is_none());
         assert_eq!(window.get(3), Some(&None), "place 3 itself is kept");
         assert_eq!((window.get(4), window.get(5)), (Some(&Some('e')), None));
         assert_eq!(window.last_where(Option::is_some), Some(4));
         window.forget_before(99);
-        *window.slot(5).unwrap() = Some('f');
+        *window.get_or_extend(5).unwrap() = Some('f');
         assert_eq!(window.get(5), Some(&Some('f')));
     }
 }

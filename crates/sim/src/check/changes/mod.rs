@@ -6,7 +6,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{ByNode, Change, Config, NodeId, Term, count};
 
 use super::invariants::Observation;
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use crate::cluster::{Answer, Cluster, RequestId, Server, Status};
 
 /// The time allowed for a response on top of the network's latency. This is generous, because a
@@ -176,7 +176,7 @@ impl Changes {
 
         match answer {
             Answer::Changed if !pending.was_satisfied => {
-                broken(Property::AnsweredChanges, Evidence::NeverSo { request: id })
+                violation(Property::AnsweredChanges, Evidence::NeverSo { request: id })
             }
             Answer::Unknown => pending.check_timeout(id, cluster),
             _ => Ok(()),
@@ -195,7 +195,7 @@ impl PendingChange {
         let is_overdue = cluster.now().since(completed_at) > RESPONSE_GRACE + round_trip;
         if is_overdue && is_running_leader(cluster, leader, term) && !self.may_have_lost_messages {
             let evidence = Evidence::NotTold { request, leader, since: completed_at };
-            return broken(Property::AnsweredChanges, evidence);
+            return violation(Property::AnsweredChanges, evidence);
         }
         Ok(())
     }
@@ -243,10 +243,13 @@ impl ObservedLeader {
             && (log_changed || unfinished_changed)
         {
             let evidence = Evidence::RefusedInPart { leader, term, request };
-            return broken(Property::RefusedStaysRefused, evidence);
+            return violation(Property::RefusedStaysRefused, evidence);
         }
         if let Some(node) = unrequested {
-            return broken(Property::RefusedStaysRefused, Evidence::Unasked { leader, term, node });
+            return violation(
+                Property::RefusedStaysRefused,
+                Evidence::Unasked { leader, term, node },
+            );
         }
         Ok(())
     }

@@ -17,12 +17,12 @@ fn config(voters: &[u32], learners: &[u32]) -> Config {
     Config::with_all(ids(voters), [], ids(learners))
 }
 
-/// n1 leads term 2 with this configuration.
+/// An observation of n1 as the leader of term 2 with this configuration.
 fn leads(config: &Config) -> Observation<'_> {
     Observation { is_leader: true, ..Observation::blank(N1, Term(2), config) }
 }
 
-/// A judge that has seen n1 lead three voters, and a client request a change.
+/// Returns a checker that has seen n1 as the leader of three voters, and a request for `change`.
 fn asked(change: &Change) -> Changes {
     let three = config(&[1, 2, 3], &[]);
     let mut changes = Changes::default();
@@ -163,8 +163,8 @@ fn pass(run: &mut Run, millis: u64) {
     assert_eq!(run.violation(), None);
 }
 
-/// The judge's verdict on an answer that ends this change, `millis` milliseconds after n1 has made
-/// it; `first` is called before.
+/// Has n1 complete a membership change, calls `first`, and ends the request with `answer` after
+/// another `millis` milliseconds. Returns the property that the checker reports as violated.
 fn answered(
     answer: &Answer,
     millis: u64,

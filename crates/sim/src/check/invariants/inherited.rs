@@ -53,7 +53,7 @@ impl Invariants {
         self.store_digests = Window::starting_at(first_offset);
         self.committed = Window::starting_at(first_offset);
 
-        if let Some(slot) = self.committed.slot(first_offset) {
+        if let Some(slot) = self.committed.get_or_extend(first_offset) {
             *slot = digests.get(&snapshot_end).map(|&digest| CommittedEntry { digest, term });
         }
 

@@ -147,7 +147,7 @@ impl SeenEntries {
     /// Returns the digest recorded for this offset and the term of `link`, recording the link's own
     /// digest if there isn't one yet. Returns `None` if the offset has already been discarded.
     pub(super) fn get_or_insert(&mut self, offset: u64, link: Link) -> Option<Digest> {
-        let first = *self.first_seen.slot(offset)?.get_or_insert(link);
+        let first = *self.first_seen.get_or_extend(offset)?.get_or_insert(link);
         if first.term == link.term {
             return Some(first.digest);
         }

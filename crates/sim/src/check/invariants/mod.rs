@@ -20,7 +20,7 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{ByNode, Config, Entry, Index, NodeId, Position, Term, Transfer, count};
 
 use self::mirror::{EMPTY_LOG_DIGEST, Link, Mirror, SeenEntries};
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use super::window::Window;
 
 /// A node's state, as the checkers see it.
@@ -242,7 +242,7 @@ impl Invariants {
         mirror.compacted_digest = digest;
         if committed_digest(&self.committed, offset) != Some(digest) {
             let evidence = Evidence::Different { node: observed.node, index: base.index };
-            return broken(Property::StateMachineSafety, evidence);
+            return violation(Property::StateMachineSafety, evidence);
         }
         Ok(())
     }
@@ -300,10 +300,10 @@ impl Invariants {
         if removed_count > 0 && is_still_leader {
             let index = index_at(first_changed_offset);
             let evidence = Evidence::Overwritten { leader: node, term, index };
-            return broken(Property::LeaderAppendOnly, evidence);
+            return violation(Property::LeaderAppendOnly, evidence);
         }
         match first_mismatch {
-            Some(evidence) => broken(Property::LogMatching, evidence),
+            Some(evidence) => violation(Property::LogMatching, evidence),
             None => Ok(()),
         }
     }
@@ -327,7 +327,7 @@ impl Invariants {
         let first_leader = *self.leaders.or_insert_with(term, || node);
         if first_leader != node {
             let evidence = Evidence::TwoLeaders { term, first: first_leader, second: node };
-            return broken(Property::ElectionSafety, evidence);
+            return violation(Property::ElectionSafety, evidence);
         }
 
         // The leader must have every entry that was committed in an earlier term.
@@ -362,7 +362,7 @@ impl Invariants {
 
         let first_missing = (mirror.compacted..=last_required).find(|offset| is_missing(*offset));
         let index = index_at(first_missing.unwrap_or(last_required));
-        broken(Property::LeaderCompleteness, Evidence::Missing { leader, term, index })
+        violation(Property::LeaderCompleteness, Evidence::Missing { leader, term, index })
     }
 
     /// Records the entries that the node has committed since we last observed it, up to
@@ -387,14 +387,14 @@ impl Invariants {
         for offset in start_offset..end_offset {
             let index = index_at(offset);
             let Some(digest) = mirror.digest_at(offset) else {
-                return broken(Property::StateMachineSafety, Evidence::Beyond { node, index });
+                return violation(Property::StateMachineSafety, Evidence::Beyond { node, index });
             };
 
-            let Some(slot) = self.committed.slot(offset) else { continue };
+            let Some(slot) = self.committed.get_or_extend(offset) else { continue };
             match slot {
                 Some(committed) if committed.digest != digest => {
                     let evidence = Evidence::Different { node, index };
-                    return broken(Property::StateMachineSafety, evidence);
+                    return violation(Property::StateMachineSafety, evidence);
                 }
                 Some(_) => {}
                 None => {
@@ -435,14 +435,14 @@ impl Invariants {
 
         let Some(index) = observed.last_applied else { return Ok(()) };
         if Some(index) > observed.commit_index {
-            return broken(Property::StateMachineSafety, Evidence::Beyond { node, index });
+            return violation(Property::StateMachineSafety, Evidence::Beyond { node, index });
         }
 
         // The first node to reach this index determines what the others must match.
-        let Some(slot) = self.store_digests.slot(index.get() - 1) else { return Ok(()) };
+        let Some(slot) = self.store_digests.get_or_extend(index.get() - 1) else { return Ok(()) };
         let expected_digest = *slot.get_or_insert(observed.store_digest);
         if observed.store_digest != expected_digest {
-            return broken(Property::StateMachineSafety, Evidence::Diverged { node, index });
+            return violation(Property::StateMachineSafety, Evidence::Diverged { node, index });
         }
         Ok(())
     }

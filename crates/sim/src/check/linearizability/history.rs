@@ -144,7 +144,7 @@ impl History {
             return true;
         };
 
-        // Only a failed operation has no call. Otherwise, the result is impossible for it.
+        // If an operation that didn't fail has no call, a correct store can't give it this result.
         let is_write = operation.is_write();
         let call = operation.into_completed_call(id, began, self.now, result);
         if call.is_none() && *result != CallResult::Failed {

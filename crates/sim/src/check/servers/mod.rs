@@ -12,7 +12,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{ByNode, Config, Index, NodeId, Term};
 
 use super::invariants::Observation;
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 
 /// How long a leadership transfer may continue past its deadline, in true time. This is generous,
 /// because a leader that's free to act aborts the transfer immediately.
@@ -52,7 +52,8 @@ struct PendingTransfer {
     to: NodeId,
     /// The transfer's original deadline, according to the leader's clock.
     deadline: Time,
-    /// How far back the leader has been free to abort the transfer without doing so, in true time.
+    /// When the leader was first seen past the deadline and free to abort, in true time. This is
+    /// cleared whenever the leader can't act.
     late_since: Option<Time>,
 }
 
@@ -63,7 +64,7 @@ impl Servers {
         if let Some(&(latest_term, first)) = self.latest_votes.get(&node) {
             if term == latest_term && candidate != first {
                 let evidence = Evidence::TwoVotes { node, term, first, second: candidate };
-                return broken(Property::OneVote, evidence);
+                return violation(Property::OneVote, evidence);
             }
             // Repeating a vote is harmless, and so is a late copy of an old one.
             if term <= latest_term {
@@ -122,7 +123,7 @@ impl Servers {
         }
         if let Some(to) = overdue_transfer {
             let evidence = Evidence::TransferGoesOn { leader: node, term, to };
-            return broken(Property::TransferEnds, evidence);
+            return violation(Property::TransferEnds, evidence);
         }
         if is_leader {
             self.check_lease(now, observation)?;
@@ -144,7 +145,7 @@ impl Servers {
 
         if !quorums_overlap(committed_config, observation.config) {
             let evidence = Evidence::NoOverlap { leader: observation.node, term };
-            return broken(Property::QuorumOverlap, evidence);
+            return violation(Property::QuorumOverlap, evidence);
         }
         Ok(())
     }
@@ -163,7 +164,7 @@ impl Servers {
                 Some(until) if until > now => {
                     let evidence =
                         Evidence::LeaseOverlap { leader, term: latest_term, older: node, until };
-                    broken(Property::LeaseSafety, evidence)
+                    violation(Property::LeaseSafety, evidence)
                 }
                 _ => Ok(()),
             },
@@ -184,7 +185,7 @@ impl Servers {
                 && until > now
             {
                 let evidence = Evidence::LeaseOverlap { leader, term, older, until };
-                return broken(Property::LeaseSafety, evidence);
+                return violation(Property::LeaseSafety, evidence);
             }
         }
         Ok(())
@@ -211,12 +212,12 @@ impl ObservedServer {
 
         if self.term < previous_term {
             let evidence = Evidence::TermWentBack { node, from: previous_term, to: self.term };
-            return broken(Property::Monotonic, evidence);
+            return violation(Property::Monotonic, evidence);
         }
         if let Some(from) = previous_commit_index
             && self.commit_index < previous_commit_index
         {
-            return broken(Property::Monotonic, Evidence::CommitWentBack { node, from });
+            return violation(Property::Monotonic, Evidence::CommitWentBack { node, from });
         }
         Ok(())
     }

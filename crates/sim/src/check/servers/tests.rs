@@ -13,7 +13,7 @@ fn at(millis: u64) -> Time {
     Time::from_micros(millis * 1_000)
 }
 
-/// A server of `config` in `term`, leading or not.
+/// An observation of a node that's in `term` and uses `config`. It's the leader if `leads` is true.
 fn sees<'a>(node: u32, term: u64, leads: bool, config: &'a Config) -> Observation<'a> {
     Observation { is_leader: leads, ..Observation::blank(NodeId(node), Term(term), config) }
 }

@@ -8,7 +8,7 @@ use kvorum_program::EffectKind;
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, Term, count};
 
-use super::super::property::{Evidence, Property, Violation, broken};
+use super::super::property::{Evidence, Property, Violation, violation};
 use super::Timestamp;
 use super::entries::term_at;
 use crate::cluster::{ProgramStep, RequestId};
@@ -87,7 +87,7 @@ impl Answers {
                     seq: write.seq,
                     index,
                 };
-                return broken(Property::AcknowledgedWrites, evidence);
+                return violation(Property::AcknowledgedWrites, evidence);
             }
         }
         Ok(())

@@ -4,7 +4,7 @@
 use kvorum_program::ProgramValue;
 use kvorum_raft::Index;
 
-use super::super::property::{Evidence, Property, Violation, broken};
+use super::super::property::{Evidence, Property, Violation, violation};
 use crate::cluster::ProgramStep;
 
 #[derive(Clone, Debug, Default)]
@@ -29,7 +29,7 @@ impl AppliedEntries {
         let mismatch = commands.iter().zip(longest).position(|(ours, theirs)| ours != theirs);
         if let Some(index) = mismatch.and_then(|offset| Index::new(offset as u64 + 1)) {
             let evidence = Evidence::Different { node: step.node(), index };
-            let result = broken(Property::StateMachineSafety, evidence);
+            let result = violation(Property::StateMachineSafety, evidence);
             self.first_violation = self.first_violation.or(result.err());
             return result;
         }

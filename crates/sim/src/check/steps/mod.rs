@@ -42,7 +42,7 @@ use self::disk::SavedData;
 pub use self::misstep::{MiscountedVote, Misstep};
 use self::senders::Suspects;
 use self::votes::{LeaderContact, Vote};
-use super::property::{Evidence, Property, Violation, broken};
+use super::property::{Evidence, Property, Violation, violation};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
 
 /// Once nodes have started this many elections right after hearing from a leader, we conclude that
@@ -221,7 +221,7 @@ impl Steps {
         self.applied.observe(step)?;
         self.answers.observe(when, step)?;
         if is_needless_election && self.needless_elections >= NEEDLESS_ELECTION_LIMIT {
-            return broken(Property::Liveness, Evidence::Restless { node: step.node() });
+            return violation(Property::Liveness, Evidence::Restless { node: step.node() });
         }
         Ok(())
     }
@@ -245,7 +245,7 @@ impl Steps {
 
     /// Records the client requests that have ended. Call this after the other checkers have seen
     /// them, because blaming a violation on a response requires the request to still be pending.
-    pub(super) fn note_calls(&mut self, calls: &[CallEvent]) {
+    pub(super) fn record_ended_requests(&mut self, calls: &[CallEvent]) {
         for call in calls {
             if let CallEvent::Ended { id, answer, wrote } = call {
                 let acked_write = if answer.has_come() { *wrote } else { None };
@@ -257,7 +257,7 @@ impl Steps {
     /// Decides which step to report now that a property is violated. An earlier wrong step takes
     /// priority. Otherwise, we blame the step that broke the property, which is either one of the
     /// current event's `steps` or the step that sent a bad response.
-    pub(super) fn blame(
+    pub(super) fn blame_violation(
         &mut self,
         (time, event_count): (Time, u64),
         violation: Violation,
@@ -303,7 +303,7 @@ impl Steps {
     }
 
     /// The largest number of commands that any node running a module has applied.
-    pub(super) fn applied_commands(&self) -> u64 {
+    pub(super) fn applied_command_count(&self) -> u64 {
         self.applied.count()
     }
 
@@ -313,7 +313,7 @@ impl Steps {
     }
 
     /// A full report of the first wrong step. This may rerun the step to find its source lines.
-    pub(super) fn first(&self) -> Option<WrongStep> {
+    pub(super) fn first_wrong_step(&self) -> Option<WrongStep> {
         self.first_finding.as_ref().map(|finding| finding.to_wrong_step())
     }
 }

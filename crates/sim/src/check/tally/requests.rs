@@ -135,7 +135,7 @@ impl Requests {
     ) {
         let writes = self.writes_by_key.entry(key).or_default();
         match answer {
-            // A failed compare-and-swap doesn't change the value.
+            // A failed compare-and-set doesn't change the value.
             Answer::Outcome(Outcome::Mismatch(_)) => {}
 
             Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound) => {

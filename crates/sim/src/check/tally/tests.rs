@@ -8,7 +8,7 @@ use crate::cluster::Consistency;
 
 const SESSION: SessionId = SessionId { client: ClientId(1), opened: 0 };
 
-/// A tally, the judge that knows the indexes of writes, and the time.
+/// A tally, the checker that it asks for the log indexes of writes, and the current time.
 #[derive(Default)]
 struct History {
     tally: Tally,
