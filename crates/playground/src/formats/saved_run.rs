@@ -61,9 +61,11 @@ impl SavedRun {
         }
 
         let (base_lines, archive_text) = split_base(text).ok_or(RecordingError::Damaged)?;
-        // An error's line number also has to count the base, its header, and its checksum.
-        let lines_before = base_lines.len() + 2;
-        let archive = Archive::parse(archive_text).map_err(|error| error.moved(lines_before))?;
+        let archive = Archive::parse(archive_text).map_err(|error| {
+            // The line number has to count everything before the archive, including empty lines.
+            let archive_start = text.len() - archive_text.trim_start().len();
+            error.moved(text[..archive_start].matches('\n').count())
+        })?;
 
         let base = parse_base(&base_lines, keys, &archive).ok_or(RecordingError::Damaged)?;
         Ok(Self { base: Some(Arc::new(base)), archive })

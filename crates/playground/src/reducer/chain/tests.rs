@@ -207,6 +207,16 @@ fn a_damaged_base_is_refused_and_so_is_any_by_earlier_readers() {
 }
 
 #[test]
+fn the_line_number_of_an_error_counts_empty_lines_in_the_base() {
+    let text = continued(after("set city Oslo")).saved_run().to_string();
+    let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("#: checksum")).collect();
+    let edited = lines.join("\n\n").replace("#: played ", "#: played x");
+
+    let bad_line = edited.lines().position(|line| line.starts_with("#: played")).unwrap() + 1;
+    assert_eq!(SavedRun::parse(&edited).err(), Some(RecordingError::Line(bad_line)));
+}
+
+#[test]
 fn no_property_breaks_if_history_is_dropped_amid_random_faults() {
     let faults = FaultMix { kinds: FaultKind::ALL.to_vec(), hunts: false };
     for seed in 0..sweep::size(12, 600) {
