@@ -70,8 +70,8 @@ pub(super) fn node_view(cluster: &Cluster, server: &Server, machine: NodeView) -
         term: term.0,
         voted_for,
         settled: are_term_and_vote_durable,
-        log: log_tail(layout, &log, &saved_log, count(server.known_committed())),
-        log_len: (log.compacted + log.entries.len()) as u64,
+        log: log_tail(&log, &saved_log, count(server.known_committed())),
+        log_len: log.last_index() as u64,
         commit_index: layout.commit(state).unwrap_or_default(),
         last_applied: state.get("lastApplied").and_then(ProgramValue::as_whole).unwrap_or_default(),
         followers,
@@ -140,46 +140,50 @@ fn parts_in(server: &Server, layout: &StateLayout, state: &ProgramValue) -> Part
 
 /// Returns the entries that follow the snapshot in a program's log. Returns `None` if the program
 /// has no log, or if its first entry has no term, since then it isn't a Raft log.
-pub(crate) fn log_in<'v>(
-    layout: &StateLayout,
-    state: &'v ProgramValue,
-) -> Option<&'v [ProgramValue]> {
+fn log_in<'v>(layout: &StateLayout, state: &'v ProgramValue) -> Option<&'v [ProgramValue]> {
     let entries = layout.log(state)?;
     let is_raft_log = entries.first().is_none_or(|entry| layout.term_of(entry).is_some());
     is_raft_log.then_some(entries)
 }
 
 /// A program's log, either in memory or on disk.
-struct ProgramLog<'a> {
+pub(super) struct ProgramLog<'a> {
+    layout: &'a StateLayout,
     /// The number of entries that a snapshot has replaced.
-    compacted: usize,
+    pub(super) compacted: usize,
     /// The entries after the snapshot.
     entries: &'a [ProgramValue],
 }
 
 impl<'a> ProgramLog<'a> {
     /// Reads the log from a program's state. If there isn't one, the result has no entries.
-    fn read(layout: &StateLayout, state: &'a ProgramValue) -> Self {
+    pub(super) fn read(layout: &'a StateLayout, state: &'a ProgramValue) -> Self {
         Self {
+            layout,
             compacted: layout.compacted(state),
             entries: log_in(layout, state).unwrap_or_default(),
         }
     }
 
     /// Returns the entry at a zero-based position in the whole log, unless it's in the snapshot.
-    fn get(&self, position: usize) -> Option<&'a ProgramValue> {
+    pub(super) fn get(&self, position: usize) -> Option<&'a ProgramValue> {
         self.entries.get(position.checked_sub(self.compacted)?)
+    }
+
+    /// Returns the length of the whole log, including the entries in the snapshot.
+    pub(super) fn last_index(&self) -> usize {
+        self.compacted + self.entries.len()
+    }
+
+    /// Returns an entry's term, or 0 if it has none.
+    pub(super) fn term_of(&self, entry: &ProgramValue) -> u64 {
+        self.layout.term_of(entry).unwrap_or_default().0
     }
 }
 
 /// Builds the views of the last entries in a program's log. An uncommitted entry counts as being on
 /// disk if `saved_log` has an identical entry at the same index.
-fn log_tail(
-    layout: &StateLayout,
-    log: &ProgramLog,
-    saved_log: &ProgramLog,
-    commit_index: u64,
-) -> Vec<EntryView> {
+fn log_tail(log: &ProgramLog, saved_log: &ProgramLog, commit_index: u64) -> Vec<EntryView> {
     let entry_view = |(offset, entry): (usize, &ProgramValue)| {
         let position = log.compacted + offset;
         let index = position as u64 + 1;
@@ -191,7 +195,7 @@ fn log_tail(
             Safety::InMemory
         };
 
-        let term = layout.term_of(entry).unwrap_or_default().0;
+        let term = log.term_of(entry);
         EntryView { index, term, safety, what: EntryText::Program(entry.clone()) }
     };
 

@@ -131,6 +131,21 @@ fn a_program_that_is_no_raft_is_shown_without_the_words_of_raft() {
 }
 
 #[test]
+fn a_difference_between_logs_counts_the_entries_in_a_snapshot() {
+    // This program takes a snapshot after every ten entries.
+    let program = include_str!("../raft/data/snapshots.js");
+    let mut playground =
+        after(program, "timeout n1\nwait leader\nrepeat 12 { set a 1 via n1 }\nwait 200ms");
+    go(&mut playground, Input::Pin(true)).unwrap();
+    types(&mut playground, "set b 2 via n1\nwait 200ms");
+
+    let rows = playground.differences(Some(NodeId(1)), DiffBase::Pin).remove(0).rows;
+    let (_, pinned, current) = rows.iter().find(|(label, ..)| *label == "log").unwrap();
+    assert_eq!(pinned, "ends at 12");
+    assert!(current.starts_with("13 (term "), "{current}");
+}
+
+#[test]
 fn a_card_says_none_for_null() {
     let program =
         COPIES.replacen("store: {},", r#"card: ["accepted"], accepted: null, store: {},"#, 1);

@@ -2,12 +2,11 @@
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_sim::program::ProgramValue;
-use kvorum_sim::program::layout::StateLayout;
 
 use super::{
     ComparedNode, MAX_ROW_ITEMS, Row, join_truncated, name_or_nobody, store_row, text_or_none,
 };
-use crate::projection::program::log_in;
+use crate::projection::program::ProgramLog;
 use crate::view::{EntryText, MAX_EXCERPT_CHARS, NodeView, Part, excerpt, fields};
 
 /// A row lists at most this many of a program's fields.
@@ -43,7 +42,7 @@ pub(super) fn compare(left: ComparedNode, right: ComparedNode) -> Vec<Row> {
     rows.extend(store_row(left, right));
     if !is_mixed {
         let has_no_own_row = |field: &str| !views.iter().any(|view| view.parts().covers(field));
-        rows.extend(log_row(views));
+        rows.extend(log_row(left, right));
         rows.extend(data_row("memory", views.map(|view| view.memory.as_ref()), &has_no_own_row));
         rows.extend(data_row("disk", views.map(data_on_disk), &|_| true));
     }
@@ -73,38 +72,49 @@ fn data_on_disk(view: &NodeView) -> Option<&ProgramValue> {
 }
 
 /// Lists two programs' logs from the first entry at which they differ, or returns `None` if they
-/// match. If a node is down, its log is read from its disk.
-fn log_row(views: [&NodeView; 2]) -> Option<Row> {
-    // A view doesn't include its program's layout, so assume the field names from the paper.
-    let layout = StateLayout::default();
-    let [left, right] = views.map(|view| {
-        let state = view.memory.as_ref().or(data_on_disk(view));
-        state.and_then(|state| log_in(&layout, state)).unwrap_or_default()
-    });
-    if left == right {
-        return None;
-    }
+/// match. Entries that either node has only in its snapshot aren't compared.
+fn log_row(left: ComparedNode, right: ComparedNode) -> Option<Row> {
+    let left = read_log(left)?;
+    let right = read_log(right)?;
 
-    let common_len = left.iter().zip(right).take_while(|(a, b)| a == b).count();
-    Some(("log", list_entries(left, common_len), list_entries(right, common_len)))
+    let start = left.compacted.max(right.compacted);
+    let end = left.last_index().max(right.last_index());
+    let common_len = (start..end).find(|position| left.get(*position) != right.get(*position))?;
+
+    Some(("log", list_entries(&left, common_len), list_entries(&right, common_len)))
+}
+
+/// Reads a program's log from its memory, or from its disk if the node is down. Returns `None` if
+/// the node doesn't run a program.
+fn read_log(node: ComparedNode<'_>) -> Option<ProgramLog<'_>> {
+    let layouts = node.server.program()?.layout();
+    Some(match &node.view.memory {
+        Some(memory) => ProgramLog::read(&layouts.memory, memory),
+        None => {
+            let on_disk = data_on_disk(node.view).unwrap_or(&ProgramValue::Null);
+            ProgramLog::read(&layouts.saved, on_disk)
+        }
+    })
 }
 
 /// Lists the entries in a program's log that follow the first `common_len`. If there are none, says
 /// where the log ends instead.
-fn list_entries(log: &[ProgramValue], common_len: usize) -> String {
-    if log.is_empty() {
+fn list_entries(log: &ProgramLog, common_len: usize) -> String {
+    let last_index = log.last_index();
+    if last_index == 0 {
         return "empty".to_string();
     }
-    if log.len() == common_len {
-        return format!("ends at {common_len}");
+    if last_index <= common_len {
+        return format!("ends at {last_index}");
     }
 
-    let lines = log.iter().enumerate().skip(common_len).map(|(offset, entry)| {
-        let index = offset + 1;
-        let term = entry.get("term").and_then(ProgramValue::as_whole).unwrap_or_default();
-        format!("{index} (term {term}): {}", EntryText::Program(entry.clone()))
+    let lines = (common_len..last_index).filter_map(|position| {
+        let entry = log.get(position)?;
+        let index = position + 1;
+        let term = log.term_of(entry);
+        Some(format!("{index} (term {term}): {}", EntryText::Program(entry.clone())))
     });
-    join_truncated(lines.take(MAX_ROW_ITEMS), (log.len() - common_len) as u64)
+    join_truncated(lines.take(MAX_ROW_ITEMS), (last_index - common_len) as u64)
 }
 
 /// Compares two programs' memories or disks, and lists the fields that differ among those that
