@@ -225,7 +225,7 @@ impl Playground {
         kvorum_script::complete(line, &nodes, &keys)
     }
 
-    /// The keys stored on the running node with the highest commit index.
+    /// The keys stored on the node with the highest commit index, ignoring nodes that are down.
     pub fn keys(&self) -> Vec<String> {
         program::latest_store(self.run().cluster()).iter().map(|(key, _)| key.to_string()).collect()
     }

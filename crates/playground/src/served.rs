@@ -19,7 +19,7 @@ pub trait ServedStore {
     /// The cluster at the current instant.
     fn cluster(&self) -> &Cluster;
 
-    /// The index of the last entry applied to the store being served, if it's the built-in Raft's.
+    /// The index of the last entry that the served store has applied. It's `None` for a program.
     fn applied(&self) -> Option<Index> {
         served_store(self.cluster()).map(|(index, _)| index)
     }

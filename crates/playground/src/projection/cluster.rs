@@ -112,7 +112,7 @@ fn summary(playback: &Playback) -> Summary {
 
     let leader = cluster.leader();
     let leader_term = leader.and_then(|id| cluster.server(id)?.leads());
-    // A term can only have a second leader if one of Raft's rules is broken.
+    // A term can have a second leader if a rule is broken or a disk has lost a node's vote.
     let is_rival = |server: &&Server| {
         server.status() == Status::Running
             && server.leads().is_some()

@@ -107,9 +107,8 @@ impl Following for Playground {
     }
 
     fn is_idle(&self) -> bool {
-        let is_narrating = self.director.is_telling();
         let mut pending_requests = self.run().cluster().request_traces();
-        !is_narrating && pending_requests.all(|request| !request.client.is_by_hand())
+        !self.director.is_telling() && pending_requests.all(|request| !request.client.is_by_hand())
     }
 }
 
