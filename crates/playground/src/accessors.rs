@@ -17,7 +17,7 @@ use super::history::event_log::LogLine;
 use super::history::message_trace::Spacetime;
 use super::history::operation_history::{Operations, Version};
 use super::jobs::Job;
-use super::projection::difference::{Pin, of_clusters, of_nodes};
+use super::projection::difference::{Pin, compare_clusters, compare_with_node};
 use super::projection::keys::CardKeys;
 use super::projection::rules::{self, RuleView};
 use super::projection::{DiffBase, cluster, inspection, motion, program};
@@ -33,7 +33,7 @@ const MAX_COMPLETED_KEYS: usize = 1_000;
 
 /// The keys to display on the node cards, or `None` if no key has been used yet.
 pub fn card_keys(playground: &Playground) -> Option<CardKeys> {
-    let playback = &playground.shown.run.playback;
+    let playback = &playground.context.run.playback;
     let has_recent_keys = playback.recent_keys.latest().is_some();
 
     // `CardKeys::of` is downloaded after startup, so don't call it until there's a key to show.
@@ -42,7 +42,7 @@ pub fn card_keys(playground: &Playground) -> Option<CardKeys> {
 
 /// The AppendEntries requests that followers have rejected, unless they've accepted entries since.
 pub fn failed_checks(playground: &Playground) -> Vec<FailedCheck> {
-    playground.shown.run.playback.failed_checks.current(playground.run().cluster())
+    playground.context.run.playback.failed_checks.current(playground.run().cluster())
 }
 
 /// The branch that the app offers for comparison along with the latest remark. It offers none after
@@ -56,20 +56,20 @@ pub fn branch_to_compare(playground: &Playground) -> Option<usize> {
 
 /// Like [`Playground::other_motion`], but as structured data.
 pub fn other_traffic(playground: &Playground) -> Option<Traffic> {
-    let comparison = playground.shown.comparison.as_ref()?;
+    let comparison = playground.context.comparison.as_ref()?;
     Some(motion::traffic(&comparison.playback, playground.time_scale_if_playing()))
 }
 
 /// The latest manually sent requests in the branch being compared.
 pub fn other_requests(playground: &Playground) -> Vec<RequestFacts> {
-    let comparison = playground.shown.comparison.as_ref();
+    let comparison = playground.context.comparison.as_ref();
     comparison.map(|comparison| cluster::requests(&comparison.playback)).unwrap_or_default()
 }
 
 impl Playground {
     /// The title and the note that are shared with the run.
     pub fn introduction(&self) -> &Introduction {
-        &self.shown.run.introduction
+        &self.context.run.introduction
     }
 
     /// The run's title. If the user hasn't given it one, describes its size and seed instead.
@@ -87,11 +87,11 @@ impl Playground {
     /// frame. For those, see [`Playground::motion`].
     pub fn view(&self) -> View {
         let cluster = self.run().cluster();
-        let run = &self.shown.run;
+        let run = &self.context.run;
 
         View {
             branches: self.branch_views(),
-            comparison: self.shown.comparison.as_ref().map(|comparison| comparison.view(run)),
+            comparison: self.context.comparison.as_ref().map(|comparison| comparison.view(run)),
             progress: self.progress(),
             script: self.script_progress(),
             clock: ClockView {
@@ -102,7 +102,7 @@ impl Playground {
                 end: self.end(),
                 past: self.is_past(),
             },
-            ..cluster::of_playback(&run.playback)
+            ..cluster::build_view(&run.playback)
         }
     }
 
@@ -151,13 +151,13 @@ impl Playground {
 
     /// The things that the app animates, namely messages and timers.
     pub fn motion(&self) -> Motion {
-        motion::motion(&self.shown.run.playback, self.time_scale_if_playing())
+        motion::motion(&self.context.run.playback, self.time_scale_if_playing())
     }
 
     /// Like [`Playground::motion`], but for a still picture, in which every message is labeled
     /// regardless of the playback speed.
     pub fn still_motion(&self) -> Motion {
-        motion::motion(&self.shown.run.playback, None)
+        motion::motion(&self.context.run.playback, None)
     }
 
     /// How fast simulated time is passing, or `None` while paused.
@@ -167,18 +167,18 @@ impl Playground {
 
     /// A space-time diagram of the recent past.
     pub fn spacetime(&self) -> Spacetime {
-        self.shown.run.playback.message_traces.spacetime(self.run().cluster())
+        self.context.run.playback.message_traces.spacetime(self.run().cluster())
     }
 
     /// Recent client operations, along with a linearization of them.
     pub fn operations(&self) -> Operations {
-        self.shown.run.playback.operation_history.operations(self.run().cluster().now())
+        self.context.run.playback.operation_history.operations(self.run().cluster().now())
     }
 
     /// A cache key that changes whenever [`Playground::operations`] does, ignoring the current
     /// time.
     pub fn operations_version(&self) -> Version {
-        (self.shown.run.playback.operation_history.count(), self.jumps, self.shown.run.id)
+        (self.context.run.playback.operation_history.count(), self.jumps, self.context.run.id)
     }
 
     /// The event log's sentences, starting at number `from` or the oldest one that's still kept.
@@ -189,7 +189,7 @@ impl Playground {
 
     /// Like [`Playground::sentences`], but without formatting the lines as text.
     pub fn lines(&self, from: u64) -> impl DoubleEndedIterator<Item = LogLine<'_>> {
-        self.shown.run.playback.event_log.lines(from, self.line_number_offset)
+        self.context.run.playback.event_log.lines(from, self.line_number_offset)
     }
 
     /// The console's lines, starting at number `from` or the oldest one that's still kept.
@@ -234,13 +234,13 @@ impl Playground {
     #[inline(never)]
     pub(super) fn set_pin(&mut self) {
         let cluster = self.run().cluster().clone();
-        self.shown.pin = Some(Box::new(Pin { spot: self.spot(), cluster }));
+        self.context.pin = Some(Box::new(Pin { spot: self.spot(), cluster }));
     }
 
     /// The pinned instant.
     pub fn pin(&self) -> Option<PinView> {
-        let pin = self.shown.pin.as_ref()?;
-        let branch = self.shown.run.branches.get(pin.spot.branch)?.name.clone();
+        let pin = self.context.pin.as_ref()?;
+        let branch = self.context.run.branches.get(pin.spot.branch)?.name.clone();
         let is_shown = pin.spot == self.spot();
         Some(PinView { spot: pin.spot, at: pin.cluster.now(), branch, is_shown })
     }
@@ -250,11 +250,11 @@ impl Playground {
     pub fn differences(&self, node: Option<NodeId>, base: DiffBase) -> Vec<NodeDifference> {
         let cluster = self.run().cluster();
         let mut differences = match base {
-            DiffBase::Pin => match &self.shown.pin {
-                Some(pin) => of_clusters(&pin.cluster, cluster),
+            DiffBase::Pin => match &self.context.pin {
+                Some(pin) => compare_clusters(&pin.cluster, cluster),
                 None => Vec::new(),
             },
-            DiffBase::Node(other) => of_nodes(cluster, other),
+            DiffBase::Node(other) => compare_with_node(cluster, other),
         };
 
         if let Some(id) = node {
@@ -275,12 +275,12 @@ impl Playground {
 
     /// The details of a message in flight, or `None` once it has arrived or been lost.
     pub fn message(&self, id: u64) -> Option<MessageDetail> {
-        inspection::message(&self.shown.run.playback, id)
+        inspection::message(&self.context.run.playback, id)
     }
 
     /// Up to `max` messages in flight, oldest first, and the total number in flight.
     pub fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize) {
-        inspection::messages(&self.shown.run.playback, max)
+        inspection::messages(&self.context.run.playback, max)
     }
 
     /// The actions that would clear every fault and slowdown in the environment.
@@ -297,7 +297,7 @@ impl Playground {
     /// messages. A cluster that runs the paper's version of Raft keeps doing so.
     pub fn default_rules(&self) -> Vec<Action> {
         let cluster = self.run().cluster();
-        let mut actions = rules::resets(cluster);
+        let mut actions = rules::reset_actions(cluster);
         if cluster.hold() != Hold::Off {
             actions.push(Hold::Off.action());
         }
@@ -326,14 +326,14 @@ impl Playground {
 
     /// The restriction on actions in this run, or `None` if all actions are allowed.
     pub fn permission(&self) -> Option<&Permission> {
-        self.shown.effective_permission()
+        self.context.effective_permission()
     }
 
     /// The view of the branch being compared, at the current instant. Its clock also says how far
     /// that branch has been played.
     pub fn other_view(&self) -> Option<View> {
-        let comparison = self.shown.comparison.as_ref()?;
-        let other_branch = self.shown.run.branches.get(comparison.with)?;
+        let comparison = self.context.comparison.as_ref()?;
+        let other_branch = self.context.run.branches.get(comparison.theirs)?;
         let other_cluster = comparison.playback.run.cluster();
 
         let clock = ClockView {
@@ -342,7 +342,7 @@ impl Playground {
             end: other_branch.history.end().at,
             ..ClockView::default()
         };
-        Some(View { clock, ..cluster::of_playback(&comparison.playback) })
+        Some(View { clock, ..cluster::build_view(&comparison.playback) })
     }
 
     /// The messages and timers in the branch being compared.
@@ -352,23 +352,23 @@ impl Playground {
 
     /// When the compared branches diverge, if known.
     pub fn parting(&self) -> Option<Time> {
-        self.shown.comparison.as_ref()?.parting()?.at()
+        self.context.comparison.as_ref()?.divergence()?.at()
     }
 
     /// The result of the most recent *Why?* question.
     pub fn explanation(&self) -> Option<Rc<Explanation>> {
-        self.shown.cause_cache.explanation.clone()
+        self.context.cause_cache.explanation.clone()
     }
 
     /// For each violation in this branch that has been explained, the facts that contradict each
     /// other. This can include violations after the current instant.
     pub fn contradictions(&self) -> Vec<Contradiction> {
-        self.shown.cause_cache.broken_in(self.shown.run.current).cloned().collect()
+        self.context.cause_cache.contradictions_in(self.context.run.current).cloned().collect()
     }
 
     /// The result of the most recent [bisection](crate::Input::Bisect).
     pub fn turning_point(&self) -> Option<&TurningPoint> {
-        self.shown.turning_point.as_ref()
+        self.context.turning_point.as_ref()
     }
 
     /// The custom program that the current branch starts with, if any.
@@ -378,12 +378,17 @@ impl Playground {
 
     /// The effect of the last edit to the program, if the current branch is the one it created.
     pub fn change(&self) -> Option<&ProgramChange> {
-        self.shown.program_change.as_ref().filter(|change| change.created_branch(self.branch()))
+        self.context.program_change.as_ref().filter(|change| change.created_branch(self.branch()))
     }
 
     /// The node whose program most recently produced effects, and the source lines responsible.
     pub fn lines_that_ran(&self) -> Option<(NodeId, &[u32])> {
-        self.shown.run.playback.ran.as_ref().map(|(node, lines)| (*node, &lines[..]))
+        self.context
+            .run
+            .playback
+            .last_program_lines
+            .as_ref()
+            .map(|(node, lines)| (*node, &lines[..]))
     }
 
     /// The custom programs used by the run that's being opened.
@@ -401,7 +406,7 @@ impl Playground {
 
     /// Whether no job is running and, if this is a mirror, it has caught up with its source.
     pub fn has_arrived(&self) -> bool {
-        let position = self.shown.run.playback.position();
+        let position = self.context.run.playback.position();
         let has_caught_up = self.mirror_target.is_none_or(|target| target.position == position);
         self.progress().is_none() && has_caught_up
     }

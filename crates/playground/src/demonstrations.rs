@@ -125,14 +125,14 @@ pub fn start(playground: &mut Playground, demonstration: Demonstration) -> Resul
 
     playground.revision += 1;
     playground.with_director(Director::follow_input);
-    playground.director.note_demonstration(demonstration);
+    playground.director.record_demonstration(demonstration);
     Ok(())
 }
 
 /// Returns the guide that suggests demonstrations, unless the user isn't free to try one or a
 /// property has already been violated.
 fn guide(playground: &Playground) -> Option<Guide<'_>> {
-    let is_restricted = playground.is_mirror() || playground.shown.permission.is_some();
+    let is_restricted = playground.is_mirror() || playground.context.permission.is_some();
     if is_restricted || playground.has_plans() || playground.run().violation().is_some() {
         return None;
     }
@@ -156,7 +156,7 @@ fn split_off_leader(playground: &mut Playground, leader: NodeId) -> Result<(), P
 fn replay_split(playground: &mut Playground) -> Result<(), StartError> {
     let position = before_last_split(playground).ok_or(StartError::Unavailable)?;
     let split = playground.recording().actions[position.done].action.clone();
-    playground.shown.run.check_room_for_branch(position.done).map_err(Problem::Full)?;
+    playground.context.run.check_room_for_branch(position.done).map_err(Problem::Full)?;
 
     playground.seek(Destination::Act(position.done))?;
     while playground.finish_seeking() == Err(Problem::Seeking) {}
@@ -206,7 +206,7 @@ fn crash_with_write(playground: &mut Playground, leader: NodeId) -> Result<(), S
     // Check everything first, so that a failure can't leave the leader isolated.
     let event_count = events_until_stored(playground.cluster().clone(), leader, &setup)
         .ok_or(StartError::WriteNotStored)?;
-    playground.shown.run.check_room(&[&setup[..], &crash].concat()).map_err(Problem::Full)?;
+    playground.context.run.check_room(&[&setup[..], &crash].concat()).map_err(Problem::Full)?;
 
     playground.act_together(&setup)?;
     playground.handle_events(event_count)?;

@@ -42,7 +42,7 @@ impl Exportable for Playground {
     }
 
     fn still_facts(&self) -> StageFacts {
-        still_facts(&self.shown.run.playback)
+        still_facts(&self.context.run.playback)
     }
 
     fn as_run(&self) -> Option<&Playground> {

@@ -81,7 +81,7 @@ const EVENTS_PER_SMALL_ADVANCE: u32 = 50;
 #[derive(Debug)]
 pub struct Playground {
     /// The current run, along with everything that's discarded when it's replaced.
-    shown: RunContext,
+    context: RunContext,
     /// The long-running job in progress. There's at most one at a time.
     job: Option<Job>,
     /// The most recently allocated run ID.
@@ -120,7 +120,7 @@ impl Playground {
         let cluster_config = ClusterConfig { nodes, seed };
 
         Self {
-            shown: RunContext::new(ShownRun::new(id, cluster_config, behavior.into())),
+            context: RunContext::new(ShownRun::new(id, cluster_config, behavior.into())),
             job: None,
             last_run_id: id,
             line_number_offset: 0,
@@ -164,7 +164,7 @@ impl Playground {
 
         // Only the user's own input gets to interrupt the current caption.
         if is_mirror_update {
-            self.follow_run(RealTime::ZERO);
+            self.update_director(RealTime::ZERO);
         } else {
             self.with_director(Director::follow_input);
         }
@@ -193,7 +193,7 @@ impl Playground {
             Input::Outside { ticket, operation, via, client } => {
                 self.send_outside_request(ticket, operation, via, client)?;
             }
-            Input::Follow(command) => self.follow(command)?,
+            Input::Follow(command) => self.run_lesson_command(command)?,
             Input::Play => self.set_playing(true),
             Input::Pause => self.set_playing(false),
             Input::Step => self.step_with_remark()?,
@@ -220,22 +220,22 @@ impl Playground {
             Input::Branch(number) => self.switch_branch(number)?,
             Input::Rename(number, name) => self.rename_branch(number, &name)?,
             Input::Delete(number) => self.delete_branch(number)?,
-            Input::Introduce(introduction) => self.shown.run.introduction = introduction,
-            Input::Compare(branch) => self.shown.compare(branch)?,
+            Input::Introduce(introduction) => self.context.run.introduction = introduction,
+            Input::Compare(branch) => self.context.compare(branch)?,
             Input::Why(question) => self.ask_why(question, AskedFrom::App),
             Input::Bisect(property) => self.bisect(property)?,
             Input::Pin(true) => self.set_pin(),
-            Input::Pin(false) => self.shown.pin = None,
+            Input::Pin(false) => self.context.pin = None,
             Input::Open(archive) => self.begin_opening((*archive).into())?,
-            Input::Program(program) => self.take_program(program)?,
+            Input::Program(program) => self.switch_program(program)?,
             Input::GiveUp => self.cancel_pending_work(),
             Input::Mirror(update) => self.mirror(update)?,
             Input::Speed(speed) => self.set_speed(speed),
-            Input::Permit(permission) => self.shown.permission = permission,
+            Input::Permit(permission) => self.context.permission = permission,
             Input::Console(line) => {
                 // Even a line that fails changes the console.
                 self.revision += 1;
-                return self.type_text(&line);
+                return self.run_console_input(&line);
             }
             Input::Restart { nodes, seed } => {
                 self.start_new_cluster(ClusterConfig { nodes, seed }, None)
@@ -259,17 +259,17 @@ impl Playground {
 
     fn cancel_pending_work(&mut self) {
         self.cancel_job();
-        self.shown.lesson_wait = None;
+        self.context.lesson_wait = None;
         self.stop_script();
     }
 
     /// The cluster and its checkers at the current instant.
     fn run(&self) -> &Run {
-        &self.shown.run.playback.run
+        &self.context.run.playback.run
     }
 
     fn history(&self) -> &BranchHistory {
-        self.shown.run.history()
+        self.context.run.history()
     }
 
     /// Whether playback is running, as opposed to paused.

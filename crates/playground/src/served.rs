@@ -9,7 +9,7 @@ use kvorum_script::{Command, CurlAnswer, Listing, parse_script, served_store};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Cluster;
 
-use crate::director::no_majority;
+use crate::director::explain_missing_majority;
 use crate::projection::program::{latest_store, store_of};
 use crate::{Chain, Input, Playground};
 
@@ -68,7 +68,7 @@ impl ServedStore for Playground {
             return Ok(());
         }
 
-        match no_majority(self.cluster()) {
+        match explain_missing_majority(self.cluster()) {
             Some(reason) => Err(CurlAnswer::unavailable(reason)),
             None => Ok(()),
         }
@@ -113,7 +113,7 @@ impl ServedStore for Playground {
 impl Playground {
     /// The last position that the current branch has in common with another, if that one exists.
     fn last_position_shared_with(&self, branch: usize) -> Option<RunPosition> {
-        let other = &self.shown.run.branches.get(branch)?.history;
+        let other = &self.context.run.branches.get(branch)?.history;
         let ours = &self.recording().actions;
         let theirs = &other.recording.actions;
         let shared_count = ours.iter().zip(theirs).take_while(|(a, b)| a == b).count();

@@ -172,15 +172,15 @@ impl ViewSource for Playground {
     }
 
     fn traffic(&self) -> Traffic {
-        motion::traffic(&self.shown.run.playback, self.time_scale_if_playing())
+        motion::traffic(&self.context.run.playback, self.time_scale_if_playing())
     }
 
     fn request_facts(&self) -> Vec<RequestFacts> {
-        cluster::requests(&self.shown.run.playback)
+        cluster::requests(&self.context.run.playback)
     }
 
     fn stale_reads(&self) -> StaleReads {
-        self.shown.run.playback.operation_history.stale_reads.clone()
+        self.context.run.playback.operation_history.stale_reads.clone()
     }
 
     fn initial_size(&self) -> Option<u32> {
@@ -193,7 +193,7 @@ impl ViewSource for Playground {
 
     fn request(&self, id: u64) -> Option<&RequestTrace> {
         let pending = self.run().cluster().request_traces();
-        let finished = &self.shown.run.playback.ended;
+        let finished = &self.context.run.playback.finished_requests;
         pending.chain(finished).find(|request| request.id.0 == id)
     }
 

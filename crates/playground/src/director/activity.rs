@@ -164,7 +164,7 @@ fn is_interesting(flight: &Flight, cluster: &Cluster, has_workload: bool) -> boo
         Message::AppendEntries { entries, .. } => !has_workload && !entries.is_empty(),
         Message::InstallSnapshot { .. } | Message::InstallSnapshotResponse { .. } => !has_workload,
         Message::AppendEntriesResponse { result, .. } => {
-            !has_workload && is_news(result, envelope.from, envelope.to, cluster)
+            !has_workload && is_informative_response(result, envelope.from, envelope.to, cluster)
         }
     }
 }
@@ -190,7 +190,7 @@ fn is_manual_client(endpoint: &Endpoint) -> bool {
 
 /// Whether a follower's response tells the leader something new, unlike a routine reply to a
 /// heartbeat. That's the case for a rejection or a higher match index.
-pub(crate) fn is_news(
+pub(crate) fn is_informative_response(
     result: &AppendResult,
     follower: NodeId,
     leader: NodeId,

@@ -179,7 +179,7 @@ impl<'a> Guide<'a> {
 
     /// Holds a step back until there's a leader and the previous step has been fully narrated.
     fn when_settled(&self, step: impl FnOnce(&Node) -> Option<Suggestion>) -> Guidance {
-        let is_narrating = self.is_playing && self.director.is_telling();
+        let is_narrating = self.is_playing && self.director.is_narrating();
         if is_narrating || has_manual_request(self.cluster) {
             return Guidance::Watch;
         }

@@ -4,7 +4,7 @@
 //! kinds:
 //!
 //! - Beats that report an event are queued and shown in turn. They come from `narrator.rs`,
-//!   `outcomes.rs`, `stranded.rs`, `summary.rs`, and `breach.rs`.
+//!   `outcomes.rs`, `stranded.rs`, `summary.rs`, and `violation.rs`.
 //! - Beats that describe the current state fill the gaps between events. They come from
 //!   `situation.rs`, `election.rs`, `extensions.rs`, and `requests.rs`.
 //!
@@ -24,7 +24,6 @@
 
 mod activity;
 mod beat;
-mod breach;
 mod claim;
 mod cut;
 mod demonstration;
@@ -47,6 +46,7 @@ mod stranded;
 mod subject;
 mod summary;
 mod tally;
+mod violation;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -67,9 +67,9 @@ use crate::history::event_log::EventLog;
 use crate::history::stale_reads::StaleReads;
 use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
-pub(crate) use self::activity::is_news;
+pub(crate) use self::activity::is_informative_response;
 pub(crate) use self::quorum::reaches;
-pub(crate) use self::situation::no_majority;
+pub(crate) use self::situation::explain_missing_majority;
 pub use beat::{Beat, BeatKind};
 pub use cut::partition;
 pub use demonstration::{Demonstration, Guidance};
@@ -209,7 +209,7 @@ impl Director {
 
     /// Catches up with the run after `elapsed` real time. Returns whether the app needs to redraw.
     pub fn follow(&mut self, scene: Scene<'_>, elapsed: RealTime) -> bool {
-        let was_narrating = self.is_telling();
+        let was_narrating = self.is_narrating();
         if scene.is_playing {
             self.age += elapsed;
         }
@@ -218,7 +218,7 @@ impl Director {
         let has_new_subject = self.refresh_subject();
         let has_new_beat = self.show_next_if_due(scene);
 
-        has_new_beat || has_new_subject || was_narrating != self.is_telling()
+        has_new_beat || has_new_subject || was_narrating != self.is_narrating()
     }
 
     /// Catches up with the run after an input from the user. If the input affected the cluster,
@@ -255,7 +255,7 @@ impl Director {
     }
 
     /// Keeps *Try next* from offering this demonstration again.
-    pub(crate) fn note_demonstration(&mut self, demonstration: Demonstration) {
+    pub(crate) fn record_demonstration(&mut self, demonstration: Demonstration) {
         self.demonstrated.push(demonstration.classic());
     }
 
@@ -268,7 +268,7 @@ impl Director {
 
     /// Whether the director is in the middle of narrating something, such as an election or a
     /// request.
-    pub(crate) fn is_telling(&self) -> bool {
+    pub(crate) fn is_narrating(&self) -> bool {
         if self.situation.progress.is_some() || self.awaits_first_heartbeat() {
             return true;
         }
@@ -309,7 +309,7 @@ impl Director {
             progress: self.progress,
             accepts_writes,
             leader_awaits_write: self.situation.leader_awaits_write,
-            is_narrating: view.clock.playing && self.is_telling(),
+            is_narrating: view.clock.playing && self.is_narrating(),
         };
         path.next_step()
     }

@@ -10,7 +10,9 @@ use super::beat::{Beat, BeatKind, names};
 use super::claim::Claim;
 use super::extensions::{self, Extension};
 use super::outcomes::{self, Outcomes};
-use super::situation::{has_manual_request, manual_requests, no_majority, uncommitted_no_op};
+use super::situation::{
+    explain_missing_majority, has_manual_request, manual_requests, uncommitted_no_op,
+};
 use super::{quorum, stranded, summary};
 use crate::history::LogLine;
 
@@ -420,7 +422,7 @@ fn caption_for_new_leader(cluster: &Cluster, node: NodeId, term: Term, votes: Qu
 fn caption_for_stop(cluster: &Cluster, node: NodeId, status: Status, was_leader: bool) -> Beat {
     let state = if status == Status::Paused { "paused" } else { "down" };
 
-    let text = if let Some(explanation) = no_majority(cluster) {
+    let text = if let Some(explanation) = explain_missing_majority(cluster) {
         format!("{node} is {state}. {explanation}")
     } else if was_leader {
         format!("The leader, {node}, is {state}, so its heartbeats stop.")
@@ -439,7 +441,8 @@ fn caption_for_stop(cluster: &Cluster, node: NodeId, status: Status, was_leader:
 
 /// The caption for a new partition, which says whether the cluster can still make progress.
 fn caption_for_partition(cluster: &Cluster) -> Beat {
-    let consequence = no_majority(cluster).unwrap_or_else(|| describe_leaders_side(cluster));
+    let consequence =
+        explain_missing_majority(cluster).unwrap_or_else(|| describe_leaders_side(cluster));
     let text = format!("The network is split. {consequence}");
 
     Beat::new(BeatKind::Cut, cluster.leader(), text)

@@ -5,7 +5,7 @@ use kvorum_sim::cluster::{Cluster, FactKind, Hold, Hop};
 
 use super::situation::{FirstTime, Situation};
 use super::tally::ReachedTally;
-use super::{BeatKind, Director, Scene, Tally, breach, stale, summary};
+use super::{BeatKind, Director, Scene, Tally, stale, summary, violation};
 use crate::history::LogLine;
 use crate::view::BranchDivergence;
 
@@ -87,7 +87,7 @@ impl Director {
         self.has_diverged = true;
 
         let has_skipped_step = has_jumped && cluster.events() > step.events;
-        if !has_skipped_step && let Some(beat) = breach::divergence(cluster, other_rules) {
+        if !has_skipped_step && let Some(beat) = violation::divergence(cluster, other_rules) {
             self.enqueue(beat);
         }
     }

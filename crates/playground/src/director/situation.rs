@@ -102,7 +102,7 @@ impl Situation {
         first_time: FirstTime,
         election: &mut Election,
     ) -> Self {
-        if let Some(text) = no_majority(cluster) {
+        if let Some(text) = explain_missing_majority(cluster) {
             let idle = extensions::failing_elections(cluster)
                 .unwrap_or_else(|| Beat::new(BeatKind::NoMajority, None, text))
                 .claiming(Claim::Leaderless)
@@ -144,7 +144,7 @@ pub(super) fn viable_candidates(cluster: &Cluster) -> Vec<NodeId> {
 }
 
 /// Explains why no node can reach a majority and how to fix that. Returns `None` if some node can.
-pub(crate) fn no_majority(cluster: &Cluster) -> Option<String> {
+pub(crate) fn explain_missing_majority(cluster: &Cluster) -> Option<String> {
     let best_reach = quorum::best_reach(cluster);
     if best_reach.lacks() == 0 {
         return None;

@@ -8,8 +8,8 @@ use kvorum_raft::{Agreement, Note, ReadProof};
 use kvorum_sim::cluster::{Cluster, FactKind, Topic, client_sentence};
 
 use super::beat::{About, Beat, BeatKind};
-use super::breach::blame;
 use super::subject;
+use super::violation::blame;
 use crate::history::LogLine;
 use crate::view::Subject;
 

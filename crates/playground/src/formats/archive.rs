@@ -19,7 +19,7 @@ use kvorum_sim::program::Source;
 
 use crate::formats::{Bookmark, LinkStart};
 use crate::history::Introduction;
-use crate::history::names::{letters as default_branch_name, tidy_name};
+use crate::history::names::{default_branch_name, normalize_branch_name};
 use crate::view::Speed;
 
 /// The maximum length of an archive's text, in bytes.
@@ -205,7 +205,7 @@ impl Archive {
                 self.introduction = Introduction::new(self.introduction.title(), &note);
             }
 
-            "story" => branch.name = tidy_name(value)?,
+            "story" => branch.name = normalize_branch_name(value)?,
             "left" => {
                 let [parent, micros] = parse_numbers(value)?;
                 branch.left = Some((usize::try_from(parent).ok()?, Time::from_micros(micros)));
@@ -462,8 +462,11 @@ mod tests {
 
     #[test]
     fn a_name_is_one_line() {
-        assert_eq!(tidy_name("  what\nif  "), Some("what if".to_string()));
-        assert_eq!(tidy_name(" \t"), None);
-        assert_eq!(tidy_name(&"é".repeat(90)).map(|name| name.chars().count()), Some(40));
+        assert_eq!(normalize_branch_name("  what\nif  "), Some("what if".to_string()));
+        assert_eq!(normalize_branch_name(" \t"), None);
+        assert_eq!(
+            normalize_branch_name(&"é".repeat(90)).map(|name| name.chars().count()),
+            Some(40)
+        );
     }
 }

@@ -23,7 +23,7 @@ impl Writer {
     }
 
     /// Appends the next step of the run to the file.
-    pub(crate) fn take(&mut self, step: &Step<'_>) {
+    pub(crate) fn add_step(&mut self, step: &Step<'_>) {
         match self {
             Self::Text(text) => event_list::write_lines(text, &step.told),
             Self::Csv(text) => event_list::write_rows(text, &step.told),

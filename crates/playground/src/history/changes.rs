@@ -18,7 +18,7 @@ pub(crate) enum NodeChange {
     Started,
     Role,
     /// The node started an election, which changes both its role and its vote.
-    Stands,
+    StartedElection,
     Vote,
     /// The node stopped, paused, or resumed.
     Status,
@@ -27,7 +27,7 @@ pub(crate) enum NodeChange {
     /// The node's log was truncated. Holds the index of the last entry that was deleted.
     Truncated(Index),
     /// The node installed a snapshot.
-    Installed,
+    InstalledSnapshot,
 }
 
 impl NodeChange {
@@ -58,23 +58,23 @@ impl NodeChange {
             Note::AskedForPreVotes { .. }
             | Note::BecameLeader { .. }
             | Note::SteppedDown { .. } => Some(Self::Role),
-            Note::StoodForElection { .. } => Some(Self::Stands),
+            Note::StoodForElection { .. } => Some(Self::StartedElection),
             Note::Voted { .. } => Some(Self::Vote),
             Note::AskedToStand { .. } | Note::TransferBegan { .. } => Some(Self::Transfer),
             Note::Truncated { last, .. } => Some(Self::Truncated(*last)),
-            Note::InstalledSnapshot { .. } => Some(Self::Installed),
+            Note::InstalledSnapshot { .. } => Some(Self::InstalledSnapshot),
             _ => None,
         }
     }
 
     /// Whether this changes the node's role.
     pub(crate) fn is_role(self) -> bool {
-        matches!(self, Self::Started | Self::Role | Self::Stands)
+        matches!(self, Self::Started | Self::Role | Self::StartedElection)
     }
 
     /// Whether this may change the node's vote.
     pub(crate) fn is_vote(self) -> bool {
-        matches!(self, Self::Started | Self::Stands | Self::Vote)
+        matches!(self, Self::Started | Self::StartedElection | Self::Vote)
     }
 }
 

@@ -5,13 +5,13 @@ use kvorum_script::recording::LIMITS;
 const ALPHABET_LEN: usize = 26;
 
 /// Names the branch at `index` like a spreadsheet column: `A`, `B`, and so on to `Z`, then `AA`.
-pub(crate) fn letters(index: usize) -> String {
+pub(crate) fn default_branch_name(index: usize) -> String {
     let offset = u8::try_from(index % ALPHABET_LEN).unwrap_or(0);
     let last_letter = char::from(b'A' + offset).to_string();
     if index < ALPHABET_LEN {
         return last_letter;
     }
-    letters(index / ALPHABET_LEN - 1) + &last_letter
+    default_branch_name(index / ALPHABET_LEN - 1) + &last_letter
 }
 
 /// Collapses whitespace and control characters into single spaces, and truncates the result to
@@ -29,6 +29,6 @@ pub fn tidy(text: &str, max_chars: usize) -> Option<String> {
 
 /// Turns a branch name into a single line that's short enough to save. Returns `None` if it's
 /// blank.
-pub(crate) fn tidy_name(name: &str) -> Option<String> {
+pub(crate) fn normalize_branch_name(name: &str) -> Option<String> {
     tidy(name, LIMITS.name)
 }

@@ -69,13 +69,13 @@ pub struct Playback {
     pub(crate) first_arrivals: FirstArrivals,
     pub(crate) failed_checks: FailedChecks,
     /// The manual requests that finished most recently, newest first.
-    pub(crate) ended: VecDeque<RequestTrace>,
+    pub(crate) finished_requests: VecDeque<RequestTrace>,
     /// How many of the branch's actions have been performed.
     pub done: usize,
     /// The estimated cost of replaying up to this instant, in units of one event.
     pub(crate) work: u64,
     /// The node whose program produced effects most recently, and the source lines responsible.
-    pub(crate) ran: Option<(NodeId, Vec<u32>)>,
+    pub(crate) last_program_lines: Option<(NodeId, Vec<u32>)>,
     /// Whether the run has switched to the paper's Raft, and hasn't yet switched all four additions
     /// back on. Until it does, any combination of the additions counts as unmodified Raft.
     pub(crate) builds_on_paper: bool,
@@ -92,12 +92,12 @@ impl Playback {
             recent_keys: RecentKeys::default(),
             first_arrivals: FirstArrivals::NONE,
             failed_checks: FailedChecks::default(),
-            ended: VecDeque::new(),
+            finished_requests: VecDeque::new(),
             builds_on_paper: run.cluster().is_paper(),
             run,
             done: 0,
             work: 0,
-            ran: None,
+            last_program_lines: None,
         }
     }
 
@@ -132,7 +132,7 @@ impl Playback {
         // Elections are held back while a script builds the logs that the user typed in. The
         // script's writes shouldn't be displayed as the user's own requests afterward.
         if were_elections_held && self.run.cluster().hold() != Hold::Elections {
-            self.ended.clear();
+            self.finished_requests.clear();
             self.recent_keys = RecentKeys::default();
         }
 
@@ -199,7 +199,7 @@ impl Playback {
         let mut lines: Vec<u32> = step.effects.iter().map(|effect| effect.line).collect();
         lines.retain(|line| *line > 0);
         lines.dedup();
-        self.ran = Some((step.node(), lines));
+        self.last_program_lines = Some((step.node(), lines));
     }
 
     /// Adds the facts and violations from the last event or action to the event log, and to the
@@ -271,8 +271,8 @@ impl Playback {
         let mut manual_requests = Vec::new();
         for request in self.run.cluster_mut().take_finished() {
             if request.client.is_by_hand() {
-                self.ended.push_front(request.clone());
-                self.ended.retain(request_filter());
+                self.finished_requests.push_front(request.clone());
+                self.finished_requests.retain(request_filter());
                 manual_requests.push(request);
             }
         }

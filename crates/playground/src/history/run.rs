@@ -7,7 +7,7 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::limits::{Limit, MAX_HEADER_BYTES};
-use crate::history::names::letters;
+use crate::history::names::default_branch_name;
 use crate::history::playback::Playback;
 use crate::history::{Beginning, Introduction};
 use crate::view::{RunId, Spot};
@@ -34,13 +34,13 @@ pub(crate) struct ShownRun {
 pub(crate) struct Branch {
     pub(crate) name: String,
     /// The index of the parent branch, and the time at which this branch forked from it.
-    pub(crate) left: Option<(usize, Time)>,
+    pub(crate) forked_from: Option<(usize, Time)>,
     pub(crate) history: BranchHistory,
     /// Where to resume when the user returns to this branch.
-    pub(crate) left_at: ResumePoint,
+    pub(crate) resume_point: ResumePoint,
     /// Whether the branch was deleted. It stays in the list because branches are referred to by
     /// index.
-    pub(crate) is_gone: bool,
+    pub(crate) is_deleted: bool,
     /// Whether the user has been told that the branch diverges from its recording.
     pub(crate) is_divergence_reported: bool,
 }
@@ -61,7 +61,7 @@ impl ResumePoint {
     pub(crate) fn of(history: &BranchHistory, playback: &Playback) -> Self {
         Self {
             instant: playback.instant(),
-            done: history.done_of_the_instant(playback),
+            done: history.action_count_if_ambiguous(playback),
             digest: Some(playback.run.cluster().digest()),
         }
     }
@@ -82,23 +82,23 @@ impl Branch {
         let is_divergence_reported = history.differs_from.is_some();
         Self {
             name,
-            left: forked_from,
+            forked_from,
             history,
-            left_at: ResumePoint::default(),
-            is_gone: false,
+            resume_point: ResumePoint::default(),
+            is_deleted: false,
             is_divergence_reported,
         }
     }
 
     /// Checks that replaying to the point where the user left this branch reproduced the same
     /// cluster state. If it didn't, marks the branch as diverged from its recording.
-    pub(crate) fn check(&mut self, playback: &Playback) {
-        let expected = self.left_at;
+    pub(crate) fn check_digest(&mut self, playback: &Playback) {
+        let expected = self.resume_point;
         let actual = ResumePoint::of(&self.history, playback);
 
         let is_comparable = actual.instant == expected.instant && expected.digest.is_some();
         if is_comparable && actual.digest != expected.digest {
-            self.history.note_difference(expected.instant.events);
+            self.history.mark_diverged(expected.instant.events);
         }
     }
 }
@@ -107,7 +107,7 @@ impl ShownRun {
     /// Creates a run with a single empty branch.
     pub(crate) fn new(id: RunId, cluster_config: ClusterConfig, beginning: Beginning) -> Self {
         let (history, playback) = BranchHistory::new(cluster_config, beginning);
-        let branches = vec![Branch::new(letters(0), None, history)];
+        let branches = vec![Branch::new(default_branch_name(0), None, history)];
         Self { id, playback, branches, current: 0, introduction: Introduction::default() }
     }
 
@@ -117,7 +117,7 @@ impl ShownRun {
     }
 
     /// Mutably borrows the current branch's history and the playback at the same time.
-    pub(crate) fn parts(&mut self) -> (&mut BranchHistory, &mut Playback) {
+    pub(crate) fn history_and_playback(&mut self) -> (&mut BranchHistory, &mut Playback) {
         (&mut self.branches[self.current].history, &mut self.playback)
     }
 
@@ -138,19 +138,19 @@ impl ShownRun {
 
         let index = self.branches.len();
         let forked_from = Some((self.current, fork_point.instant().at));
-        self.branches.push(Branch::new(letters(index), forked_from, history));
+        self.branches.push(Branch::new(default_branch_name(index), forked_from, history));
         self.current = index;
     }
 
     /// Finds a branch's nearest ancestor that hasn't been deleted. Returns the ancestor's index and
     /// the time at which the two branches separate.
-    pub(crate) fn left(&self, branch: usize) -> Option<(usize, Time)> {
-        let (mut ancestor_index, mut forked_at) = self.branches.get(branch)?.left?;
+    pub(crate) fn live_ancestor(&self, branch: usize) -> Option<(usize, Time)> {
+        let (mut ancestor_index, mut forked_at) = self.branches.get(branch)?.forked_from?;
 
         while let Some(ancestor) = self.branches.get(ancestor_index)
-            && ancestor.is_gone
+            && ancestor.is_deleted
         {
-            let (next_index, ancestor_forked_at) = ancestor.left?;
+            let (next_index, ancestor_forked_at) = ancestor.forked_from?;
             ancestor_index = next_index;
             forked_at = forked_at.min(ancestor_forked_at);
         }
@@ -159,9 +159,9 @@ impl ShownRun {
 
     /// Whether a branch adds nothing to its parent, because its actions are a prefix of the
     /// parent's.
-    pub(crate) fn is_repeated(&self, index: usize) -> bool {
+    pub(crate) fn is_prefix_of_parent(&self, index: usize) -> bool {
         let Some(branch) = self.branches.get(index) else { return false };
-        let Some((parent_index, _)) = self.left(index) else { return false };
+        let Some((parent_index, _)) = self.live_ancestor(index) else { return false };
         let Some(parent) = self.branches.get(parent_index) else { return false };
 
         parent.history.recording.actions.starts_with(&branch.history.recording.actions)
@@ -171,7 +171,7 @@ impl ShownRun {
     /// switching to another branch.
     pub(crate) fn leave_branch(&mut self, jump_count: u64) {
         let branch = &mut self.branches[self.current];
-        branch.left_at = ResumePoint::of(&branch.history, &self.playback);
+        branch.resume_point = ResumePoint::of(&branch.history, &self.playback);
         branch.history.last_shown = jump_count;
     }
 
@@ -205,7 +205,7 @@ impl ShownRun {
         let history = self.history();
         let action_count = self.playback.done;
 
-        let will_fork = history.goes_on_after(&self.playback);
+        let will_fork = history.continues_after(&self.playback);
         if will_fork {
             self.check_room_for_branch(action_count)?;
         }
@@ -230,7 +230,7 @@ impl ShownRun {
     /// Checks that the run has room for a new branch that inherits the first `action_count` actions
     /// of the current one.
     pub(crate) fn check_room_for_branch(&self, action_count: usize) -> Result<(), Limit> {
-        let branch_count = self.branches.iter().filter(|branch| !branch.is_gone).count();
+        let branch_count = self.branches.iter().filter(|branch| !branch.is_deleted).count();
         if branch_count >= self.history().limits.branches {
             return Err(Limit::Branches);
         }
@@ -248,7 +248,7 @@ impl ShownRun {
     }
 
     /// Fails if the current branch has reached its limit on simulated time or on events.
-    pub(crate) fn check_time(&self) -> Result<(), Limit> {
+    pub(crate) fn check_length_limit(&self) -> Result<(), Limit> {
         match self.history().limit_reached(&self.playback) {
             Some(limit) => Err(limit),
             None => Ok(()),

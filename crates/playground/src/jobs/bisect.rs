@@ -23,7 +23,7 @@ use crate::history::playback::Playback;
 use crate::history::run::ShownRun;
 use crate::jobs::causality::CauseCache;
 use crate::jobs::{WORK_PER_PIECE, percent};
-use crate::projection::rules::resets;
+use crate::projection::rules::reset_actions;
 use crate::view::{Spot, TurningPoint};
 
 /// How long a trial keeps running after the time of the original violation.
@@ -104,7 +104,7 @@ impl Bisection {
     }
 
     /// Runs one slice of the search. Returns the turning point once the last trial is over.
-    pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> Option<TurningPoint> {
+    pub(crate) fn advance(&mut self, run: &mut ShownRun) -> Option<TurningPoint> {
         let result = self.advance_trial(run)?;
         self.record_trial(result);
 
@@ -253,7 +253,7 @@ fn is_rule_switch(timed: &TimedAction) -> bool {
 /// Resets every switched rule to its default, or to the paper's setting if the run uses the paper's
 /// version of Raft.
 fn with_rules_restored(mut run: Run) -> Run {
-    for action in resets(run.cluster()) {
+    for action in reset_actions(run.cluster()) {
         // Switching a rule never fails.
         let _ = run.apply(&action);
     }
@@ -325,7 +325,7 @@ mod tests {
     }
 
     fn played_from(playground: &Playground, events: u64) -> bool {
-        let history = &playground.shown.run.branches[0].history;
+        let history = &playground.context.run.branches[0].history;
         let mut history = history.clone();
         let mut playback = history.start_seek(Destination::Events(events), None);
         while !history.approach(&mut playback, Destination::Events(events), WORK_PER_PIECE) {}

@@ -14,7 +14,7 @@ use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
 use crate::history::run::ShownRun;
 use crate::jobs::WORK_PER_PIECE;
-use crate::projection::difference::of_clusters;
+use crate::projection::difference::compare_clusters;
 use crate::view::{BranchDivergence, ComparisonView, DivergentStep};
 
 /// How many steps to replay without finding a difference before treating two branches as equal,
@@ -28,7 +28,7 @@ const MESSAGES_PER_EVENT: usize = 16;
 #[derive(Debug)]
 pub(crate) struct Comparison {
     /// The index of the other branch.
-    pub(crate) with: usize,
+    pub(crate) theirs: usize,
     /// The index of the branch that was current when the comparison started.
     pub(crate) ours: usize,
     /// The state of the other branch, which follows the time on screen.
@@ -75,7 +75,7 @@ impl Comparison {
     pub(crate) fn new(run: &ShownRun, other: usize) -> Self {
         let shown_time = Destination::Time(run.playback.instant().at);
         Self {
-            with: other,
+            theirs: other,
             ours: run.current,
             playback: run.branches[other].history.start_seek(shown_time, None),
             is_caught_up: false,
@@ -84,12 +84,12 @@ impl Comparison {
     }
 
     /// Whether `branch` is one of the two branches being compared.
-    pub(crate) fn is_of(&self, branch: usize) -> bool {
-        branch == self.with || branch == self.ours
+    pub(crate) fn involves(&self, branch: usize) -> bool {
+        branch == self.theirs || branch == self.ours
     }
 
     /// Runs one slice of the comparison. Returns true if its view may have changed.
-    pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> bool {
+    pub(crate) fn advance(&mut self, run: &mut ShownRun) -> bool {
         let playback_changed = self.follow_shown_time(run);
         let search_advanced = self.advance_search(run);
         playback_changed || search_advanced
@@ -99,7 +99,7 @@ impl Comparison {
     /// The clock alone doesn't count as a change, or the app would redraw on every frame.
     fn follow_shown_time(&mut self, run: &mut ShownRun) -> bool {
         let shown_time = run.playback.instant().at;
-        let history = &mut run.branches[self.with].history;
+        let history = &mut run.branches[self.theirs].history;
         let target_time = shown_time.min(history.end().at);
         if self.is_caught_up && self.playback.instant().at == target_time {
             return false;
@@ -135,7 +135,7 @@ impl Comparison {
             DivergenceSearch::Stepping { ours, theirs, steps_left } => {
                 // This can't fail, because a branch is never compared with itself.
                 let Ok([our_branch, their_branch]) =
-                    run.branches.get_disjoint_mut([self.ours, self.with])
+                    run.branches.get_disjoint_mut([self.ours, self.theirs])
                 else {
                     return false;
                 };
@@ -157,17 +157,17 @@ impl Comparison {
         let theirs = self.playback.run.cluster();
 
         // Comparing the nodes makes sense only once the other branch has caught up.
-        let node_differences = self.is_caught_up.then(|| of_clusters(ours, theirs));
+        let node_differences = self.is_caught_up.then(|| compare_clusters(ours, theirs));
         ComparisonView {
-            with: self.with,
+            with: self.theirs,
             at: theirs.now(),
-            parting: self.parting().cloned(),
+            parting: self.divergence().cloned(),
             nodes: node_differences,
         }
     }
 
     /// Returns where the branches diverge, or `None` if the search is still running.
-    pub(crate) fn parting(&self) -> Option<&BranchDivergence> {
+    pub(crate) fn divergence(&self) -> Option<&BranchDivergence> {
         match &self.search {
             DivergenceSearch::Finished(divergence) => Some(divergence),
             DivergenceSearch::Seeking { .. } | DivergenceSearch::Stepping { .. } => None,
@@ -311,7 +311,7 @@ impl ReplayedStep {
 impl Side<'_> {
     /// Returns the branch's next recorded action if it comes before the next event.
     fn next_due_action(&mut self) -> Option<&TimedAction> {
-        self.history.act_next(self.playback)
+        self.history.action_before_next_event(self.playback)
     }
 
     /// Applies all the recorded actions that come before the next event, and returns their steps.
@@ -326,13 +326,13 @@ impl Side<'_> {
     /// Replays the branch's next action or event. Returns `None` at the end of the branch.
     fn step(&mut self) -> Option<ReplayedStep> {
         let Self { history, playback } = self;
-        if !history.goes_on_after(playback) {
+        if !history.continues_after(playback) {
             return None;
         }
 
         let next_action_index = playback.done;
         let first_new_line = playback.event_log.numbers().end;
-        history.go_on(playback, Time::END)?;
+        history.handle_next_event(playback, Time::END)?;
 
         let was_action = playback.done > next_action_index;
         let sentences = if was_action {

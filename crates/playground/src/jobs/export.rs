@@ -61,7 +61,7 @@ impl Export {
     /// Exports one slice of the replay. Returns the file's contents once the replay is complete,
     /// or an error as soon as the file exceeds its size limit.
     pub fn go_on(&mut self) -> Result<Option<String>, TooLong> {
-        let is_complete = self.replay.go_on(&mut |step, _| self.writer.take(step));
+        let is_complete = self.replay.go_on(&mut |step, _| self.writer.add_step(step));
         if self.writer.len() > self.max_bytes {
             return Err(TooLong(self.max_bytes));
         }
@@ -132,7 +132,7 @@ impl BranchReplay {
 
         let marks: Vec<_> = self.history.event_index.kinds_after(before).collect();
         let capture_view =
-            || (cluster::of_playback(&self.playback), motion::motion(&self.playback, None));
+            || (cluster::build_view(&self.playback), motion::motion(&self.playback, None));
         on_step(&step, &StepResult { marks: &marks, stage: &capture_view });
         true
     }

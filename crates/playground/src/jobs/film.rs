@@ -46,7 +46,7 @@ impl FrameSource for BranchFrames {
         Some(Frame {
             at: playback.instant().at,
             sentence: playback.event_log.caption(),
-            view: cluster::of_playback(playback),
+            view: cluster::build_view(playback),
             motion: motion::motion(playback, None),
         })
     }

@@ -38,7 +38,7 @@ pub(crate) enum Job {
     /// Replays the current branch with a different program.
     Rerunning(Box<Rerun>),
     /// Traces the causes of an event to answer a *Why?* question.
-    Asking(Inquiry),
+    Explaining(Inquiry),
     /// Finds the last moment at which a violation could have been avoided.
     Bisecting(Box<Bisection>),
 }

@@ -6,8 +6,8 @@
 //! first. A run that matches none of them predates them all. It's opened with the newest version,
 //! with every action at its recorded time, and is marked with the event where it diverges.
 //!
-//! Only the current branch is replayed here. [`Branch::check`] checks each of the others in the
-//! same way when the user switches to it.
+//! Only the current branch is replayed here. [`Branch::check_digest`] checks each of the others in
+//! the same way when the user switches to it.
 
 use std::sync::Arc;
 
@@ -89,7 +89,7 @@ impl Opening {
     }
 
     /// Runs one slice of the replay. Returns true once the run is back where the user left it.
-    pub(crate) fn go_on(&mut self) -> bool {
+    pub(crate) fn advance(&mut self) -> bool {
         let branch = &self.archive.branches[self.archive.current];
         let Some(outcome) = self.attempt.advance(branch) else { return false };
         if outcome == AttemptOutcome::Finished {
@@ -108,7 +108,7 @@ impl Opening {
         false
     }
 
-    /// Builds the opened run. Call this only after [`Self::go_on`] has returned true.
+    /// Builds the opened run. Call this only after [`Self::advance`] has returned true.
     pub(crate) fn into_run(self) -> ShownRun {
         let Self { id, archive, attempt, .. } = self;
         let Archive { branches: archived_branches, current, introduction, .. } = archive;
@@ -134,7 +134,7 @@ fn restore_branch(
     replayed_history: Option<BranchHistory>,
     beginning: &Beginning,
 ) -> Branch {
-    let left_at = archived.resume_point();
+    let resume_point = archived.resume_point();
     let ArchivedBranch { name, left, recording, played: end, differs_from, .. } = archived;
 
     let mut history = replayed_history.unwrap_or_else(|| {
@@ -142,12 +142,19 @@ fn restore_branch(
         history
     });
     if let Some(event) = differs_from {
-        history.note_difference(event);
+        history.mark_diverged(event);
     }
 
     // If the archive records a divergence, the user was already told about it when it was found.
     let is_divergence_reported = differs_from.is_some();
-    Branch { name, left, history, left_at, is_gone: false, is_divergence_reported }
+    Branch {
+        name,
+        forked_from: left,
+        history,
+        resume_point,
+        is_deleted: false,
+        is_divergence_reported,
+    }
 }
 
 impl Attempt {
@@ -173,7 +180,7 @@ impl Attempt {
         // The phase is complete, so check the result against the archive where that's possible.
         match self.phase {
             AttemptPhase::Replaying => self.check_end(),
-            AttemptPhase::ReplayingByTime => self.history.settle_end(&self.playback),
+            AttemptPhase::ReplayingByTime => self.history.discard_stale_end(&self.playback),
             AttemptPhase::SeekingBack(_) => self.check_digest(branch),
         }
         let has_diverged = self.history.differs_from.is_some();
@@ -193,10 +200,10 @@ impl Attempt {
     /// Marks the branch as diverged unless the replay stopped exactly at the recorded end, with
     /// every recorded action applied.
     fn check_end(&mut self) {
-        // If the instants differ, `compare` records the divergence itself.
-        let is_at_end = self.history.compare(self.playback.instant(), self.end);
-        if is_at_end && self.history.acts_after(&self.playback) {
-            self.history.note_difference(self.end.events);
+        // If the instants differ, `check_instant` records the divergence itself.
+        let is_at_end = self.history.check_instant(self.playback.instant(), self.end);
+        if is_at_end && self.history.has_actions_after(&self.playback) {
+            self.history.mark_diverged(self.end.events);
         }
     }
 
@@ -204,7 +211,7 @@ impl Attempt {
     fn check_digest(&mut self, saved: &ArchivedBranch) {
         let replayed_digest = ResumePoint::of(&self.history, &self.playback).digest;
         if saved.digest.is_some() && replayed_digest != saved.digest {
-            self.history.note_difference(saved.shown.events);
+            self.history.mark_diverged(saved.shown.events);
         }
     }
 

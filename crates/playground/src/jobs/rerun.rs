@@ -48,7 +48,7 @@ impl Rerun {
 
     /// Runs one slice of the rerun, which replays the whole branch and then seeks back to the time
     /// that the user was viewing. Returns true once it gets there.
-    pub(crate) fn go_on(&mut self) -> bool {
+    pub(crate) fn advance(&mut self) -> bool {
         let destination = Destination::Time(self.shown_at);
         if self.is_seeking_back {
             return self.history.approach(&mut self.playback, destination, WORK_PER_PIECE);
@@ -58,10 +58,11 @@ impl Rerun {
         while self.playback.work < work_limit {
             self.record_next_action_if_due();
 
-            let reached_end = self.history.go_on(&mut self.playback, self.end).is_none();
+            let reached_end =
+                self.history.handle_next_event(&mut self.playback, self.end).is_none();
             if reached_end {
                 // No more events are due, but the clock may still be short of the end.
-                self.history.rest(&mut self.playback, self.end);
+                self.history.advance_clock(&mut self.playback, self.end);
                 self.playback = self.history.start_seek(destination, Some(&self.playback));
                 self.is_seeking_back = true;
                 break;

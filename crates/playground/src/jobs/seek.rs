@@ -36,11 +36,11 @@ pub(crate) enum Arrival {
 pub(crate) struct SeekResult {
     pub(crate) playback: Playback,
     pub(crate) branch: usize,
-    pub(crate) then: Arrival,
+    pub(crate) on_arrival: Arrival,
     /// The landmark that the seek was looking for, if it didn't find one.
-    pub(crate) missing: Option<Landmark>,
+    pub(crate) missing_landmark: Option<Landmark>,
     /// The recorded instant that the seek was aiming for, if the replay never reached it.
-    pub(crate) missed: Option<Instant>,
+    pub(crate) missed_instant: Option<Instant>,
 }
 
 impl Seek {
@@ -60,13 +60,13 @@ impl Seek {
     }
 
     /// Runs one slice of the seek. Returns true once it has reached its destination.
-    pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> bool {
+    pub(crate) fn advance(&mut self, run: &mut ShownRun) -> bool {
         let history = &mut run.branches[self.branch].history;
         history.approach(&mut self.playback, self.destination, WORK_PER_PIECE)
     }
 
     /// Returns the result of a completed seek, including any target that it failed to reach.
-    pub(crate) fn into_arrived(self, run: &ShownRun) -> SeekResult {
+    pub(crate) fn into_result(self, run: &ShownRun) -> SeekResult {
         let Self { playback, branch, destination, on_arrival, .. } = self;
         let missing_landmark = run.branches[branch].history.missing_landmark(destination);
 
@@ -76,9 +76,9 @@ impl Seek {
             Destination::Position(position) => Some(position.instant),
             _ => None,
         };
-        let missed = target_instant.filter(|target| playback.instant() != *target);
+        let missed_instant = target_instant.filter(|target| playback.instant() != *target);
 
-        SeekResult { playback, branch, then: on_arrival, missing: missing_landmark, missed }
+        SeekResult { playback, branch, on_arrival, missing_landmark, missed_instant }
     }
 
     /// Estimates the seek's progress as a percentage.

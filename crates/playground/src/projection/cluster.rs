@@ -21,7 +21,7 @@ use crate::view::{
 
 /// Builds the view of a playback at its current instant. Whatever doesn't depend on the playback,
 /// such as the speed, is left for the caller to fill in.
-pub(crate) fn of_playback(playback: &Playback) -> View {
+pub(crate) fn build_view(playback: &Playback) -> View {
     let cluster = playback.run.cluster();
     let mut store_heads = StoreHeadCache::default();
     let mut view = View {

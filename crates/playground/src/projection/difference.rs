@@ -14,7 +14,7 @@ use kvorum_sim::cluster::{Cluster, Server, what as describe_payload};
 
 use crate::projection::cluster::{StoreHeadCache, log_of, node_views};
 use crate::projection::program::{StoreEntries, store_of};
-use crate::view::{NodeDifference, NodeView, Spot, cut};
+use crate::view::{NodeDifference, NodeView, Spot, truncate_excerpt};
 
 /// A row lists at most this many log entries or keys.
 const MAX_ROW_ITEMS: usize = 4;
@@ -40,7 +40,7 @@ pub enum DiffBase {
 
 /// Compares each node in one cluster with the node of the same name in the other. Nodes that are
 /// identical in both are left out.
-pub(crate) fn of_clusters(left: &Cluster, right: &Cluster) -> Vec<NodeDifference> {
+pub(crate) fn compare_clusters(left: &Cluster, right: &Cluster) -> Vec<NodeDifference> {
     let mut store_heads = StoreHeadCache::default();
     let left_views = node_views(left, &mut store_heads);
     let right_views = node_views(right, &mut store_heads);
@@ -58,7 +58,7 @@ pub(crate) fn of_clusters(left: &Cluster, right: &Cluster) -> Vec<NodeDifference
 }
 
 /// Compares each node in a cluster with the node `base_id`. Nodes that match it are left out.
-pub(crate) fn of_nodes(cluster: &Cluster, base_id: NodeId) -> Vec<NodeDifference> {
+pub(crate) fn compare_with_node(cluster: &Cluster, base_id: NodeId) -> Vec<NodeDifference> {
     let views = node_views(cluster, &mut StoreHeadCache::default());
     let base = ComparedNode::find(cluster, &views, base_id);
 
@@ -176,7 +176,7 @@ fn list_entries(log: &Log, start_index: u64) -> String {
 
     let describe_entry = |index| {
         let entry = log.get(Index::new(index)?)?;
-        let payload = cut(describe_payload(&entry.payload));
+        let payload = truncate_excerpt(describe_payload(&entry.payload));
         Some(format!("{index} (term {}): {payload}", entry.term))
     };
     let lines = (start_index..=last_index).filter_map(describe_entry);
@@ -218,8 +218,8 @@ fn list_values(store: Option<&StoreEntries>, keys: &[&str]) -> String {
     }
 
     let lines = keys.iter().map(|key| match look_up(store, key) {
-        Some(value) => cut(format!("{key} = {value}")),
-        None => cut(format!("{key} not set")),
+        Some(value) => truncate_excerpt(format!("{key} = {value}")),
+        None => truncate_excerpt(format!("{key} not set")),
     });
     join_truncated(lines.take(MAX_ROW_ITEMS), keys.len() as u64)
 }

@@ -7,7 +7,7 @@ use kvorum_raft::{AppendResult, Entry, Envelope, Message, NodeId, Position, coun
 use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Hop, Server, Status};
 use kvorum_sim::program::ProgramValue;
 
-use crate::director::is_news;
+use crate::director::is_informative_response;
 use crate::history::first_arrivals::{KINDS, kind_number};
 use crate::history::playback::Playback;
 use crate::projection::rejections;
@@ -205,8 +205,8 @@ fn is_routine(playback: &Playback, flight: &Flight, shape: Shape, confirms_read:
         return is_heartbeat && !confirms_read;
     };
 
-    let is_significant =
-        confirms_read || is_news(result, envelope.from, envelope.to, playback.run.cluster());
+    let is_significant = confirms_read
+        || is_informative_response(result, envelope.from, envelope.to, playback.run.cluster());
     if !is_significant {
         return true;
     }
@@ -272,7 +272,7 @@ fn content_of_raft(cluster: &Cluster, envelope: &Envelope) -> MessageContent {
         // A successful response only gets a label if it raises the follower's match index.
         Message::AppendEntriesResponse {
             result: result @ AppendResult::Matched { .. }, ..
-        } if is_news(result, envelope.from, envelope.to, cluster) => {
+        } if is_informative_response(result, envelope.from, envelope.to, cluster) => {
             content_of_ack(cluster, envelope)
         }
         Message::InstallSnapshot { about, .. } => {

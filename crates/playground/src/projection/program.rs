@@ -205,7 +205,7 @@ fn log_tail(log: &ProgramLog, saved_log: &ProgramLog, commit_index: u64) -> Vec<
 
 /// Looks up a node's index in a field such as `matchIndex`, which may be a `Map` or a plain object.
 #[inline(never)]
-pub(crate) fn index_for(memory: &ProgramValue, field: &str, node: NodeId) -> Option<u64> {
+pub(crate) fn index_for_node(memory: &ProgramValue, field: &str, node: NodeId) -> Option<u64> {
     let node_name = node.to_string();
     match memory.get(field)? {
         ProgramValue::Map(entries) => {
@@ -222,8 +222,8 @@ fn follower_views(cluster: &Cluster, leader: NodeId, memory: &ProgramValue) -> V
     let follower_view = |id| {
         Some(FollowerView {
             id,
-            match_index: index_for(memory, "matchIndex", id)?,
-            next_index: index_for(memory, "nextIndex", id)?,
+            match_index: index_for_node(memory, "matchIndex", id)?,
+            next_index: index_for_node(memory, "nextIndex", id)?,
             pace: ProgressStateView::Streaming,
         })
     };

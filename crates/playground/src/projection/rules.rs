@@ -63,7 +63,7 @@ pub(crate) fn rules(cluster: &Cluster) -> Vec<RuleView> {
 
 /// Returns the actions that reset every changed rule. They lead back to the paper's Raft if the
 /// user has chosen that, and to the default rules otherwise.
-pub(crate) fn resets(cluster: &Cluster) -> Vec<Action> {
+pub(crate) fn reset_actions(cluster: &Cluster) -> Vec<Action> {
     let baseline = cluster.settings().rules.baseline();
     let changed = rules(cluster).into_iter().filter(|view| view.on != baseline.on(view.rule));
     changed.map(|view| view.switch(!view.on)).collect()

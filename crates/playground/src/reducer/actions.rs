@@ -24,20 +24,22 @@ impl Playground {
     /// Applies an action to the cluster and records it, starting a new branch if necessary.
     pub(crate) fn perform_action(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         // If the same action is already recorded at this point, just replay it.
-        let (history, playback) = self.shown.run.parts();
-        if let Some((request_id, finished_requests)) = history.act_again(playback, action) {
+        let (history, playback) = self.context.run.history_and_playback();
+        if let Some((request_id, finished_requests)) =
+            history.repeat_recorded_action(playback, action)
+        {
             self.deliver_answers(&finished_requests);
             return Ok(request_id);
         }
 
-        self.shown.check_permission(action)?;
-        self.shown.run.check_room(std::slice::from_ref(action))?;
+        self.context.check_permission(action)?;
+        self.context.run.check_room(std::slice::from_ref(action))?;
 
         if self.is_past() {
             return self.act_in_past(action);
         }
 
-        let (history, playback) = self.shown.run.parts();
+        let (history, playback) = self.context.run.history_and_playback();
         let (request_id, finished_requests) =
             history.act(playback, action).map_err(Problem::Refused)?;
         self.deliver_answers(&finished_requests);
@@ -48,14 +50,14 @@ impl Playground {
     #[inline(never)]
     fn act_in_past(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         // Work on copies, so that a rejected action doesn't leave an empty branch behind.
-        let (history, playback) = self.shown.run.parts();
+        let (history, playback) = self.context.run.history_and_playback();
         let mut playback = playback.clone();
         let mut fork = history.fork(&playback);
         let (request_id, _) = fork.act(&mut playback, action).map_err(Problem::Refused)?;
 
-        self.remarks.on_fork(&self.shown.run);
+        self.remarks.on_fork(&self.context.run);
         self.begin_branch(fork, &playback);
-        self.shown.run.playback = playback;
+        self.context.run.playback = playback;
         Ok(request_id)
     }
 
@@ -63,7 +65,7 @@ impl Playground {
     /// performed.
     pub(crate) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
         self.run().cluster().check_all(actions).map_err(Problem::Refused)?;
-        self.shown.run.check_room(actions)?;
+        self.context.run.check_room(actions)?;
         self.act_together(actions)
     }
 
@@ -88,7 +90,7 @@ impl Playground {
 
     /// Makes *Undo* treat the latest action and the one before it as a single step.
     pub(crate) fn merge_into_previous_undo_step(&mut self) {
-        let (history, playback) = self.shown.run.parts();
+        let (history, playback) = self.context.run.history_and_playback();
         history.join_last(playback);
     }
 }

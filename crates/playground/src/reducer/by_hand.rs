@@ -61,7 +61,7 @@ impl Playground {
     /// Whether a lesson is waiting or a script is running, so that the user isn't the only one
     /// acting on the cluster.
     pub fn has_plans(&self) -> bool {
-        self.shown.lesson_wait.is_some() || self.script_progress().is_some()
+        self.context.lesson_wait.is_some() || self.script_progress().is_some()
     }
 
     /// Handles the next `count` events. Fails if a running script fails.

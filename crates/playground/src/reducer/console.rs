@@ -12,7 +12,7 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace};
 
 use crate::Problem;
-use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, cut};
+use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, truncate_excerpt};
 
 /// How many lines of scrollback the console keeps.
 const MAX_LINES: usize = 500;
@@ -263,5 +263,5 @@ fn shorten_if_program(line: &str) -> String {
     let mut words = before_quotes.split(' ');
     let command = words.find(|word| *word != "at" && word.starts_with(char::is_alphabetic));
 
-    if command == Some("program") { cut(line.to_string()) } else { line.to_string() }
+    if command == Some("program") { truncate_excerpt(line.to_string()) } else { line.to_string() }
 }

@@ -45,7 +45,7 @@ impl RunContext {
     /// that are being compared are left alone.
     pub(crate) fn fold_branches(&mut self) {
         let comparison = self.comparison.as_ref();
-        let is_compared = |branch| comparison.is_some_and(|comparison| comparison.is_of(branch));
+        let is_compared = |branch| comparison.is_some_and(|comparison| comparison.involves(branch));
         self.run.fold_branches(is_compared);
     }
 
@@ -77,14 +77,14 @@ impl RunContext {
         let has_switched_branch = comparison.ours != self.run.current;
         if has_switched_branch {
             // A branch can't be compared with itself, so drop the comparison in that case.
-            let other_branch = comparison.with;
+            let other_branch = comparison.theirs;
             if other_branch == self.run.current {
                 return false;
             }
             comparison = Comparison::new(&self.run, other_branch);
         }
 
-        let has_changed = comparison.go_on(&mut self.run);
+        let has_changed = comparison.advance(&mut self.run);
         self.comparison = Some(comparison);
         has_changed
     }

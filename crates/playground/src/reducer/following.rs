@@ -52,7 +52,7 @@ impl Following for Playground {
         // Anything we played beyond the first new action is missing that action's effects.
         self.truncate(first.when);
 
-        let (history, _) = self.shown.run.parts();
+        let (history, _) = self.context.run.history_and_playback();
         history.add(actions);
         self.revision += 1;
     }
@@ -64,13 +64,13 @@ impl Following for Playground {
 
         // The job and the cached explanations may refer to events that we're about to discard.
         self.cancel_job();
-        self.shown.cause_cache = CauseCache::default();
+        self.context.cause_cache = CauseCache::default();
 
         // Replay up to `end`, and replace the history with a fork that stops there.
         let recording = self.recording().clone();
         let position = RunPosition { instant: end, done: recording.actions.len() };
         let destination = Destination::Position(position);
-        let (history, _) = self.shown.run.parts();
+        let (history, _) = self.context.run.history_and_playback();
         let mut playback_at_end = history.start_seek(destination, None);
         history.approach(&mut playback_at_end, destination, u32::MAX);
         *history = history.fork_with(&playback_at_end, recording);
@@ -78,7 +78,7 @@ impl Following for Playground {
         // Rewind if we were showing an instant that no longer exists.
         if self.instant() > end {
             self.show(playback_at_end);
-            self.follow_run(RealTime::ZERO);
+            self.update_director(RealTime::ZERO);
         }
         self.revision += 1;
     }
@@ -87,7 +87,7 @@ impl Following for Playground {
         let destination = Destination::Position(position);
         let mut has_arrived = false;
         for _ in 0..max_events {
-            let (history, playback) = self.shown.run.parts();
+            let (history, playback) = self.context.run.history_and_playback();
             let Some(finished_requests) = history.go_on_to(playback, destination) else {
                 history.arrive(playback, destination);
                 has_arrived = true;
@@ -98,7 +98,7 @@ impl Following for Playground {
             self.deliver_answers(&finished_requests);
         }
 
-        self.follow_run(RealTime::ZERO);
+        self.update_director(RealTime::ZERO);
         has_arrived
     }
 
@@ -108,7 +108,8 @@ impl Following for Playground {
 
     fn is_idle(&self) -> bool {
         let mut pending_requests = self.run().cluster().request_traces();
-        !self.director.is_telling() && pending_requests.all(|request| !request.client.is_by_hand())
+        !self.director.is_narrating()
+            && pending_requests.all(|request| !request.client.is_by_hand())
     }
 }
 

@@ -47,7 +47,7 @@ impl Playground {
 
     /// Cancels the running job. If the console is waiting for its result, prints a notice.
     pub(crate) fn cancel_job(&mut self) {
-        if let Some(Job::Asking(inquiry)) = self.job.take()
+        if let Some(Job::Explaining(inquiry)) = self.job.take()
             && inquiry.for_console
         {
             self.console.print_output("Stopped searching for causes.".to_string());
@@ -61,7 +61,7 @@ impl Playground {
             Job::Opening(opening) => self.continue_opening(opening)?,
             Job::Seeking(seek) => self.continue_seek(seek)?,
             Job::Rerunning(rerun) => self.continue_rerun(rerun),
-            Job::Asking(inquiry) => self.continue_inquiry(inquiry),
+            Job::Explaining(inquiry) => self.continue_inquiry(inquiry),
             Job::Bisecting(bisection) => self.continue_bisection(bisection)?,
         }
         Ok(())
@@ -91,7 +91,7 @@ impl Playground {
             (Job::Rerunning(_), EditRun) => Ok(()),
 
             // These jobs are simply canceled if the input starts another one.
-            (Job::Asking(_) | Job::Bisecting(_), _) => Ok(()),
+            (Job::Explaining(_) | Job::Bisecting(_), _) => Ok(()),
         }
     }
 
@@ -99,10 +99,10 @@ impl Playground {
     pub fn progress(&self) -> Option<JobProgress> {
         Some(match self.job.as_ref()? {
             Job::Opening(opening) => JobProgress::Opening(opening.percent()),
-            Job::Seeking(seek) => JobProgress::Seeking(seek.percent(&self.shown.run)),
+            Job::Seeking(seek) => JobProgress::Seeking(seek.percent(&self.context.run)),
             Job::Rerunning(rerun) => JobProgress::Seeking(rerun.percent()),
-            Job::Asking(inquiry) => {
-                JobProgress::Explaining(inquiry.percent(&self.shown.cause_cache))
+            Job::Explaining(inquiry) => {
+                JobProgress::Explaining(inquiry.percent(&self.context.cause_cache))
             }
             Job::Bisecting(bisection) => JobProgress::Bisecting(bisection.percent()),
         })
@@ -113,7 +113,7 @@ impl Playground {
         self.playing = false;
 
         let for_console = asked_from == AskedFrom::Console;
-        let inquiry = self.shown.cause_cache.ask(&self.shown.run, question, for_console);
+        let inquiry = self.context.cause_cache.ask(&self.context.run, question, for_console);
         self.cancel_job();
         self.continue_inquiry(inquiry);
     }
@@ -123,14 +123,14 @@ impl Playground {
     fn continue_inquiry(&mut self, inquiry: Inquiry) {
         self.revision += 1;
 
-        let is_finished = inquiry.go_on(&mut self.shown.cause_cache, &self.shown.run);
+        let is_finished = inquiry.advance(&mut self.context.cause_cache, &self.context.run);
         if !is_finished {
-            self.job = Some(Job::Asking(inquiry));
+            self.job = Some(Job::Explaining(inquiry));
             return;
         }
 
         if inquiry.for_console
-            && let Some(explanation) = &self.shown.cause_cache.explanation
+            && let Some(explanation) = &self.context.cause_cache.explanation
         {
             self.console.print_explanation(explanation);
         }
@@ -141,16 +141,16 @@ impl Playground {
     #[inline(never)]
     pub(crate) fn bisect(&mut self, property: &'static str) -> Result<(), Problem> {
         self.playing = false;
-        self.shown.turning_point = None;
+        self.context.turning_point = None;
 
-        match Bisection::new(&self.shown.run, &self.shown.cause_cache, property) {
+        match Bisection::new(&self.context.run, &self.context.cause_cache, property) {
             Ok(bisection) => {
                 self.cancel_job();
                 self.continue_bisection(Box::new(bisection))
             }
             // There's nothing to search for. The error is a result that tells the user why.
             Err(empty_result) => {
-                self.shown.turning_point = Some(empty_result);
+                self.context.turning_point = Some(empty_result);
                 Ok(())
             }
         }
@@ -160,13 +160,13 @@ impl Playground {
     fn continue_bisection(&mut self, mut bisection: Box<Bisection>) -> Result<(), Problem> {
         self.revision += 1;
 
-        let Some(turning_point) = bisection.go_on(&mut self.shown.run) else {
+        let Some(turning_point) = bisection.advance(&mut self.context.run) else {
             self.job = Some(Job::Bisecting(bisection));
             return Ok(());
         };
 
         let spot = turning_point.spot;
-        self.shown.turning_point = Some(turning_point);
+        self.context.turning_point = Some(turning_point);
 
         let Some(spot) = spot else { return Ok(()) };
         self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
@@ -175,9 +175,9 @@ impl Playground {
     /// Switches the nodes to the given program. Fails if the program is invalid or not permitted,
     /// or if no engine is installed for it.
     #[inline(never)]
-    pub(crate) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
+    pub(crate) fn switch_program(&mut self, program: Program) -> Result<(), Problem> {
         let install_action = program.clone().into_action();
-        self.shown.check_permission(&install_action)?;
+        self.context.check_permission(&install_action)?;
         let engine = program.source.engine().ok_or(Problem::NeedsEngine)?;
         engine.check(&program.source).map_err(Problem::Program)?;
 
@@ -191,7 +191,7 @@ impl Playground {
             Some(current) if current == program => self.cancel_job(),
             // Replay the same actions with the edited program, in a new branch.
             Some(_) => {
-                self.shown.run.check_room_for_branch(self.recording().actions.len())?;
+                self.context.run.check_room_for_branch(self.recording().actions.len())?;
                 let rerun = Rerun::new(self.history(), self.now(), program);
                 self.start_job(Job::Rerunning(Box::new(rerun)));
             }
@@ -203,22 +203,22 @@ impl Playground {
     /// as a new branch.
     #[inline(never)]
     fn continue_rerun(&mut self, mut rerun: Box<Rerun>) {
-        let is_finished = rerun.go_on();
+        let is_finished = rerun.advance();
         if !is_finished {
             self.job = Some(Job::Rerunning(rerun));
             return;
         }
 
         let Rerun { history, playback, .. } = *rerun;
-        let change = ProgramChange::new(&self.shown.run, &playback.run);
+        let change = ProgramChange::new(&self.context.run, &playback.run);
         let unfixed_violations = self.run().violations().len() - change.restored.len();
 
         // End any comparison, since it may be using a branch that's about to be deleted.
-        self.shown.comparison = None;
-        change.delete_outdated_branches(&mut self.shown.run.branches, &history.recording.actions);
+        self.context.comparison = None;
+        change.delete_outdated_branches(&mut self.context.run.branches, &history.recording.actions);
         self.begin_branch(history, &playback);
-        change.rename_branches(&mut self.shown.run.branches);
-        self.shown.program_change = Some(change);
+        change.rename_branches(&mut self.context.run.branches);
+        self.context.program_change = Some(change);
 
         self.show(playback);
         self.pause_on_new_violation(unfixed_violations);

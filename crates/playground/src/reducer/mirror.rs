@@ -88,14 +88,14 @@ impl MirrorTarget {
         }
 
         self.time_left = time_left;
-        let (history, playback) = run.parts();
-        while history.go_on(playback, until).is_some() {}
-        history.rest(playback, until);
+        let (history, playback) = run.history_and_playback();
+        while history.handle_next_event(playback, until).is_some() {}
+        history.advance_clock(playback, until);
     }
 
     /// Plays the rest of the way to the target, and checks that the state matches the source's.
     fn arrive(&mut self, run: &mut ShownRun) {
-        let (history, playback) = run.parts();
+        let (history, playback) = run.history_and_playback();
         let destination = Destination::Position(self.position);
         while history.go_on_to(playback, destination).is_some() {}
         history.arrive(playback, destination);

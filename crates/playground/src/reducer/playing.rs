@@ -40,20 +40,20 @@ impl Playground {
     pub(crate) fn advance(&mut self, elapsed: RealTime) -> Result<(), Problem> {
         if let Some(job) = self.job.take() {
             let result = self.continue_job(job);
-            self.follow_run(RealTime::ZERO);
+            self.update_director(RealTime::ZERO);
             return result;
         }
 
         if self.is_mirror() {
             let result = self.approach_mirror_target(elapsed);
-            self.follow_run(elapsed);
+            self.update_director(elapsed);
             return result;
         }
 
         let result = self.play(elapsed);
 
         // The comparison code is downloaded after startup, so don't call it unless it's needed.
-        if self.shown.comparison.is_some() && self.shown.continue_comparison() {
+        if self.context.comparison.is_some() && self.context.continue_comparison() {
             self.revision += 1;
         }
         result
@@ -66,7 +66,7 @@ impl Playground {
             return Ok(());
         }
 
-        if let Err(limit) = self.shown.run.check_time() {
+        if let Err(limit) = self.context.run.check_length_limit() {
             self.playing = false;
             self.revision += 1;
             return Err(limit.into());
@@ -82,13 +82,13 @@ impl Playground {
         let elapsed = elapsed.min(MAX_ADVANCE);
         let mut budget = Budget {
             events_left: self.events_per_advance,
-            max_work: self.shown.run.playback.work + MAX_WORK_PER_ADVANCE,
+            max_work: self.context.run.playback.work + MAX_WORK_PER_ADVANCE,
         };
         match self.speed {
             Speed::Automatic => self.play_at_auto_speed(elapsed, &mut budget),
             Speed::Fixed(scale) => {
                 let result = self.play_at_scale(scale, elapsed, &mut budget);
-                self.follow_run(elapsed);
+                self.update_director(elapsed);
                 result
             }
         }
@@ -104,14 +104,14 @@ impl Playground {
         while let Some(remaining) = self.unplayed_real_time.checked_sub(TICK) {
             self.unplayed_real_time = remaining;
 
-            let cluster = self.shown.run.playback.run.cluster();
-            let is_lesson_waiting = self.shown.lesson_wait.is_some();
+            let cluster = self.context.run.playback.run.cluster();
+            let is_lesson_waiting = self.context.lesson_wait.is_some();
             let result = match self.director.tick(cluster, is_lesson_waiting) {
                 Some(scale) => self.play_at_scale(scale, TICK, budget),
                 // The cluster stands still while the user reads the caption.
                 None => Ok(()),
             };
-            self.follow_run(TICK);
+            self.update_director(TICK);
 
             // If we stop early, drop the remaining time so that it doesn't cause a burst later.
             if result.is_err() || !self.playing || budget.events_left == 0 {
@@ -137,12 +137,12 @@ impl Playground {
                 // No more events are due, but the clock still has to move. At unbounded speed, it
                 // may already be past the target.
                 let target = target.max(self.now());
-                let (history, playback) = self.shown.run.parts();
-                history.rest(playback, target);
+                let (history, playback) = self.context.run.history_and_playback();
+                history.advance_clock(playback, target);
                 return Ok(());
             }
 
-            budget.spend_event(self.shown.run.playback.work);
+            budget.spend_event(self.context.run.playback.work);
         }
         Ok(())
     }
@@ -158,7 +158,7 @@ impl Playground {
     }
 
     /// Lets the director update the caption after `elapsed` real time has been played.
-    pub(crate) fn follow_run(&mut self, elapsed: RealTime) {
+    pub(crate) fn update_director(&mut self, elapsed: RealTime) {
         let needs_redraw = self.with_director(|director, scene| director.follow(scene, elapsed));
         if needs_redraw {
             self.revision += 1;
@@ -171,7 +171,7 @@ impl Playground {
         &mut self,
         update: impl FnOnce(&mut Director, Scene<'_>) -> T,
     ) -> T {
-        update(&mut self.director, build_scene(&self.shown, self.jumps, self.playing))
+        update(&mut self.director, build_scene(&self.context, self.jumps, self.playing))
     }
 
     /// Shows feedback on the user's last input in the caption.
@@ -186,14 +186,14 @@ impl Playground {
 
     /// The parts of the current state that the director looks at.
     pub(crate) fn scene(&self) -> Scene<'_> {
-        build_scene(&self.shown, self.jumps, self.playing)
+        build_scene(&self.context, self.jumps, self.playing)
     }
 }
 
 /// Gathers the state that the director needs in order to choose a caption.
 fn build_scene(context: &RunContext, jumps: u64, is_playing: bool) -> Scene<'_> {
     let compared = context.comparison.as_ref().and_then(|comparison| {
-        let divergence = comparison.parting()?;
+        let divergence = comparison.divergence()?;
         let other_rules = comparison.playback.run.cluster().settings().rules;
         Some((divergence, other_rules))
     });

@@ -59,7 +59,7 @@ impl ProgramChange {
     ) {
         for (index, branch) in branches.iter_mut().enumerate() {
             if index != self.before && is_outdated(branch, rerun_actions) {
-                branch.is_gone = true;
+                branch.is_deleted = true;
                 branch.history.fold();
             }
         }
@@ -68,7 +68,7 @@ impl ProgramChange {
     /// Gives the new branch the original's name, and labels the original as the previous version.
     pub(super) fn rename_branches(&self, branches: &mut [Branch]) {
         // The program runs from the very start, so that's where the branches fork.
-        branches[self.after].left = Some((self.before, Time::ZERO));
+        branches[self.after].forked_from = Some((self.before, Time::ZERO));
 
         if branches[self.before].name != PREVIOUS_BRANCH_NAME {
             branches[self.after].name =
@@ -80,7 +80,7 @@ impl ProgramChange {
 /// Whether a branch is only a leftover from an earlier edit, meaning that the user has neither
 /// renamed it nor added actions to it.
 fn is_outdated(branch: &Branch, rerun_actions: &[TimedAction]) -> bool {
-    if branch.is_gone || branch.name != PREVIOUS_BRANCH_NAME {
+    if branch.is_deleted || branch.name != PREVIOUS_BRANCH_NAME {
         return false;
     }
 

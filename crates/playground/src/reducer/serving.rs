@@ -34,7 +34,7 @@ impl Playground {
             return Err(Problem::ShowsPast);
         }
 
-        self.shown.run.check_time()?;
+        self.context.run.check_length_limit()?;
 
         // A paused cluster would never respond.
         if !self.playing {

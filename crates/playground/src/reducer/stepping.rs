@@ -11,15 +11,16 @@ impl Playground {
     /// wait. Returns `false` if nothing is due by `until`. Fails if a running script fails.
     pub(crate) fn handle_next_event(&mut self, until: Time) -> Result<bool, Problem> {
         // `end_timed_wait` is downloaded after startup, so don't call it unless it's needed.
-        if self.shown.lesson_wait.is_some() && self.end_timed_wait(until) {
+        if self.context.lesson_wait.is_some() && self.end_timed_wait(until) {
             return Ok(true);
         }
 
         // Stop at the script's deadline, so that its next line runs at exactly the right time.
         let script_deadline = self.console.script_deadline().filter(|deadline| *deadline <= until);
         let violations_before = self.run().violations().len();
-        let (history, playback) = self.shown.run.parts();
-        let Some(finished_requests) = history.go_on(playback, script_deadline.unwrap_or(until))
+        let (history, playback) = self.context.run.history_and_playback();
+        let Some(finished_requests) =
+            history.handle_next_event(playback, script_deadline.unwrap_or(until))
         else {
             return match script_deadline {
                 Some(deadline) => self.skip_to_script_deadline(deadline),
@@ -38,8 +39,8 @@ impl Playground {
     /// Moves the clock to the script's deadline, when no event is due before it, and ends the wait.
     /// Returns whether the wait ended.
     fn skip_to_script_deadline(&mut self, deadline: Time) -> Result<bool, Problem> {
-        let (history, playback) = self.shown.run.parts();
-        history.rest(playback, deadline);
+        let (history, playback) = self.context.run.history_and_playback();
+        history.advance_clock(playback, deadline);
 
         // The clock stops short if the run reaches its length limit.
         if self.now() < deadline {
@@ -58,11 +59,11 @@ impl Playground {
     /// Pauses, handles exactly one event, and describes it to the user in a remark. Fails if the
     /// run has reached its length limit or a running script fails.
     pub(crate) fn step_with_remark(&mut self) -> Result<(), Problem> {
-        self.shown.run.check_time()?;
+        self.context.run.check_length_limit()?;
         self.playing = false;
 
         // Describe the event's trigger now, because handling it removes it from the queue.
-        let next_event = self.shown.run.playback.run.cluster_mut().upcoming();
+        let next_event = self.context.run.playback.run.cluster_mut().upcoming();
         let trigger = next_event.map(|(_, event)| describe_trigger(&event));
         let first_new_sentence = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
 

@@ -131,13 +131,13 @@ impl Timeline {
     }
 
     /// Appends a mark to the timeline.
-    pub(crate) fn mark(&mut self, mark: MarkView) {
+    pub(crate) fn push_mark(&mut self, mark: MarkView) {
         self.counts[mark.kind as usize] += 1;
         self.marks.push_back(mark);
     }
 
     /// Removes the oldest mark.
-    pub(crate) fn forget_first_mark(&mut self) {
+    pub(crate) fn pop_oldest_mark(&mut self) {
         if let Some(mark) = self.marks.pop_front() {
             self.counts[mark.kind as usize] -= 1;
         }
@@ -145,13 +145,13 @@ impl Timeline {
 
     /// Returns a copy of the timeline that contains only its first `term_count` terms and its first
     /// `mark_count` marks.
-    pub(crate) fn first(&self, term_count: usize, mark_count: usize) -> Self {
+    pub(crate) fn prefix(&self, term_count: usize, mark_count: usize) -> Self {
         let terms = self.terms.iter().take(term_count).copied().collect();
         let mut prefix = Self { terms, ..Self::default() };
 
         // Add the marks one by one so that they're counted.
         for mark in self.marks.iter().take(mark_count) {
-            prefix.mark(*mark);
+            prefix.push_mark(*mark);
         }
         prefix
     }
@@ -196,15 +196,15 @@ mod tests {
         let mut timeline = Timeline::default();
         let kinds = [MarkKind::Commit, MarkKind::Fault, MarkKind::Commit, MarkKind::Answer];
         for (at, kind) in (0..).zip(kinds) {
-            timeline.mark(MarkView { at: Time::from_micros(at), kind });
+            timeline.push_mark(MarkView { at: Time::from_micros(at), kind });
         }
         let counts = |timeline: &Timeline| {
             [MarkKind::Commit, MarkKind::Fault, MarkKind::Answer].map(|kind| timeline.count(kind))
         };
         assert_eq!(counts(&timeline), [2, 1, 1]);
-        timeline.forget_first_mark();
+        timeline.pop_oldest_mark();
         assert_eq!(counts(&timeline), [1, 1, 1]);
-        assert_eq!(counts(&timeline.first(0, 2)), [1, 1, 0]);
-        assert_eq!(timeline.first(0, 5).marks().len(), 3);
+        assert_eq!(counts(&timeline.prefix(0, 2)), [1, 1, 0]);
+        assert_eq!(timeline.prefix(0, 5).marks().len(), 3);
     }
 }

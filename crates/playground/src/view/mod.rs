@@ -339,6 +339,6 @@ pub enum ConsoleKind {
 pub const MAX_EXCERPT_CHARS: usize = 80;
 
 /// Truncates `text` to [`MAX_EXCERPT_CHARS`] characters.
-pub(crate) fn cut(text: String) -> String {
+pub(crate) fn truncate_excerpt(text: String) -> String {
     shortened(text, MAX_EXCERPT_CHARS)
 }

@@ -84,7 +84,7 @@ impl BranchHistory {
             Destination::Landmark { until, .. } => until,
             Destination::Events(_) | Destination::Act(_) => Time::END,
         };
-        self.go_on(playback, deadline)
+        self.handle_next_event(playback, deadline)
     }
 
     /// Whether `playback` has run all of the events and actions that the destination asks for. This
@@ -134,7 +134,7 @@ impl BranchHistory {
 
         // If the target instant never occurred, an event may come first, and the clock stops there.
         if arrival_time > playback.instant().at {
-            self.rest(playback, arrival_time);
+            self.advance_clock(playback, arrival_time);
         }
     }
 

@@ -17,7 +17,7 @@ impl BranchHistory {
     /// Records that the replay diverges from the recording at this event, unless it's already known
     /// to diverge earlier.
     #[inline(never)]
-    pub(crate) fn note_difference(&mut self, event: u64) {
+    pub(crate) fn mark_diverged(&mut self, event: u64) {
         if let Some(known_event) = self.differs_from {
             self.differs_from = Some(known_event.min(event));
             return;
@@ -30,11 +30,11 @@ impl BranchHistory {
 
     /// Returns whether a replay reached the recorded instant. If it didn't, also marks the branch
     /// as diverged, starting with the first event that only one of the two includes.
-    pub(crate) fn compare(&mut self, actual: Instant, recorded: Instant) -> bool {
+    pub(crate) fn check_instant(&mut self, actual: Instant, recorded: Instant) -> bool {
         if actual == recorded {
             return true;
         }
-        self.note_difference(actual.events.min(recorded.events) + 1);
+        self.mark_diverged(actual.events.min(recorded.events) + 1);
         false
     }
 
@@ -54,12 +54,12 @@ impl BranchHistory {
             later_action.when.events = actual_events;
         }
 
-        self.note_difference(actual_events.min(recorded_events) + 1);
+        self.mark_diverged(actual_events.min(recorded_events) + 1);
     }
 
     /// Discards a diverged branch's saved end once `playback` has reached that time, because the
     /// saved event count no longer means anything.
-    pub(crate) fn settle_end(&mut self, playback: &Playback) {
+    pub(crate) fn discard_stale_end(&mut self, playback: &Playback) {
         let has_diverged = self.differs_from.is_some();
         if has_diverged && playback.instant().at >= self.stored_end.at {
             self.stored_end = Instant::default();

@@ -136,7 +136,7 @@ impl BranchHistory {
 
     /// Like [`Self::act`], but for an action that's already recorded as the next one at this exact
     /// instant, so that no new branch is needed. For any other action, returns `None`.
-    pub(crate) fn act_again(
+    pub(crate) fn repeat_recorded_action(
         &mut self,
         playback: &mut Playback,
         action: &Action,
@@ -170,7 +170,7 @@ impl BranchHistory {
     /// Advances `playback` by one recorded action or one event, whichever comes first. Returns the
     /// manual requests that finished, or `None` if nothing is due by `until` or the branch has
     /// reached a limit.
-    pub(crate) fn go_on(
+    pub(crate) fn handle_next_event(
         &mut self,
         playback: &mut Playback,
         until: Time,
@@ -206,18 +206,18 @@ impl BranchHistory {
 
     /// Moves the playback's clock forward to `until` without running anything. The clock stops
     /// early at the next event, the next recorded action, or the branch's time limit.
-    pub(crate) fn rest(&mut self, playback: &mut Playback, until: Time) {
+    pub(crate) fn advance_clock(&mut self, playback: &mut Playback, until: Time) {
         let next_action_at = self.next_action(playback).map_or(Time::END, |action| action.when.at);
         let deadline = until.min(next_action_at).min(self.limits.time);
         replay::rest(&mut playback.run, deadline);
 
         self.played_end = self.played_end.max(playback.instant());
-        self.settle_end(playback);
+        self.discard_stale_end(playback);
     }
 
     /// The index of the action that an undo would go back to. This is the last action performed in
     /// `playback`, or the first of its group if several actions are undone together.
-    pub(crate) fn last_act(&self, playback: &Playback) -> Option<usize> {
+    pub(crate) fn last_undo_step(&self, playback: &Playback) -> Option<usize> {
         (0..playback.done).rfind(|index| !self.joined_actions.contains(index))
     }
 
@@ -343,25 +343,25 @@ impl BranchHistory {
 
     /// Returns the number of actions that `playback` has performed, but only if more are due at the
     /// same instant. Otherwise, the instant alone identifies the playback's position.
-    pub(crate) fn done_of_the_instant(&self, playback: &Playback) -> Option<usize> {
+    pub(crate) fn action_count_if_ambiguous(&self, playback: &Playback) -> Option<usize> {
         let is_next_action_due = self.next_action(playback)?.when <= playback.instant();
         is_next_action_due.then_some(playback.done)
     }
 
     /// Whether there are recorded actions that `playback` hasn't performed yet.
-    pub(crate) fn acts_after(&self, playback: &Playback) -> bool {
+    pub(crate) fn has_actions_after(&self, playback: &Playback) -> bool {
         playback.done < self.recording.actions.len()
     }
 
     /// Returns the next recorded action if it's due before the cluster's next event.
-    pub(crate) fn act_next(&self, playback: &mut Playback) -> Option<&TimedAction> {
+    pub(crate) fn action_before_next_event(&self, playback: &mut Playback) -> Option<&TimedAction> {
         let action = self.next_action(playback)?;
         replay::is_action_next(&mut playback.run, action.when).then_some(action)
     }
 
     /// Whether the branch continues beyond `playback`, meaning that the playback is in the past.
-    pub(crate) fn goes_on_after(&self, playback: &Playback) -> bool {
-        self.acts_after(playback) || playback.instant() < self.end()
+    pub(crate) fn continues_after(&self, playback: &Playback) -> bool {
+        self.has_actions_after(playback) || playback.instant() < self.end()
     }
 }
 
@@ -373,7 +373,7 @@ fn text_bytes(actions: &[TimedAction]) -> usize {
 #[cfg(test)]
 impl BranchHistory {
     /// Sets the number of events between future keyframes.
-    pub(crate) fn set_distance(&mut self, events: u64) {
+    pub(crate) fn set_keyframe_interval(&mut self, events: u64) {
         self.keyframe_interval = events;
     }
 }

@@ -77,7 +77,7 @@ fn equal_logs_of_a_keyframe_are_kept_once() {
 fn fewer_keyframes_are_kept_of_a_large_cluster() {
     let kept = |nodes: u32| {
         let mut playground = playing(nodes, 7);
-        playground.shown.run.branches[0].history.keyframe_interval = 16;
+        playground.context.run.branches[0].history.keyframe_interval = 16;
         let (mut max, mut distance) = (0, 16);
         while distance < 64 {
             advance(&mut playground, 5);

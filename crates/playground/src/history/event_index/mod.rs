@@ -104,7 +104,7 @@ impl EventIndex {
         let write_count = self.acked_writes.partition_point(|position| *position <= end);
 
         Self {
-            timeline: self.timeline.first(term_count, mark_count),
+            timeline: self.timeline.prefix(term_count, mark_count),
             mark_positions: self.mark_positions.range(..mark_count).copied().collect(),
             term_positions: self.term_positions.range(..term_count).copied().collect(),
             last_evicted: self.last_evicted.map(|position| position.min(end)),
@@ -156,12 +156,12 @@ impl EventIndex {
     }
 
     /// Whether any marks after this instant have been evicted, so that a search could miss them.
-    pub(crate) fn has_forgotten(&self, after: Instant) -> bool {
+    pub(crate) fn has_evicted_after(&self, after: Instant) -> bool {
         self.last_evicted.is_some_and(|position| position.instant > after)
     }
 
     /// Whether any marks have been evicted because the timeline was full.
-    pub(crate) fn has_forgotten_any(&self) -> bool {
+    pub(crate) fn has_evicted_marks(&self) -> bool {
         self.last_evicted.is_some()
     }
 
@@ -178,11 +178,11 @@ impl EventIndex {
     /// Adds a mark to the timeline, evicting the oldest one if the timeline is full.
     fn push_mark(&mut self, position: RunPosition, kind: MarkKind) {
         if self.timeline.marks().len() == MAX_MARKS {
-            self.timeline.forget_first_mark();
+            self.timeline.pop_oldest_mark();
             self.last_evicted = self.mark_positions.pop_front();
         }
 
-        self.timeline.mark(MarkView { at: position.instant.at, kind });
+        self.timeline.push_mark(MarkView { at: position.instant.at, kind });
         self.mark_positions.push_back(position);
     }
 }

@@ -19,7 +19,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
         "all is kept, and there was none"
     );
     let position = RunPosition { instant: playground.instant(), done: 0 };
-    let event_index = &mut playground.shown.run.branches[0].history.event_index;
+    let event_index = &mut playground.context.run.branches[0].history.event_index;
     for _ in 0..MAX_MARKS {
         event_index.push_mark(position, MarkKind::Commit);
     }

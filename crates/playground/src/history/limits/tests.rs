@@ -14,7 +14,7 @@ use crate::{Input, Playground, Problem};
 /// A playground with lower limits.
 fn limited(change: impl Fn(&mut Limits)) -> Playground {
     let mut playground = playing(3, 7);
-    change(&mut playground.shown.run.branches[0].history.limits);
+    change(&mut playground.context.run.branches[0].history.limits);
     playground
 }
 
@@ -159,9 +159,9 @@ fn the_text_of_a_run_is_limited() {
     assert!(set > 40 && bytes > LIMITS.branch_bytes - 200_000, "{set} sets, {bytes} bytes");
     opens_again(&playground);
     // A fork that would repeat most of the text is refused where the run has no room for it.
-    playground.shown.run.branches[0].history.limits.bytes = LIMITS.branch_bytes;
+    playground.context.run.branches[0].history.limits.bytes = LIMITS.branch_bytes;
     assert_eq!(playground.apply(Input::Undo), Err(Problem::Full(Limit::Bytes)));
-    playground.shown.run.branches[0].history.limits = LIMITS;
+    playground.context.run.branches[0].history.limits = LIMITS;
     go(&mut playground, Input::Undo).unwrap();
     opens_again(&playground);
 }

@@ -93,7 +93,7 @@ impl Inquiry {
 
     /// Does a limited amount of work on the question. Returns `true` once the inquiry is finished
     /// and its explanation is in `cache`.
-    pub(crate) fn go_on(&self, cache: &mut CauseCache, run: &ShownRun) -> bool {
+    pub(crate) fn advance(&self, cache: &mut CauseCache, run: &ShownRun) -> bool {
         let history = &run.branches[self.branch].history;
         for _ in 0..MAX_WINDOWS_PER_PIECE {
             let Some(window) = cache.windows.last_mut() else { return true };
@@ -153,7 +153,7 @@ impl Inquiry {
 }
 
 impl CauseCache {
-    /// Starts answering a question about the run on screen. Call [`Inquiry::go_on`] to do the work.
+    /// Starts answering a question about the run on screen. [`Inquiry::advance`] does the work.
     pub(crate) fn ask(&mut self, run: &ShownRun, question: Question, for_console: bool) -> Inquiry {
         let history = run.history();
         let branch = run.current;
@@ -205,12 +205,13 @@ impl CauseCache {
 
     /// The position at which `property` is violated in a branch, if a replay has found it.
     pub(crate) fn violation_position(&self, branch: usize, property: &str) -> Option<RunPosition> {
-        let contradiction = self.broken_in(branch).find(|known| known.property == property)?;
+        let contradiction =
+            self.contradictions_in(branch).find(|known| known.property == property)?;
         Some(contradiction.broken_by.spot.position)
     }
 
     /// The violations that replays have found in a branch so far.
-    pub(crate) fn broken_in(&self, branch: usize) -> impl Iterator<Item = &Contradiction> {
+    pub(crate) fn contradictions_in(&self, branch: usize) -> impl Iterator<Item = &Contradiction> {
         self.contradictions
             .iter()
             .filter(move |(known_branch, _)| *known_branch == branch)

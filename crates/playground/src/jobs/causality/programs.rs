@@ -23,7 +23,7 @@ use super::node_causes::{
 };
 use super::past::PastEvents;
 use super::requests::RequestCauses;
-use crate::projection::program::{index_for, parts_of, store_in};
+use crate::projection::program::{index_for_node, parts_of, store_in};
 use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
 
 /// How many messages, and how many replies, we keep causes for on each node. They may have to wait
@@ -142,8 +142,8 @@ impl StepTracer<'_> {
             self.node_causes.votes_received.push(Rc::clone(step_event));
         }
 
-        let old_match_index = index_for(old_memory, "matchIndex", sender);
-        let new_match_index = index_for(new_memory, "matchIndex", sender);
+        let old_match_index = index_for_node(old_memory, "matchIndex", sender);
+        let new_match_index = index_for_node(new_memory, "matchIndex", sender);
         if new_match_index > old_match_index
             && let Some(index) = new_match_index.and_then(Index::new)
         {

@@ -105,7 +105,7 @@ fn entry_stable_since(
 
     // Between two keyframes, the entry could have been removed and then appended again.
     let removes_entries =
-        |change| matches!(change, NodeChange::Truncated(_) | NodeChange::Installed);
+        |change| matches!(change, NodeChange::Truncated(_) | NodeChange::InstalledSnapshot);
     let last_removal = history.event_index.changes.last(id, until, removes_entries)?;
     if last_removal < same_term_since { Some(same_term_since) } else { None }
 }
@@ -161,7 +161,7 @@ fn key_stable_since(
         _ => false,
     });
     // Installing a snapshot gives every key a new cause.
-    let is_install = |change| change == NodeChange::Installed;
+    let is_install = |change| change == NodeChange::InstalledSnapshot;
     let last_install = history.event_index.changes.last(id, until, is_install)?;
 
     let is_settled = |keyframe: &&Playback| {

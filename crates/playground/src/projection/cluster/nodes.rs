@@ -10,7 +10,7 @@ use crate::director::reaches;
 use crate::projection::{MAX_LOG_ENTRIES, MAX_STORE_KEYS, program, short_digest};
 use crate::view::{
     EntryText, EntryView, FollowerView, MAX_EXCERPT_CHARS, NodeView, ProgressStateView, RoleView,
-    Safety, StoreHead, cut,
+    Safety, StoreHead, truncate_excerpt,
 };
 
 /// Builds the view of every node in the cluster, including those that are down.
@@ -225,9 +225,9 @@ impl StoreHeadCache {
         }
 
         let shorten = |(key, value): (&Key, &Value)| {
-            // A value can be huge, so copy only enough for `cut` to see that it's too long.
+            // A value can be huge, so copy only enough of it to tell whether it's too long.
             let value = value.as_str().chars().take(MAX_EXCERPT_CHARS + 1).collect();
-            (cut(key.to_string()), cut(value))
+            (truncate_excerpt(key.to_string()), truncate_excerpt(value))
         };
         let head: StoreHead = store.entries().take(MAX_STORE_KEYS).map(shorten).collect();
         self.0.push((digest, StoreHead::clone(&head)));

@@ -17,7 +17,7 @@ use crate::view::{RequestFacts, RequestTraceView};
 fn latest_requests(playback: &Playback) -> Vec<&RequestTrace> {
     let cluster = playback.run.cluster();
     let pending = cluster.request_traces().filter(|request| request.client.is_by_hand());
-    let mut requests: Vec<&RequestTrace> = pending.chain(&playback.ended).collect();
+    let mut requests: Vec<&RequestTrace> = pending.chain(&playback.finished_requests).collect();
     tiny_sort::stable::sort_by_key(&mut requests, |request| {
         Reverse((start_time(request), request.id))
     });

@@ -118,7 +118,7 @@ impl Chain for Playground {
 
         // Don't discard history that the user may be looking at. A run also pauses by itself when
         // it reaches its length limit, but that doesn't count.
-        let is_paused_by_user = !self.playing && self.shown.run.check_time().is_ok();
+        let is_paused_by_user = !self.playing && self.context.run.check_length_limit().is_ok();
         if is_paused_by_user || self.is_past() || self.job.is_some() {
             return false;
         }
@@ -129,7 +129,7 @@ impl Chain for Playground {
     #[inline(never)]
     fn finish_run(&mut self) {
         // A run pauses when it reaches its length limit, but the next run should keep playing.
-        if self.shown.run.check_time().is_err() {
+        if self.context.run.check_length_limit().is_err() {
             self.playing = true;
         }
 
@@ -166,7 +166,7 @@ impl Playground {
         let base_bytes = self.base().map_or(0, |base| base.bytes());
         let max_branch_bytes = base_bytes.clamp(MIN_ACTION_BYTES, MAX_ACTION_BYTES);
         let total_bytes: usize =
-            self.shown.run.branches.iter().map(|branch| branch.history.bytes).sum();
+            self.context.run.branches.iter().map(|branch| branch.history.bytes).sum();
 
         self.history().bytes >= max_branch_bytes
             || total_bytes >= LIMITS.bytes / 2

@@ -26,7 +26,7 @@ impl Playground {
     /// Executes console input, which may be a single line or a script, and prints the result. Any
     /// error is both printed and returned.
     #[inline(never)]
-    pub(crate) fn type_text(&mut self, text: &str) -> Result<(), Problem> {
+    pub(crate) fn run_console_input(&mut self, text: &str) -> Result<(), Problem> {
         let text = text.trim();
         if text.is_empty() {
             return Ok(());
@@ -102,7 +102,7 @@ impl Playground {
             Step::Listed(answer) | Step::BadCurl(answer) => self.console.print_curl(&answer),
             Step::Check(expect) => {
                 let last_answer = self.console.last_answer();
-                let outcome = expect.check(&mut self.shown.run.playback.run, last_answer);
+                let outcome = expect.check(&mut self.context.run.playback.run, last_answer);
                 outcome.map_err(|unmet| Problem::Unmet(unmet.to_string()))?;
                 self.console.print_output("as expected".to_string());
             }
@@ -199,7 +199,7 @@ impl Playground {
             Step::Wait(wait) => {
                 let wait = PendingWait::new(wait, now);
                 let last_answer = self.console.last_answer();
-                if wait.has_come(&mut self.shown.run.playback.run, &[], last_answer) {
+                if wait.has_come(&mut self.context.run.playback.run, &[], last_answer) {
                     self.console.print_finished_wait(&wait, self.now());
                 } else {
                     script.wait = Some(wait);
@@ -251,7 +251,7 @@ impl Playground {
         finished_requests: &[RequestTrace],
     ) -> Result<(), Problem> {
         let is_wait_over =
-            self.console.poll_wait(&mut self.shown.run.playback.run, finished_requests);
+            self.console.poll_wait(&mut self.context.run.playback.run, finished_requests);
         if !is_wait_over {
             return Ok(());
         }
@@ -268,7 +268,7 @@ impl Playground {
         let Some(wait) = script.wait.take() else { return Ok(false) };
 
         let last_answer = self.console.last_answer();
-        let result = match wait.timeout_error(&mut self.shown.run.playback.run, last_answer) {
+        let result = match wait.timeout_error(&mut self.context.run.playback.run, last_answer) {
             Some(timeout) => {
                 self.revision += 1;
                 self.pause_if_paused_before(&script);
@@ -297,7 +297,7 @@ impl Playground {
 impl Playground {
     /// Executes a lesson's command. If it's a request or a wait, plays until it completes.
     #[inline(never)]
-    pub(crate) fn follow(&mut self, command: Command) -> Result<(), Problem> {
+    pub(crate) fn run_lesson_command(&mut self, command: Command) -> Result<(), Problem> {
         let step = Step::of(command, self.run().cluster()).map_err(Problem::Nobody)?;
         let Some(step) = step else { return Ok(()) };
 
@@ -312,7 +312,7 @@ impl Playground {
             }
             Step::Act { action, background: false } => {
                 let request_id = self.act(&action)?;
-                self.shown.lesson_wait =
+                self.context.lesson_wait =
                     request_id.map(|id| PendingWait::for_answer(id, self.now()));
                 if request_id.is_some() {
                     self.playing = true;
@@ -333,23 +333,23 @@ impl Playground {
 
     /// Starts playing until `wait` is over. If it's already satisfied, pauses right away.
     fn start_lesson_wait(&mut self, wait: Wait) {
-        self.shown.lesson_wait = Some(PendingWait::new(wait, self.now()));
+        self.context.lesson_wait = Some(PendingWait::new(wait, self.now()));
         self.playing = true;
         self.poll_lesson_wait(&[]);
     }
 
     pub(super) fn end_lesson_wait_and_pause(&mut self) {
-        self.shown.lesson_wait = None;
+        self.context.lesson_wait = None;
         self.playing = false;
     }
 
     /// Pauses if the lesson's wait is over. This is called after every event, with the requests
     /// that the event completed.
     pub(crate) fn poll_lesson_wait(&mut self, finished_requests: &[RequestTrace]) {
-        let Some(wait) = &self.shown.lesson_wait else { return };
+        let Some(wait) = &self.context.lesson_wait else { return };
 
         let last_answer = self.console.last_answer();
-        if wait.has_come(&mut self.shown.run.playback.run, finished_requests, last_answer) {
+        if wait.has_come(&mut self.context.run.playback.run, finished_requests, last_answer) {
             self.end_lesson_wait_and_pause();
         }
     }
@@ -358,7 +358,7 @@ impl Playground {
     /// before then, skips to the end of the wait and pauses. Returns whether the wait ended.
     #[inline(never)]
     pub(crate) fn end_timed_wait(&mut self, until: Time) -> bool {
-        let Some(wait) = &self.shown.lesson_wait else { return false };
+        let Some(wait) = &self.context.lesson_wait else { return false };
         let is_fixed_duration = matches!(wait.what, WaitTarget::End);
         if !is_fixed_duration || wait.ends() > until {
             return false;
@@ -367,13 +367,13 @@ impl Playground {
         // Only events count here. An action that's recorded at the deadline belongs to the lesson's
         // next step.
         let deadline = wait.ends();
-        let (history, playback) = self.shown.run.parts();
+        let (history, playback) = self.context.run.history_and_playback();
         if has_event_by(&mut playback.run, deadline) {
             return false;
         }
 
         // The clock stops short at an earlier recorded action or at the run's length limit.
-        history.rest(playback, deadline);
+        history.advance_clock(playback, deadline);
         if self.now() < deadline {
             return false;
         }
@@ -385,25 +385,25 @@ impl Playground {
 
     /// When the lesson's current wait began.
     pub fn waits_since(&self) -> Option<Time> {
-        self.shown.lesson_wait.as_ref().map(|wait| wait.since)
+        self.context.lesson_wait.as_ref().map(|wait| wait.since)
     }
 
     /// Whether the lesson's current wait is overdue, which suggests that it may never end.
     pub fn waits_too_long(&self) -> bool {
-        let Some(wait) = &self.shown.lesson_wait else { return false };
+        let Some(wait) = &self.context.lesson_wait else { return false };
         let timeout = wait.at_most.unwrap_or(DEFAULT_WAIT_TIMEOUT);
         self.now() > wait.since + timeout
     }
 
     /// Describes the unmet condition that the lesson is waiting for.
     pub fn what_is_missing(&mut self) -> Option<String> {
-        let wait = self.shown.lesson_wait.as_ref()?;
-        wait.what_is_missing(&mut self.shown.run.playback.run, self.console.last_answer())
+        let wait = self.context.lesson_wait.as_ref()?;
+        wait.what_is_missing(&mut self.context.run.playback.run, self.console.last_answer())
     }
 
     /// Checks a claim at the current instant. If it's false, the error describes the actual state.
     pub fn check(&mut self, claim: &Claim) -> Result<(), UnmetExpectation> {
-        claim.check(&mut self.shown.run.playback.run, self.console.last_answer())
+        claim.check(&mut self.context.run.playback.run, self.console.last_answer())
     }
 }
 

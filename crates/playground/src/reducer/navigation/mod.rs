@@ -10,7 +10,7 @@ use kvorum_script::recording::{Instant, Recording, RunPosition};
 
 use crate::formats::Bookmark;
 use crate::history::branch::{BranchHistory, Destination};
-use crate::history::names::tidy_name;
+use crate::history::names::normalize_branch_name;
 use crate::history::playback::Playback;
 use crate::history::program::check_module;
 use crate::history::run::Branch;
@@ -30,13 +30,13 @@ impl Playground {
     /// Jumps to `playback`, which may be at another instant or in another branch.
     pub(crate) fn show(&mut self, playback: Playback) {
         self.prepare_jump(&playback);
-        self.shown.run.playback = playback;
+        self.context.run.playback = playback;
     }
 
     /// Resets the state that would be invalid after jumping to `playback`.
     pub(crate) fn prepare_jump(&mut self, playback: &Playback) {
         // Renumber the destination's event log so that line numbers never go backward.
-        let old_lines = self.shown.run.playback.event_log.numbers();
+        let old_lines = self.context.run.playback.event_log.numbers();
         let new_lines = playback.event_log.numbers();
         let next_line_number = self.line_number_offset + old_lines.end;
         self.line_number_offset = next_line_number.saturating_sub(new_lines.start);
@@ -53,7 +53,7 @@ impl Playground {
 
     /// Starts seeking within the current branch.
     pub(crate) fn seek(&mut self, to: Destination) -> Result<(), Problem> {
-        self.start_seek(self.shown.run.current, to, Arrival::Show)
+        self.start_seek(self.context.run.current, to, Arrival::Show)
     }
 
     /// Goes back by one event.
@@ -68,7 +68,7 @@ impl Playground {
         let event_index = &self.history().event_index;
 
         // If later markers were discarded, the next one in the index may not be the nearest.
-        if event_index.has_forgotten(current) {
+        if event_index.has_evicted_after(current) {
             return Err(Problem::NotKept(landmark));
         }
 
@@ -89,7 +89,7 @@ impl Playground {
         let event_index = &self.history().event_index;
         match event_index.previous(|kind| landmark.includes(kind), self.instant()) {
             Some(instant) => self.seek(Destination::Instant(instant)),
-            None if event_index.has_forgotten_any() => Err(Problem::NotKept(landmark)),
+            None if event_index.has_evicted_marks() => Err(Problem::NotKept(landmark)),
             None => Err(Problem::NoneBefore(landmark)),
         }
     }
@@ -97,7 +97,7 @@ impl Playground {
     /// Undoes the last action by starting a new branch just before it.
     #[inline(never)]
     pub(crate) fn undo(&mut self) -> Result<(), Problem> {
-        let last_action = self.history().last_act(&self.shown.run.playback);
+        let last_action = self.history().last_undo_step(&self.context.run.playback);
         let action_index = last_action.ok_or(Problem::NothingToUndo)?;
 
         // The action that installs the initial program is part of creating the cluster.
@@ -105,8 +105,8 @@ impl Playground {
             return Err(Problem::NothingToUndo);
         }
 
-        self.shown.run.check_room_for_branch(action_index)?;
-        self.start_seek(self.shown.run.current, Destination::Act(action_index), Arrival::Fork)
+        self.context.run.check_room_for_branch(action_index)?;
+        self.start_seek(self.context.run.current, Destination::Act(action_index), Arrival::Fork)
     }
 
     /// Starts a new branch at the current instant, unless it's already the end of the branch. Fails
@@ -114,8 +114,8 @@ impl Playground {
     #[inline(never)]
     pub(crate) fn fork(&mut self) -> Result<(), Problem> {
         if self.is_past() {
-            let playback = self.shown.run.playback.clone();
-            self.shown.run.check_room_for_branch(playback.done)?;
+            let playback = self.context.run.playback.clone();
+            self.context.run.check_room_for_branch(playback.done)?;
             let fork = self.history().fork(&playback);
             self.begin_branch(fork, &playback);
         }
@@ -124,9 +124,9 @@ impl Playground {
 
     /// Switches to another branch, at the instant where the user left it.
     pub(crate) fn switch_branch(&mut self, number: usize) -> Result<(), Problem> {
-        let branch = self.shown.run.branches.get(number).ok_or(Problem::NoBranch)?;
+        let branch = self.context.run.branches.get(number).ok_or(Problem::NoBranch)?;
         check_module(&branch.history.recording).map_err(Problem::Program)?;
-        self.start_seek(number, branch.left_at.destination(), Arrival::Show)
+        self.start_seek(number, branch.resume_point.destination(), Arrival::Show)
     }
 
     /// Cancels the running job and starts seeking to `destination` in the given branch. `arrival`
@@ -137,7 +137,7 @@ impl Playground {
         destination: Destination,
         arrival: Arrival,
     ) -> Result<(), Problem> {
-        let seek = Box::new(Seek::new(&self.shown.run, branch, destination, arrival));
+        let seek = Box::new(Seek::new(&self.context.run, branch, destination, arrival));
         self.cancel_job();
         self.continue_seek(seek)
     }
@@ -146,9 +146,9 @@ impl Playground {
     pub(crate) fn continue_seek(&mut self, mut seek: Box<Seek>) -> Result<(), Problem> {
         self.revision += 1;
 
-        let has_arrived = seek.go_on(&mut self.shown.run);
+        let has_arrived = seek.advance(&mut self.context.run);
         if has_arrived {
-            return self.on_seek_finished(seek.into_arrived(&self.shown.run));
+            return self.on_seek_finished(seek.into_result(&self.context.run));
         }
 
         self.job = Some(Job::Seeking(seek));
@@ -158,34 +158,28 @@ impl Playground {
     /// Shows the destination of a finished seek. Fails if the seek was looking for a landmark and
     /// didn't find one.
     fn on_seek_finished(&mut self, result: SeekResult) -> Result<(), Problem> {
-        let SeekResult {
-            playback,
-            branch,
-            then: arrival,
-            missing: missing_landmark,
-            missed: missed_instant,
-        } = result;
+        let SeekResult { playback, branch, on_arrival, missing_landmark, missed_instant } = result;
 
         // If the recorded instant never occurred, the branch has diverged from its recording. Its
         // event counts are then meaningless, so try again using only the time.
         if let Some(recorded) = missed_instant
             && !self.is_mirror()
         {
-            self.shown.run.branches[branch].history.compare(playback.instant(), recorded);
-            return self.start_seek(branch, Destination::Time(recorded.at), arrival);
+            self.context.run.branches[branch].history.check_instant(playback.instant(), recorded);
+            return self.start_seek(branch, Destination::Time(recorded.at), on_arrival);
         }
 
-        match arrival {
-            Arrival::Show if branch == self.shown.run.current => {}
+        match on_arrival {
+            Arrival::Show if branch == self.context.run.current => {}
             Arrival::Show => self.enter_branch(branch, &playback),
             Arrival::Fork => self.begin_undo_branch(branch, &playback),
         }
         self.show(playback);
-        self.remarks.on_divergence(&mut self.shown.run);
+        self.remarks.on_divergence(&mut self.context.run);
 
         if let Some(landmark) = missing_landmark {
             // If the run's length limit cut the search short, report that instead.
-            self.shown.run.check_time()?;
+            self.context.run.check_length_limit()?;
             return Err(Problem::NoneAfter(landmark));
         }
         Ok(())
@@ -194,26 +188,26 @@ impl Playground {
     /// Makes an existing branch the current one, restoring it if it was deleted. `playback` is the
     /// state in that branch that's about to be shown.
     fn enter_branch(&mut self, branch: usize, playback: &Playback) {
-        let run = &mut self.shown.run;
+        let run = &mut self.context.run;
         run.leave_branch(self.jumps);
-        run.branches[branch].check(playback);
+        run.branches[branch].check_digest(playback);
         run.current = branch;
-        run.branches[branch].is_gone = false;
+        run.branches[branch].is_deleted = false;
 
-        self.shown.fold_branches();
+        self.context.fold_branches();
     }
 
     /// Completes an undo by forking `parent` at `playback`, which is just before the undone action.
     fn begin_undo_branch(&mut self, parent: usize, playback: &Playback) {
-        let fork = self.shown.run.branches[parent].history.fork(playback);
+        let fork = self.context.run.branches[parent].history.fork(playback);
         let undone_action_index = fork.recording.actions.len();
-        self.remarks.on_undo(&self.shown.run, undone_action_index, parent);
+        self.remarks.on_undo(&self.context.run, undone_action_index, parent);
         self.begin_branch(fork, playback);
 
         // Undoing several times in a row would leave a trail of branches with no actions of their
         // own, so delete those as we go.
-        if self.shown.run.is_repeated(parent) {
-            self.shown.run.branches[parent].is_gone = true;
+        if self.context.run.is_prefix_of_parent(parent) {
+            self.context.run.branches[parent].is_deleted = true;
         }
     }
 
@@ -238,18 +232,18 @@ impl Playground {
 
     /// Adds a branch that forks at `playback` and makes it the current one.
     pub(crate) fn begin_branch(&mut self, history: BranchHistory, playback: &Playback) {
-        self.shown.run.begin_branch(history, playback, self.jumps);
-        self.shown.fold_branches();
+        self.context.run.begin_branch(history, playback, self.jumps);
+        self.context.fold_branches();
     }
 
     /// The index of the current branch.
     pub fn branch(&self) -> usize {
-        self.shown.run.current
+        self.context.run.current
     }
 
     /// Whether the user has rewound, so that the branch continues after the current instant.
     pub fn is_past(&self) -> bool {
-        self.history().goes_on_after(&self.shown.run.playback)
+        self.history().continues_after(&self.context.run.playback)
     }
 
     /// All of the current branch's actions, including any after the current instant.
@@ -259,7 +253,7 @@ impl Playground {
 
     /// The position just before the last performed action, if there is one.
     pub fn before_last_action(&self) -> Option<Spot> {
-        let done = self.history().last_act(&self.shown.run.playback)?;
+        let done = self.history().last_undo_step(&self.context.run.playback)?;
         let instant = self.recording().actions.get(done)?.when;
         Some(Spot { position: RunPosition { instant, done }, ..self.spot() })
     }
@@ -271,13 +265,13 @@ impl Playground {
 
     /// The instant being shown.
     pub fn instant(&self) -> Instant {
-        self.shown.run.playback.instant()
+        self.context.run.playback.instant()
     }
 
     /// The number of actions performed so far, or `None` if the instant alone implies it. It's only
     /// needed when more actions are recorded at the same instant.
     pub fn done_of_the_instant(&self) -> Option<usize> {
-        self.history().done_of_the_instant(&self.shown.run.playback)
+        self.history().action_count_if_ambiguous(&self.context.run.playback)
     }
 
     /// The simulation version that the run was created with.
@@ -297,23 +291,23 @@ impl Playground {
 
     /// Renames a branch. Fails if the name is empty or the branch doesn't exist.
     pub(crate) fn rename_branch(&mut self, number: usize, name: &str) -> Result<(), Problem> {
-        let name = tidy_name(name).ok_or(Problem::NoName)?;
-        let branch = self.shown.run.branches.get_mut(number).ok_or(Problem::NoBranch)?;
+        let name = normalize_branch_name(name).ok_or(Problem::NoName)?;
+        let branch = self.context.run.branches.get_mut(number).ok_or(Problem::NoBranch)?;
         branch.name = name;
         Ok(())
     }
 
     /// Marks a branch as deleted. Fails if it's the current branch or doesn't exist.
     pub(crate) fn delete_branch(&mut self, number: usize) -> Result<(), Problem> {
-        if number == self.shown.run.current {
+        if number == self.context.run.current {
             return Err(Problem::NoBranch);
         }
 
-        let branch = self.shown.run.branches.get_mut(number).ok_or(Problem::NoBranch)?;
-        branch.is_gone = true;
+        let branch = self.context.run.branches.get_mut(number).ok_or(Problem::NoBranch)?;
+        branch.is_deleted = true;
 
-        if self.shown.comparison.as_ref().is_some_and(|comparison| comparison.is_of(number)) {
-            self.shown.comparison = None;
+        if self.context.comparison.as_ref().is_some_and(|comparison| comparison.involves(number)) {
+            self.context.comparison = None;
         }
         Ok(())
     }
@@ -333,28 +327,28 @@ impl Playground {
     pub(crate) fn branch_views(&self) -> Vec<BranchView> {
         let to_view = |(index, branch): (usize, &Branch)| BranchView {
             name: branch.name.clone(),
-            left: self.shown.run.left(index),
-            is_gone: branch.is_gone,
-            current: index == self.shown.run.current,
+            left: self.context.run.live_ancestor(index),
+            is_gone: branch.is_deleted,
+            current: index == self.context.run.current,
             actions: branch.history.recording.actions.len(),
             differs_from: branch.history.differs_from,
         };
-        self.shown.run.branches.iter().enumerate().map(to_view).collect()
+        self.context.run.branches.iter().enumerate().map(to_view).collect()
     }
 
     /// The furthest time that each branch has reached.
     pub fn ends(&self) -> Vec<Time> {
-        self.shown.run.branches.iter().map(|branch| branch.history.end().at).collect()
+        self.context.run.branches.iter().map(|branch| branch.history.end().at).collect()
     }
 
     /// The current position, which you can return to with [`Input::Return`](crate::Input::Return).
     pub fn spot(&self) -> Spot {
-        self.shown.run.spot()
+        self.context.run.spot()
     }
 
     /// Returns to a saved position and pauses. Fails if the position belongs to another run.
     pub(crate) fn return_to(&mut self, spot: Spot) -> Result<(), Problem> {
-        if spot.run != self.shown.run.id || spot.branch >= self.shown.run.branches.len() {
+        if spot.run != self.context.run.id || spot.branch >= self.context.run.branches.len() {
             return Err(Problem::NoBranch);
         }
 

@@ -357,11 +357,14 @@ fn of_many_branches_those_shown_last_are_kept_whole_and_all_can_be_shown() {
         ends.push(shown(&playground));
     }
     let unfolded = |playground: &Playground| {
-        playground.shown.run.branches.iter().filter(|branch| !branch.history.is_folded()).count()
+        playground.context.run.branches.iter().filter(|branch| !branch.history.is_folded()).count()
     };
     assert_eq!(unfolded(&playground), MAX_UNFOLDED_BRANCHES);
-    assert_eq!(ends.len(), playground.shown.run.branches.len());
-    assert!(!playground.shown.run.branches[0].history.is_folded(), "it was shown again and again");
+    assert_eq!(ends.len(), playground.context.run.branches.len());
+    assert!(
+        !playground.context.run.branches[0].history.is_folded(),
+        "it was shown again and again"
+    );
     for (number, end) in ends.iter().enumerate().skip(1) {
         go(&mut playground, Input::Branch(number)).unwrap();
         assert!(shown(&playground) == *end, "branch {number}");

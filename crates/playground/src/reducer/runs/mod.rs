@@ -41,11 +41,11 @@ impl Playground {
 
     /// Adopts another playground's run and permission, and pauses. The speed is kept.
     pub fn take_over(&mut self, other: Self) {
-        let RunContext { mut run, permission, .. } = other.shown;
+        let RunContext { mut run, permission, .. } = other.context;
         run.id = self.allocate_run_id();
         self.replace_run(run);
 
-        self.shown.permission = permission;
+        self.context.permission = permission;
         self.playing = false;
         self.revision += 1;
     }
@@ -55,12 +55,12 @@ impl Playground {
         self.cancel_job();
         self.remarks.latest = None;
         self.prepare_jump(&run.playback);
-        self.shown = RunContext::new(run);
+        self.context = RunContext::new(run);
     }
 
     /// The ID of the current run.
     pub fn run_id(&self) -> RunId {
-        self.shown.run.id
+        self.context.run.id
     }
 
     /// The ID of the run that's being opened, which [`Playground::run_id`] will return once it's
@@ -96,7 +96,7 @@ impl Playground {
 
     /// Replays the next slice of the run that's being opened, and switches to it once it's ready.
     pub(crate) fn continue_opening(&mut self, mut opening: Box<Opening>) -> Result<(), Problem> {
-        let is_ready = opening.go_on();
+        let is_ready = opening.advance();
         if !is_ready {
             self.job = Some(Job::Opening(opening));
             return Ok(());
@@ -106,7 +106,7 @@ impl Playground {
         self.speed = opening.archive.speed;
         self.playing = opening.archive.playing;
         self.replace_run(opening.into_run());
-        self.remarks.on_divergence(&mut self.shown.run);
+        self.remarks.on_divergence(&mut self.context.run);
 
         // A link can ask to start earlier than the instant at which it was created.
         match (link_start, self.before_last_action()) {
@@ -152,7 +152,7 @@ impl Playground {
 
     /// Prepares to replay the current branch from its beginning up to the current instant.
     fn branch_replay(&self) -> Box<BranchReplay> {
-        Box::new(BranchReplay::new(self.history(), self.shown.run.playback.position()))
+        Box::new(BranchReplay::new(self.history(), self.context.run.playback.position()))
     }
 
     /// Starts sampling the current branch at `frames` evenly spaced instants in `time_range`,
@@ -165,8 +165,9 @@ impl Playground {
 
     /// Captures the whole run, except for its deleted branches, in a form that can be saved.
     pub fn archive(&self) -> Archive {
-        let run = &self.shown.run;
-        let kept_branches = (0..run.branches.len()).filter(|index| !run.branches[*index].is_gone);
+        let run = &self.context.run;
+        let kept_branches =
+            (0..run.branches.len()).filter(|index| !run.branches[*index].is_deleted);
 
         Archive {
             behavior: self.behavior().named(),
@@ -187,17 +188,17 @@ impl Playground {
                 self.mirror_run(recording, behavior.into())
             }
             (MirrorUpdate::Actions(actions), Some(_)) => {
-                let (history, _) = self.shown.run.parts();
+                let (history, _) = self.context.run.history_and_playback();
                 history.add(actions);
             }
             (MirrorUpdate::Position { instant, done, digest, playing, speed }, Some(target)) => {
                 self.playing = playing;
                 self.speed = speed;
-                target.update(&self.shown.run, instant, done, digest);
+                target.update(&self.context.run, instant, done, digest);
 
                 // A nearby position needs no seek, because `Advance` approaches it smoothly.
                 if self.job.is_none()
-                    && let Some(destination) = target.needed_seek(&self.shown.run)
+                    && let Some(destination) = target.needed_seek(&self.context.run)
                 {
                     self.seek(destination)?;
                 }
@@ -212,8 +213,8 @@ impl Playground {
     /// Starts mirroring the given recording, and restricts the actions that the user can perform.
     pub(super) fn mirror_run(&mut self, recording: Recording, beginning: Beginning) {
         self.adopt_recording(recording, beginning);
-        self.mirror_target = Some(MirrorTarget::at_current_position(&self.shown.run));
-        self.shown.permission = Some(mirror::permission());
+        self.mirror_target = Some(MirrorTarget::at_current_position(&self.context.run));
+        self.context.permission = Some(mirror::permission());
     }
 
     /// Turns a mirror into an independent playground that continues from the current instant.
@@ -222,14 +223,14 @@ impl Playground {
 
         let was_mirror = self.mirror_target.take().is_some();
         if was_mirror {
-            self.shown.permission = None;
+            self.context.permission = None;
             self.discard_future();
         }
     }
 
     /// Cuts the current branch off at the current instant, without keeping the rest in a branch.
     pub(super) fn discard_future(&mut self) {
-        let (history, playback) = self.shown.run.parts();
+        let (history, playback) = self.context.run.history_and_playback();
         *history = history.fork(playback);
     }
 
@@ -252,18 +253,18 @@ impl Playground {
         }
 
         // If the recordings differ in the past, rewind to the last keyframe before that.
-        if let Some(position) = mirror::last_shared_position(&self.shown.run, &recording) {
+        if let Some(position) = mirror::last_shared_position(&self.context.run, &recording) {
             let keyframe = self.history().start_seek(Destination::Position(position), None);
             self.show(keyframe);
         }
 
-        let (history, playback) = self.shown.run.parts();
+        let (history, playback) = self.context.run.history_and_playback();
         *history = history.fork_with(playback, recording);
     }
 
     /// Moves a mirror toward its source's position, smoothly if it's nearby and by seeking if not.
     pub(crate) fn approach_mirror_target(&mut self, elapsed: RealTime) -> Result<(), Problem> {
-        let run = &mut self.shown.run;
+        let run = &mut self.context.run;
         let Some(target) = &mut self.mirror_target else { return Ok(()) };
         if target.is_settled(run) {
             return Ok(());
@@ -287,9 +288,10 @@ fn archive_branch(run: &ShownRun, index: usize) -> ArchivedBranch {
     let resume_point = if index == run.current {
         ResumePoint::of(&branch.history, &run.playback)
     } else {
-        branch.left_at
+        branch.resume_point
     };
-    let forked_from = run.left(index).map(|(parent, time)| (index_in_archive(run, parent), time));
+    let forked_from =
+        run.live_ancestor(index).map(|(parent, time)| (index_in_archive(run, parent), time));
 
     ArchivedBranch {
         name: branch.name.clone(),
@@ -305,7 +307,7 @@ fn archive_branch(run: &ShownRun, index: usize) -> ArchivedBranch {
 
 /// The index that a branch will have in an archive, which leaves out deleted branches.
 fn index_in_archive(run: &ShownRun, index: usize) -> usize {
-    run.branches[..index].iter().filter(|branch| !branch.is_gone).count()
+    run.branches[..index].iter().filter(|branch| !branch.is_deleted).count()
 }
 
 #[cfg(test)]

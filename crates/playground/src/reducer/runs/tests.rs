@@ -142,7 +142,7 @@ fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
         advance(&mut playground, 16);
     }
     assert_eq!(playground.recording().actions.len(), requests, "it is open");
-    let all = playground.shown.run.playback.work;
+    let all = playground.context.run.playback.work;
     assert!(all <= 2 * requests as u64, "{all} events for {requests} requests");
 }
 

@@ -24,7 +24,7 @@ fn latest_mark(playground: &Playground) -> Option<String> {
 /// The reads that would be marked if the same responses had come from a real cluster.
 fn inferred_reads(playground: &Playground) -> StaleReads {
     let mut history = OperationHistory::default();
-    for call in playground.shown.run.playback.operation_history.calls() {
+    for call in playground.context.run.playback.operation_history.calls() {
         let events = std::slice::from_ref(&call.event);
         history.record(call.at, events, playground.run().linearizability());
         history.infer_stale_reads(events);

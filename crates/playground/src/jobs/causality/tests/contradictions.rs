@@ -75,7 +75,7 @@ fn facts(script: &str, property: Property, evidence: impl Fn(&CausalReplay) -> E
     let playground = play_script(script);
     let recording = &playground.history().recording;
     let mut replay = CausalReplay::new(recording, Behavior::NEWEST);
-    assert!(replay.advance_to(recording, playground.shown.run.playback.position(), u64::MAX));
+    assert!(replay.advance_to(recording, playground.context.run.playback.position(), u64::MAX));
     let evidence = evidence(&replay);
     let found = replay.violation_tracer().contradicting_facts(Violation { property, evidence });
     found.iter().fold(format!("{evidence}\n"), |text, fact| {

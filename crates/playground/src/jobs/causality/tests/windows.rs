@@ -27,7 +27,7 @@ fn questions(playground: &Playground) -> Vec<Question> {
 }
 
 fn check(playground: &mut Playground, seed: u64) {
-    let run = &playground.shown.run;
+    let run = &playground.context.run;
     let (id, branch, until) = (run.id, run.current, run.playback.position());
     let mut whole = ReplayWindow::full(run.history(), until);
     while !whole.replay.advance_to(&run.history().recording, until, REPLAY_WORK_PER_PIECE) {}
@@ -43,7 +43,7 @@ fn check(playground: &mut Playground, seed: u64) {
 fn a_window_gives_the_same_answers_as_a_full_replay() {
     for seed in 0..sweep::size(2, 12) {
         let mut playground = Playground::new(3 + (seed % 3) as u32, seed);
-        playground.shown.run.branches[0].history.set_distance(3_000);
+        playground.context.run.branches[0].history.set_keyframe_interval(3_000);
         playground.apply(Input::Speed(Speed::new(50_000))).unwrap();
         act(&mut playground, "clients 4 keys 3 writes 60% every 40ms");
         act(&mut playground, "snapshot every 60");
