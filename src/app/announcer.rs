@@ -13,15 +13,17 @@ use kvorum_render::format::sentences::abridged;
 /// Queues sentences and announces a few at a time.
 #[derive(Default)]
 pub(crate) struct Announcer {
-    /// The count of jumps in time that was seen last.
-    jumps: u64,
-    next_sentence: u64,
+    /// How many times the cluster had jumped to another time when we last checked.
+    jump_count: u64,
+    /// The ID of the first event log sentence that we haven't seen.
+    next_sentence_id: u64,
     leader: Option<NodeId>,
-    answered: u64,
-    waiting: Vec<String>,
-    spoken_at: f64,
+    /// The ID of the newest request whose response has been queued.
+    last_answered_id: u64,
+    queue: Vec<String>,
+    announced_at_ms: f64,
     /// The text of the live region.
-    pub(super) spoken: String,
+    pub(super) announcement: String,
 }
 
 impl Announcer {
@@ -30,76 +32,105 @@ impl Announcer {
     /// The maximum number of sentences in one announcement. Older ones are dropped.
     const MAX_SENTENCES: usize = 3;
 
-    /// Announces what is new in the rendered `view` or, after a jump in time, only the new
-    /// position.
-    pub(super) fn follow(&mut self, cluster: &dyn ViewSource, view: &View, now_ms: f64) {
-        let mut new = cluster.lines(self.next_sentence);
-        if self.jumps == cluster.jumps() {
-            let new = new.filter(|line| Self::is_announced(line.topic(), line.is_detail()));
-            self.listen(new.map(LogLine::sentence), &view.summary, &view.request_traces);
+    /// Announces what has happened since the last call. After a jump in time, it announces the new
+    /// position instead of the events that were skipped.
+    pub(super) fn update(&mut self, cluster: &dyn ViewSource, view: &View, now_ms: f64) {
+        let mut new_lines = cluster.lines(self.next_sentence_id);
+
+        if self.jump_count == cluster.jumps() {
+            let important =
+                new_lines.filter(|line| Self::is_important(line.topic(), line.is_detail()));
+            self.listen(important.map(LogLine::sentence), &view.summary, &view.request_traces);
         } else {
-            self.jumps = cluster.jumps();
-            if let Some(last) = new.next_back() {
-                self.next_sentence = last.sentence().id + 1;
+            self.jump_count = cluster.jumps();
+            if let Some(last_skipped) = new_lines.next_back() {
+                self.next_sentence_id = last_skipped.sentence().id + 1;
             }
-            let [now, end] = [cluster.now(), cluster.end()].map(clock_text);
-            self.waiting = vec![format!("Now at {now} of {end}.")];
+
+            let now = clock_text(cluster.now());
+            let end = clock_text(cluster.end());
+            self.queue = vec![format!("Now at {now} of {end}.")];
         }
+
         self.speak(now_ms);
     }
 
-    /// Queues new sentences, a change of leader, and new responses.
+    /// Queues announcements for new events, a change of leader, and new responses. Only the last
+    /// few are kept, so that the screen reader doesn't fall behind the cluster.
     pub(crate) fn listen(
         &mut self,
         sentences: impl Iterator<Item = Sentence>,
         summary: &Summary,
         request_traces: &[RequestTraceView],
     ) {
-        let first = self.next_sentence;
-        for sentence in sentences.filter(|sentence| sentence.id >= first) {
-            self.next_sentence = sentence.id + 1;
-            if Self::is_announced(sentence.topic, sentence.detail) {
-                self.waiting.push(sentence.text);
-            }
-        }
-        if self.leader != summary.leader {
-            self.leader = summary.leader;
-            self.waiting.push(match summary.leader {
-                Some(leader) if summary.term == 0 => format!("{leader} is the leader."),
-                Some(leader) => format!("{leader} is the leader for term {}.", summary.term),
-                None => "There is no leader.".to_string(),
-            });
-        }
-        let known = self.answered;
-        for request_trace in
-            request_traces.iter().rev().filter(|request_trace| request_trace.id > known)
-        {
-            if let Some(answer) = &request_trace.answer {
-                self.answered = self.answered.max(request_trace.id);
-                self.waiting.push(format!("{}: {}.", request_trace.line(), answer.text));
-            }
-        }
-        let too_many = self.waiting.len().saturating_sub(Self::MAX_SENTENCES);
-        self.waiting.drain(..too_many);
+        self.queue_events(sentences);
+        self.queue_leader_change(summary);
+        self.queue_responses(request_traces);
+
+        let excess = self.queue.len().saturating_sub(Self::MAX_SENTENCES);
+        self.queue.drain(..excess);
     }
 
-    /// Whether such a sentence is announced: only faults, repairs and membership changes are.
-    fn is_announced(topic: Topic, is_detail: bool) -> bool {
+    /// Queues the important sentences from the event log that we haven't seen yet.
+    fn queue_events(&mut self, sentences: impl Iterator<Item = Sentence>) {
+        let first_unseen_id = self.next_sentence_id;
+        for sentence in sentences.filter(|sentence| sentence.id >= first_unseen_id) {
+            self.next_sentence_id = sentence.id + 1;
+            if Self::is_important(sentence.topic, sentence.detail) {
+                self.queue.push(sentence.text);
+            }
+        }
+    }
+
+    /// Queues an announcement if the leader has changed since the last call.
+    fn queue_leader_change(&mut self, summary: &Summary) {
+        if self.leader == summary.leader {
+            return;
+        }
+
+        self.leader = summary.leader;
+        self.queue.push(match summary.leader {
+            Some(leader) if summary.term == 0 => format!("{leader} is the leader."),
+            Some(leader) => format!("{leader} is the leader for term {}.", summary.term),
+            None => "There is no leader.".to_string(),
+        });
+    }
+
+    /// Queues the new responses to the user's requests. `traces` lists the newest request first.
+    fn queue_responses(&mut self, traces: &[RequestTraceView]) {
+        let already_queued_id = self.last_answered_id;
+        for trace in traces.iter().rev().filter(|trace| trace.id > already_queued_id) {
+            if let Some(response) = &trace.answer {
+                self.last_answered_id = self.last_answered_id.max(trace.id);
+                self.queue.push(format!("{}: {}.", trace.line(), response.text));
+            }
+        }
+    }
+
+    /// Whether an event is worth announcing. Only faults, repairs, and membership changes are.
+    fn is_important(topic: Topic, is_detail: bool) -> bool {
         !is_detail && matches!(topic, Topic::Fault | Topic::Membership)
     }
 
-    /// Starts over for a new cluster.
+    /// Starts over for a new cluster. The jump count and the rate limit carry over.
     pub(crate) fn reset(&mut self) {
-        *self = Self { jumps: self.jumps, spoken_at: self.spoken_at, ..Self::default() };
+        *self = Self {
+            jump_count: self.jump_count,
+            announced_at_ms: self.announced_at_ms,
+            ..Self::default()
+        };
     }
 
-    /// Returns the text of the live region, after replacing it with the queued sentences if the
-    /// pause is over.
+    /// Announces the queued sentences, unless the last announcement was too recent. Returns the
+    /// text of the live region either way.
     pub(crate) fn speak(&mut self, now_ms: f64) -> &str {
-        if !self.waiting.is_empty() && now_ms - self.spoken_at >= Self::MIN_INTERVAL_MS {
-            self.spoken = abridged(&self.waiting.drain(..).collect::<Vec<_>>().join(" "));
-            self.spoken_at = now_ms;
+        let is_due = now_ms - self.announced_at_ms >= Self::MIN_INTERVAL_MS;
+        if is_due && !self.queue.is_empty() {
+            let text = self.queue.drain(..).collect::<Vec<_>>().join(" ");
+            self.announcement = abridged(&text);
+            self.announced_at_ms = now_ms;
         }
-        &self.spoken
+
+        &self.announcement
     }
 }

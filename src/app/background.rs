@@ -32,11 +32,11 @@ use crate::model::keys::Shortcut;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 
-/// How often the page saves its run and tells the hub of it, in milliseconds.
+/// How often the app saves its run and reports it to the server.
 const UPKEEP_INTERVAL_MS: i32 = 100;
 
-/// The browser events that restart the loops. Components react to some of them without telling the
-/// session, such as by highlighting whatever is under the pointer.
+/// The browser events that wake up the idle loops. Components react to some of them without telling
+/// the session, such as by highlighting whatever is under the pointer.
 const WAKING_EVENTS: [&str; 12] = [
     "click",
     "focusin",
@@ -52,46 +52,59 @@ const WAKING_EVENTS: [&str; 12] = [
     "wheel",
 ];
 
-/// Owns the background work, which stops when this is dropped.
+/// Owns the background tasks, which stop when this is dropped.
 pub(super) struct Background {
     _listeners: Vec<EventListener>,
     _focus_guard: Option<FocusGuard>,
-    running: Option<[IdleLoop; 3]>,
+    /// `None` until after the first render.
+    loops: Option<[IdleLoop; 3]>,
 }
 
 impl Background {
-    /// Installs the listeners before the first render: the browser may deliver a key in the middle
-    /// of it.
+    /// Installs the global event listeners. Call this before the first render, because the browser
+    /// may deliver a key press in the middle of it.
     pub(super) fn listen(handles: &Handles) -> Self {
         let mut listeners = files::listen(&handles.session);
-        listeners.extend(projector::follow_pointer());
+        listeners.extend(projector::move_spotlight_with_pointer());
         listeners.extend(keyboard::listen(handles));
-        listeners.extend(follow_visibility(&handles.session).into_iter().flatten());
-        listeners.extend(follow_back(handles.session.clone()));
+        listeners.extend(listen_for_visibility(&handles.session).into_iter().flatten());
+        listeners.extend(listen_for_back_button(handles.session.clone()));
         listeners.extend(print::listen().into_iter().flatten());
         listeners.extend(wake_on_input().into_iter().flatten());
-        Self { _listeners: listeners, _focus_guard: FocusGuard::watch(), running: None }
+
+        Self { _listeners: listeners, _focus_guard: FocusGuard::watch(), loops: None }
     }
 
-    /// Starts the clocks and the frame loop. Call it after the first render.
-    pub(super) fn run(&mut self, app: &Scope<App>, handles: &Handles, styles: StyleChanges) {
+    /// Starts the upkeep timer, the ticker, and the frame loop. Call this after the first render.
+    pub(super) fn start_loops(
+        &mut self,
+        app: &Scope<App>,
+        handles: &Handles,
+        styles: StyleChanges,
+    ) {
         let upkeep = start_upkeep(handles.session.clone());
-        let pump = ticker::start(handles.session.clone());
-        self.running = Some([pump, start_frames(app.clone(), handles, styles), upkeep]);
+        let ticker = ticker::start(handles.session.clone());
+        let frames = FrameLoop::start(app.clone(), handles, styles);
+        self.loops = Some([ticker, frames, upkeep]);
     }
 }
 
+/// Starts a timer that sends [`Event::Upkeep`] whenever the app has periodic work to do, such as
+/// saving its run.
 fn start_upkeep(session: Session) -> IdleLoop {
-    let watched = session.clone();
-    IdleLoop::start(
-        Schedule::EveryMs(UPKEEP_INTERVAL_MS),
-        Box::new(move || watched.page().needs_upkeep()),
-        Box::new(move |now| session.send(Event::Upkeep(now))),
-    )
+    let is_needed = {
+        let session = session.clone();
+        move || session.page().needs_upkeep()
+    };
+    let on_tick = move |now_ms| session.send(Event::Upkeep(now_ms));
+
+    IdleLoop::start(Schedule::EveryMs(UPKEEP_INTERVAL_MS), Box::new(is_needed), Box::new(on_tick))
 }
 
+/// Wakes up the idle loops on any user input, until the listeners are dropped.
 fn wake_on_input() -> Option<[EventListener; WAKING_EVENTS.len()]> {
     let window = page::window()?;
+
     // The capture phase also sees events that don't bubble or that a component stops.
     let options = EventListenerOptions::run_in_capture_phase();
     let listen =
@@ -99,119 +112,185 @@ fn wake_on_input() -> Option<[EventListener; WAKING_EVENTS.len()]> {
     Some(WAKING_EVENTS.map(listen))
 }
 
-/// *Back* closes the topmost dialog, or else leaves practice mode or the lesson.
-fn follow_back(session: Session) -> Option<EventListener> {
-    history::on_back(move || {
-        if page::has("dialog:modal") {
-            focus::close_modal();
-            return true;
-        }
-        let view = session.page().practice.view;
-        if view != PracticeView::Closed {
-            let is_watching = view == PracticeView::Watching;
-            session.send(if is_watching { PracticeEvent::Continue } else { PracticeEvent::Exit });
-            return true;
-        }
-        let is_guided = matches!(
-            session.page().activity,
-            Activity::Tour(_) | Activity::Lesson(_) | Activity::Challenge(_)
-        );
-        if is_guided {
-            session.send(GuideRequest::Leave);
-            if session.page().offers_way_back() {
-                session.send(Shortcut::Back);
-            }
-        }
-        is_guided
-    })
+fn listen_for_back_button(session: Session) -> Option<EventListener> {
+    history::on_back(move || go_back(&session))
 }
 
-fn follow_visibility(session: &Session) -> Option<[EventListener; 3]> {
-    let on = |target: &EventTarget, name: &'static str, visibility: fn() -> Visibility| {
+/// Handles the browser's *Back* button by closing the topmost dialog, or else by leaving practice
+/// mode or the lesson. Returns `false` if there was nothing to close or leave.
+fn go_back(session: &Session) -> bool {
+    if page::has("dialog:modal") {
+        focus::close_modal();
+        return true;
+    }
+
+    let practice_view = session.page().practice.view;
+    if practice_view != PracticeView::Closed {
+        let is_watching = practice_view == PracticeView::Watching;
+        session.send(if is_watching { PracticeEvent::Continue } else { PracticeEvent::Exit });
+        return true;
+    }
+
+    let is_guided = matches!(
+        session.page().activity,
+        Activity::Tour(_) | Activity::Lesson(_) | Activity::Challenge(_)
+    );
+    if !is_guided {
+        return false;
+    }
+
+    session.send(GuideRequest::Leave);
+    // If the lesson replaced the user's own cluster, bring that cluster back.
+    if session.page().offers_way_back() {
+        session.send(Shortcut::Back);
+    }
+    true
+}
+
+/// Reports whether the tab is visible, both now and whenever that changes.
+fn listen_for_visibility(session: &Session) -> Option<[EventListener; 3]> {
+    let listen = |target: &EventTarget, name: &'static str, visibility: fn() -> Visibility| {
         let session = session.clone();
         EventListener::new(target, name, move |event| {
-            // A page that is reloaded gets `pageshow` too.
-            let is_from_cache =
-                || Reflect::get(event, &"persisted".into()).is_ok_and(|flag| flag.is_truthy());
-            if name != "pageshow" || is_from_cache() {
-                // A hidden page gets little upkeep, so its clock is behind.
-                session.send(Event::Upkeep(page::now()));
-                session.send(visibility());
+            // `pageshow` also fires on an ordinary load or reload, which doesn't restore anything.
+            if name == "pageshow" && !is_restored_from_cache(event) {
+                return;
             }
+
+            // Browsers throttle the timers of a hidden tab, so the app's clock has to catch up.
+            session.send(Event::Upkeep(page::now()));
+            session.send(visibility());
         })
     };
-    let now = || if page::is_hidden() { Visibility::Hidden } else { Visibility::Visible };
-    let (window, document) = page::window().zip(page::document())?;
-    session.send(now());
+
+    let window = page::window()?;
+    let document = page::document()?;
+    session.send(current_visibility());
+
     Some([
-        on(&document, "visibilitychange", now),
-        on(&window, "pagehide", || Visibility::Gone),
-        on(&window, "pageshow", || Visibility::Restored),
+        listen(&document, "visibilitychange", current_visibility),
+        listen(&window, "pagehide", || Visibility::Gone),
+        listen(&window, "pageshow", || Visibility::Restored),
     ])
 }
 
-/// Starts what needs the deferred module, as soon as that is there.
-pub(super) fn await_deferred(session: &Session, app: &Scope<App>) {
-    let failing = session.clone();
-    deferred::on_failure(move || failing.send(Event::Deferred { is_loaded: false }));
-    let (session, app) = (session.clone(), app.clone());
-    deferred::when_loaded(move || take_deferred(&session, &app));
+fn current_visibility() -> Visibility {
+    if page::is_hidden() { Visibility::Hidden } else { Visibility::Visible }
 }
 
+/// Whether a `pageshow` event means that the page came out of the browser's back/forward cache.
+fn is_restored_from_cache(pageshow: &web_sys::Event) -> bool {
+    Reflect::get(pageshow, &"persisted".into()).is_ok_and(|persisted| persisted.is_truthy())
+}
+
+/// Notifies the app when the deferred WebAssembly module has loaded or failed to load.
+pub(super) fn watch_deferred_module(session: &Session, app: &Scope<App>) {
+    deferred::on_failure({
+        let session = session.clone();
+        move || session.send(Event::Deferred { is_loaded: false })
+    });
+
+    let session = session.clone();
+    let app = app.clone();
+    deferred::when_loaded(move || on_deferred_loaded(&session, &app));
+}
+
+/// Starts the features that had to wait for the deferred WebAssembly module.
 #[inline(never)]
-fn take_deferred(session: &Session, app: &Scope<App>) {
+fn on_deferred_loaded(session: &Session, app: &Scope<App>) {
     go::install();
     session.send(Event::Deferred { is_loaded: true });
+
+    // Open any homework, run, or trace that came with the page.
     files::open_homework(session);
     spawn_local(files::open_packed(session.clone()));
+
     if session.page().lists_runs() {
+        // Cache the app for offline use, and render a notice when a new version is ready.
         offline::begin(app.callback(|()| Message::Refresh));
         if page::has("meta[name=kvorum-lab]") {
             lab_follower::start(session);
         }
     }
+
     app.send_message(Message::Refresh);
 }
 
-/// Starts the frame loop: each frame draws the animations, and requests a render if the playground
-/// has changed.
-fn start_frames(link: Scope<App>, handles: &Handles, styles: StyleChanges) -> IdleLoop {
-    let session = handles.session.clone();
-    let painter =
-        Painter::new(handles.clone(), styles).map(|painter| Rc::new(RefCell::new(painter)));
-    if let Some(painter) = &painter {
-        spawn_local(warm_up::warm_up(Rc::clone(painter)));
-    }
-    let mut scheduler = FrameScheduler::default();
-    let (mut pace, mut is_rendered) = (DetailScheduler::default(), false);
-    let watched = session.clone();
-    let is_needed = move || watched.page().needs_ticks();
-    let frame = move |now: f64| {
-        let is_playing = session.shown().is_playing();
+/// Draws the animations on every frame, and asks Yew to render when the cluster has changed.
+struct FrameLoop {
+    app: Scope<App>,
+    session: Session,
+    /// `None` if there's no document to draw on.
+    painter: Option<Rc<RefCell<Painter>>>,
+    frame_scheduler: FrameScheduler,
+    detail_scheduler: DetailScheduler,
+    /// Whether the previous frame asked for a render.
+    just_rendered: bool,
+}
+
+impl FrameLoop {
+    /// Starts the frame loop, which runs until the returned handle is dropped.
+    fn start(app: Scope<App>, handles: &Handles, styles: StyleChanges) -> IdleLoop {
+        let painter =
+            Painter::new(handles.clone(), styles).map(|painter| Rc::new(RefCell::new(painter)));
         if let Some(painter) = &painter {
-            painter.borrow_mut().frame(now, pace.frame(now, is_playing, is_rendered));
+            spawn_local(warm_up::warm_up(Rc::clone(painter)));
         }
-        let message = match scheduler.frame(now, session.shown().revision(), is_playing) {
-            FrameTask::Feed => Some(Message::Feed),
-            FrameTask::Refresh => Some(Message::Refresh),
-            FrameTask::History => None,
+
+        let mut frame_loop = Self {
+            app,
+            session: handles.session.clone(),
+            painter,
+            frame_scheduler: FrameScheduler::default(),
+            detail_scheduler: DetailScheduler::default(),
+            just_rendered: false,
         };
-        is_rendered = message.is_some();
-        if let Some(message) = message {
-            let link = link.clone();
-            page::in_next_task(move || link.send_message(message));
-            if pace.is_behind() {
-                // Any two of render, layout and frame together would block a slow phone for too
-                // long, so each gets a task. Elsewhere the browser lays the render out together
-                // with the next frame, which saves a layout.
-                page::in_next_task(page::lay_out);
-            }
-        } else if let Some((painter, detail)) = painter.clone().zip(pace.after_frame()) {
-            page::in_next_task(move || {
-                painter.borrow_mut().draw(detail);
-                page::lay_out();
-            });
+
+        let session = handles.session.clone();
+        let is_needed = move || session.page().needs_ticks();
+        let on_frame = move |now_ms| frame_loop.on_frame(now_ms);
+        IdleLoop::start(Schedule::Frames, Box::new(is_needed), Box::new(on_frame))
+    }
+
+    /// Draws one animation frame, and then schedules a render if one is due.
+    fn on_frame(&mut self, now_ms: f64) {
+        let is_playing = self.session.shown().is_playing();
+        if let Some(painter) = &self.painter {
+            let details = self.detail_scheduler.frame(now_ms, is_playing, self.just_rendered);
+            painter.borrow_mut().draw_frame(now_ms, details);
         }
-    };
-    IdleLoop::start(Schedule::Frames, Box::new(is_needed), Box::new(frame))
+
+        let revision = self.session.shown().revision();
+        let task = self.frame_scheduler.frame(now_ms, revision, is_playing);
+        self.just_rendered = task != FrameTask::History;
+        match task {
+            FrameTask::Feed => self.schedule_render(Message::Feed),
+            FrameTask::Refresh => self.schedule_render(Message::Refresh),
+            FrameTask::History => self.schedule_detail(),
+        }
+    }
+
+    /// Renders the app in a separate browser task, so that it doesn't delay the current frame.
+    fn schedule_render(&self, message: Message) {
+        let app = self.app.clone();
+        page::in_next_task(move || app.send_message(message));
+
+        // A slow phone would block for too long if the layout shared a task with the render or the
+        // next frame. On faster devices, leaving it to the next frame saves a layout.
+        if self.detail_scheduler.is_behind() {
+            page::in_next_task(page::lay_out);
+        }
+    }
+
+    /// On a device that's dropping frames, draws one secondary animation, such as the clock, in the
+    /// gap before the next frame.
+    fn schedule_detail(&mut self) {
+        let Some(detail) = self.detail_scheduler.after_frame() else { return };
+        let Some(painter) = self.painter.clone() else { return };
+
+        page::in_next_task(move || {
+            painter.borrow_mut().draw_detail(detail);
+            page::lay_out();
+        });
+    }
 }

@@ -1,188 +1,233 @@
-//! The line below the stage: the director's sentence, *Why?* with its answer, and what to try next.
+//! The line below the cluster view. It has a caption that describes what just happened, a *Why?*
+//! button that explains the caption, and a suggestion for what to try next.
 
 use kvorum_playground::demonstrations;
-use kvorum_playground::director::{Demonstration, Guidance, Suggestion as PathStep};
+use kvorum_playground::director::{Demonstration, Guidance, Suggestion};
 use kvorum_playground::view::Subject;
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::brief;
 use kvorum_script::Question;
 use kvorum_trace::trace::System;
+use web_sys::MouseEvent;
 use yew::{Callback, Html, html};
 
-use crate::app::try_next::{Suggestion, demonstration_button, is_untouched};
+use crate::app::try_next::{TryNext, demonstration_button, is_untouched};
 use crate::app::view_cache::ViewCache;
 use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::Popup;
 use crate::model::{AppState, Event};
-use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 pub(super) struct CaptionLine<'a> {
-    pub(super) page: &'a AppState,
+    pub(super) state: &'a AppState,
     pub(super) view_cache: &'a ViewCache,
 }
 
 impl CaptionLine<'_> {
-    pub(super) fn html(&self, handles: &Handles) -> Html {
-        let page = self.page;
-        if !page.appearance.has_caption() {
+    /// Renders the caption with its *Why?* button and a suggestion for what to try next.
+    pub(super) fn render(&self, session: &Session) -> Html {
+        let appearance = &self.state.appearance;
+        if !appearance.has_caption() {
             return html! { <div hidden=true /> };
         }
-        let words = brief(&page.with_client_name(self.view_cache.beat.as_ref(), "You"));
-        let words = match words.as_str() {
-            // An empty placeholder would look like a loss of the data.
-            _ if page.is_loading() => "Opening your cluster…",
-            "" => "Nothing has happened yet.",
-            words => words,
+
+        let caption = brief(&self.state.with_client_name(self.view_cache.beat.as_ref(), "You"));
+        let text = if self.state.is_loading() {
+            // Saying that nothing has happened would make it look like the user's data was lost.
+            "Opening your cluster…"
+        } else if caption.is_empty() {
+            "Nothing has happened yet."
+        } else {
+            &caption
         };
-        let is_projector = page.appearance.screen.projector;
-        let question = self.question();
-        let reason = page.appearance.reason();
-        let ask = |event: fn(NodeId, Question) -> Event| {
-            let (session, question) = (handles.session.clone(), question.clone());
+
+        let question = self.why_question();
+        let explanation = appearance.reason();
+        let send_question = |to_event: fn(NodeId, Question) -> Event| {
+            let session = session.clone();
+            let question = question.clone();
             Callback::from(move |_| {
                 if let Some((node, question)) = &question {
-                    session.send(event(*node, question.clone()));
+                    session.send(to_event(*node, question.clone()));
                 }
             })
         };
-        let on_why = ask(Event::ShortWhy);
-        let on_events = ask(Event::Why);
-        let on_close = handles.session.sender().reform(|_| Event::Escape { has_sheet: false });
+
         html! {
             <section class="caption" aria-label="What has just happened">
-                <p dir="auto">{ text_with_marks(words) }</p>
-                if !is_projector {
+                <p dir="auto">{ text_with_marks(text) }</p>
+                if !appearance.screen.projector {
                     <button
                         type="button"
                         class="pill why"
                         disabled={question.is_none()}
                         title="Pause and explain this caption"
-                        aria-expanded={reason.is_some().to_string()}
-                        onclick={on_why}
+                        aria-expanded={explanation.is_some().to_string()}
+                        onclick={send_question(Event::ShortWhy)}
                     >
                         { "Why?" }
                     </button>
                 }
-                if let Some(reason) = reason {
-                    <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
-                        <p dir="auto">{ text_with_marks(reason) }</p>
-                        if let Some(offer) = self.textbook_offer() {
-                            { demonstration_button(&handles.session, offer, "button textbook-offer") }
-                        }
-                        <button
-                            type="button"
-                            class="button"
-                            onclick={on_events}
-                        >
-                            { "Show the events" }
-                        </button>
-                        <button type="button" class="button" onclick={on_close}>{ "Close" }</button>
-                    </div>
+                if let Some(explanation) = explanation {
+                    { self.explanation_box(session, explanation, send_question(Event::Why)) }
                 }
-                { self.suggestion(&handles.session) }
+                { self.try_next(session) }
             </section>
         }
     }
 
-    fn suggestion(&self, session: &Session) -> Option<Html> {
-        let Self { page, view_cache: ViewCache { view, nodes, .. } } = self;
-        let Activity::Free { offers_tour } = page.activity else { return None };
-        if page.shows_code() {
+    /// Renders the short explanation that appears when the user clicks *Why?*.
+    fn explanation_box(
+        &self,
+        session: &Session,
+        explanation: &str,
+        on_show_events: Callback<MouseEvent>,
+    ) -> Html {
+        let on_close = session.sender().reform(|_| Event::Escape { has_sheet: false });
+
+        html! {
+            <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
+                <p dir="auto">{ text_with_marks(explanation) }</p>
+                if let Some(demonstration) = self.textbook_demonstration() {
+                    { demonstration_button(session, demonstration, "button textbook-offer") }
+                }
+                <button
+                    type="button"
+                    class="button"
+                    onclick={on_show_events}
+                >
+                    { "Show the events" }
+                </button>
+                <button type="button" class="button" onclick={on_close}>{ "Close" }</button>
+            </div>
+        }
+    }
+
+    /// Renders the *Try next* suggestion, unless the user is busy with a lesson or the code editor.
+    fn try_next(&self, session: &Session) -> Option<Html> {
+        let state = self.state;
+        let ViewCache { view, nodes, .. } = self.view_cache;
+        let Activity::Free { offers_tour } = state.activity else { return None };
+        if state.shows_code() {
             return None;
         }
 
-        // A projector shows only the suggestions that a lecturer needs.
-        let is_projected = page.appearance.screen.projector && !page.hub.is_aside();
-        let offers_tour = offers_tour && !is_projected && is_untouched(&view.cuts, nodes);
-        let guidance = self.guidance();
-        let next = match &guidance {
-            Some(Guidance::Suggest(step)) => Some(step.clone()),
+        // A lecturer needs only the demonstrations, not the suggestions for newcomers.
+        let is_lecture = state.appearance.screen.projector && !state.hub.is_aside();
+        let offers_tour = offers_tour && !is_lecture && is_untouched(&view.cuts, nodes);
+
+        let demonstration_step = self.demonstration_step();
+        let is_demonstrating = demonstration_step.is_some();
+        let suggestion = match demonstration_step {
+            Some(Guidance::Suggest(suggestion)) => Some(suggestion),
             Some(Guidance::Watch) => None,
-            None if is_projected => None,
-            // A first visit begins as the prerendered picture does.
+            None if is_lecture => None,
+            // Until the first election, a first visit has to match the prerendered HTML.
             None if offers_tour && view.summary.leader.is_none() => None,
-            None => self.path_step(),
+            None => self.newcomer_suggestion(),
         };
-        let demonstration = self.demonstration_offer(guidance.is_none() && next.is_some());
-        if is_projected && guidance.is_none() && demonstration.is_none() {
+
+        let is_idle = !is_demonstrating && suggestion.is_some();
+        let demonstration = self.demonstration_to_offer(is_idle);
+        if is_lecture && !is_demonstrating && demonstration.is_none() {
             return None;
         }
 
         Some(html! {
-            <Suggestion
+            <TryNext
                 session={session.clone()}
-                {next}
+                {suggestion}
                 {demonstration}
                 {offers_tour}
-                is_broken={view.summary.violation.is_some() && page.observation().is_none()}
-                offers_way_back={!is_projected && page.offers_way_back()}
+                has_violation={view.summary.violation.is_some() && state.observation().is_none()}
+                offers_way_back={!is_lecture && state.offers_way_back()}
             />
         })
     }
 
-    /// The next step of the path that introduces a newcomer to the cluster.
-    fn path_step(&self) -> Option<PathStep> {
-        let Self { page, view_cache: ViewCache { view, nodes, .. } } = self;
-        // The suggested write sets the key `city`. It does not suit a program that speaks
-        // Maelstrom's protocol, and must not end up among a cluster's real data.
-        let system = page.observation().map(|observation| observation.system());
-        let accepts_writes = !page.hub.shows_store()
-            && system.is_none_or(|system| system != System::Program && !system.is_endpoints());
-        page.shown().director()?.suggest(view, nodes, accepts_writes)
+    /// The next in a series of suggestions that introduce a newcomer to the cluster.
+    fn newcomer_suggestion(&self) -> Option<Suggestion> {
+        // One of the suggestions sets the key `city`. That write doesn't suit a program that speaks
+        // Maelstrom's protocol, and it must not end up in a cluster's real data.
+        let observed_system = self.state.observation().map(|observation| observation.system());
+        let allows_example_write = !self.state.hub.shows_store()
+            && observed_system
+                .is_none_or(|system| system != System::Program && !system.is_endpoints());
+
+        let ViewCache { view, nodes, .. } = self.view_cache;
+        self.state.shown().director()?.suggest(view, nodes, allows_example_write)
     }
 
-    fn guidance(&self) -> Option<Guidance> {
-        if !self.page.offers_demonstrations() {
+    /// What the user should do next in the running demonstration, if there is one.
+    fn demonstration_step(&self) -> Option<Guidance> {
+        // This check also avoids calling the `demonstrations` code before it has been downloaded.
+        if !self.state.offers_demonstrations() {
             return None;
         }
-        demonstrations::next_step(&self.page.playground)
+        demonstrations::next_step(&self.state.playground)
     }
 
-    fn textbook_offer(&self) -> Option<Demonstration> {
-        if !self.page.offers_demonstrations() {
+    /// If the cluster is departing from textbook Raft, returns a demonstration of the textbook
+    /// behavior.
+    fn textbook_demonstration(&self) -> Option<Demonstration> {
+        // This check also avoids calling the `demonstrations` code before it has been downloaded.
+        if !self.state.offers_demonstrations() {
             return None;
         }
-        demonstrations::textbook_offer(&self.page.playground)
+        demonstrations::textbook_offer(&self.state.playground)
     }
 
-    /// The demonstration to offer beside *Try next*. A new one is offered only while the cluster
-    /// `is_at_rest`, so that it doesn't distract from the captions.
-    fn demonstration_offer(&self, is_at_rest: bool) -> Option<Demonstration> {
-        // The leader's menu and the answer to *Why?* have their own buttons with the same names.
-        let is_offered_elsewhere = matches!(self.page.main_view.opened, Some(Popup::Menu(_)))
-            || self.page.appearance.reason().is_some();
-        if !self.page.offers_demonstrations() || is_offered_elsewhere {
+    /// The demonstration to offer beside *Try next*. An unrelated one is offered only while the
+    /// cluster `is_idle`, so that it doesn't distract from the captions.
+    fn demonstration_to_offer(&self, is_idle: bool) -> Option<Demonstration> {
+        // The leader's menu and the *Why?* explanation have their own buttons with the same names.
+        let is_offered_elsewhere = matches!(self.state.main_view.opened, Some(Popup::Menu(_)))
+            || self.state.appearance.reason().is_some();
+        if !self.state.offers_demonstrations() || is_offered_elsewhere {
             return None;
         }
 
-        match self.textbook_offer() {
-            None if is_at_rest => demonstrations::first_unseen(&self.page.playground),
-            offer => offer,
+        match self.textbook_demonstration() {
+            Some(demonstration) => Some(demonstration),
+            None if is_idle => demonstrations::first_unseen(&self.state.playground),
+            None => None,
         }
     }
 
-    /// What the caption is about, or the answer to *Why?* while that is open. `None` while a
-    /// lesson's text takes the caption's place.
+    /// What the caption is about, so that the views can highlight it. While the *Why?* explanation
+    /// is open, its subject is used instead. Returns `None` if no caption is showing.
     pub(super) fn subject(&self) -> Option<Subject> {
-        let beat = self.view_cache.beat.as_ref().filter(|_| self.page.appearance.has_caption())?;
-        Some(match self.page.appearance.reason() {
-            Some(_) => beat.reason_subject(&self.view_cache.nodes),
-            None => beat.subject.clone(),
-        })
+        let appearance = &self.state.appearance;
+        let caption = self.view_cache.beat.as_ref()?;
+        if !appearance.has_caption() {
+            return None;
+        }
+
+        if appearance.reason().is_some() {
+            Some(caption.reason_subject(&self.view_cache.nodes))
+        } else {
+            Some(caption.subject.clone())
+        }
     }
 
+    /// The node that the visible caption is mainly about, if that node is still in the cluster.
     fn main_node(&self) -> Option<NodeId> {
-        let named = self.view_cache.beat.as_ref()?.node;
-        named.filter(|node| self.page.appearance.has_caption() && self.view_cache.has(*node))
+        let node = self.view_cache.beat.as_ref()?.node?;
+        let is_visible = self.state.appearance.has_caption() && self.view_cache.has_node(node);
+        is_visible.then_some(node)
     }
 
-    /// If the caption has no main node, the question is about the leader, or else about any node.
-    fn question(&self) -> Option<(NodeId, Question)> {
-        let ViewCache { beat, nodes, .. } = self.view_cache;
-        let id = self.main_node().or(self.view_cache.leader());
-        let node = nodes.iter().find(|node| id.is_none_or(|id| id == node.id))?;
-        Some((node.id, beat.as_ref()?.question(node.id, node.log_len)))
+    /// The question that the *Why?* button asks, and the node that it's about. If the caption has
+    /// no main node, we fall back to the leader, and then to the first node.
+    fn why_question(&self) -> Option<(NodeId, Question)> {
+        let nodes = &self.view_cache.nodes;
+        let node = match self.main_node().or(self.view_cache.leader()) {
+            Some(id) => nodes.iter().find(|node| node.id == id)?,
+            None => nodes.first()?,
+        };
+
+        let caption = self.view_cache.beat.as_ref()?;
+        Some((node.id, caption.question(node.id, node.log_len)))
     }
 }

@@ -1,5 +1,5 @@
-//! The page in a class: the participant's bar, the host's button, and the view that the host
-//! shares.
+//! The parts of the app that are used in a class: the participant's bar, the host's *Class* button,
+//! and the description of the host's screen that participants follow.
 
 use kvorum_course::for_all;
 use kvorum_hub_protocol::{ClassQuestion, HostView};
@@ -18,75 +18,91 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::Popup;
 
 impl App {
-    /// The view and the cards that are open on this page, for its followers.
+    /// Describes what the user is looking at, so that a class or a second window can show the same.
     #[inline(never)]
     pub(super) fn host_focus(&self) -> HostFocus {
-        let page = self.session().page();
-        let shown = self.guide.shown();
-        let opened = match page.main_view.opened {
+        let state = self.session().page();
+        let guide_content = self.guide.shown();
+
+        // Highlight the nodes that have a popup open, or else the ones that the lesson is about.
+        let highlighted_nodes = match state.main_view.opened {
             Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => vec![node],
-            Some(Popup::Link(a, b)) => vec![a, b],
-            Some(Popup::Messages | Popup::Message(_)) | None => Vec::new(),
+            Some(Popup::Link(from, to)) => vec![from, to],
+            Some(Popup::Messages | Popup::Message(_)) | None => guide::subject(guide_content).nodes,
         };
-        let sentence = match shown {
+
+        // The caption is for an audience, so "you" becomes "we" or "the host".
+        let caption = match guide_content {
             Some(GuideContent::Lesson(caption, _)) => for_all(&caption.sentence),
-            Some(GuideContent::AfterLesson(..)) => page.plan_prompt().unwrap_or_default().into(),
+            Some(GuideContent::AfterLesson(..)) => state.plan_prompt().unwrap_or_default().into(),
             Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
-            _ if !page.appearance.has_caption() || page.shows_blackboard() => String::new(),
-            _ => page.with_client_name(self.view_cache.beat.as_ref(), "The host"),
+            _ if !state.appearance.has_caption() || state.shows_blackboard() => String::new(),
+            _ => state.with_client_name(self.view_cache.beat.as_ref(), "The host"),
         };
+
         HostFocus {
-            mode: page.appearance.screen.mode.for_followers(),
-            view_mode: page.main_view.view_mode,
-            tab: page.panels.tab,
-            inspected: page.panels.inspected(),
-            named: if opened.is_empty() { guide::subject(shown).nodes } else { opened },
+            mode: state.appearance.screen.mode.for_followers(),
+            view_mode: state.main_view.view_mode,
+            tab: state.panels.tab,
+            inspected: state.panels.inspected(),
+            named: highlighted_nodes,
             pointed: None,
-            sentence,
-            refuses_requests: !page.can_be_left(),
-            board: page.board_view().map(BoardView::for_followers),
-            played_board: page.played_board().map(String::from),
+            sentence: caption,
+            refuses_requests: !state.can_be_left(),
+            board: state.board_view().map(BoardView::for_followers),
+            played_board: state.played_board().map(String::from),
         }
     }
 
-    /// The bar of the guide or, for a participant, of the class.
-    pub(super) fn bar(&self, page: &AppState) -> Html {
-        let shown = self.guide.shown();
+    /// Renders the bar for the current lesson or challenge. If there isn't one, a participant in a
+    /// class gets the class bar, and the host gets the question that they've asked.
+    pub(super) fn guide_bar(&self, state: &AppState) -> Html {
+        let guide_content = self.guide.shown();
         let session = self.session().clone();
-        if shown.is_none()
-            && let Some(view) = page.participant().cloned()
+
+        if guide_content.is_none()
+            && let Some(participant) = state.participant().cloned()
         {
-            return if view.status == Connection::Dismissed {
-                html! { <section hidden=true /> }
-            } else {
-                html! { <ClassBar {view} {session} /> }
-            };
+            if participant.status == Connection::Dismissed {
+                return html! { <section hidden=true /> };
+            }
+            return html! { <ClassBar view={participant} {session} /> };
         }
-        let hosted = page.hub.class().cloned().filter(|class| class.class.question.is_some());
-        match (hosted, shown) {
+
+        let class_with_question =
+            state.hub.class().cloned().filter(|hosted| hosted.class.question.is_some());
+        match (class_with_question, guide_content) {
             (Some(class), None) => html! { <HostQuestion {class} {session} /> },
-            (hosted, _) => html! {
+            (class, _) => html! {
                 <GuideBar
-                    tally={hosted.and_then(|class| lesson_tally(&class))}
-                    shown={shown.cloned()}
+                    tally={class.and_then(|class| revealed_lesson_question(&class))}
+                    shown={guide_content.cloned()}
                     feedback={self.guide.feedback()}
-                    score={page.score()}
-                    is_paused={!page.playground.is_playing()}
+                    score={state.score()}
+                    is_paused={!state.playground.is_playing()}
                     {session}
-                    has_second_window={page.windows.is_open()}
+                    has_second_window={state.windows.is_open()}
                 />
             },
         }
     }
 
-    /// The host's button, with the number of participants who are present or have answered.
-    pub(super) fn class_button(&self, page: &AppState) -> Html {
-        let Some(class) = page.hub.class().cloned() else { return html! { <span hidden=true /> } };
-        let (here, answered) = class.counts();
-        let is_open =
-            class.class.question.as_ref().is_some_and(|question| question.tally.is_none());
-        let words =
-            if is_open { format!("{answered} of {here} answered") } else { here.to_string() };
+    /// Renders the host's *Class* button. It shows how many participants are present and, while a
+    /// question is open, how many of them have answered.
+    pub(super) fn class_button(&self, state: &AppState) -> Html {
+        let Some(hosted) = state.hub.class() else {
+            return html! { <span hidden=true /> };
+        };
+
+        let (present, answered) = hosted.counts();
+        let is_question_open =
+            hosted.class.question.as_ref().is_some_and(|question| question.tally.is_none());
+        let count_text = if is_question_open {
+            format!("{answered} of {present} answered")
+        } else {
+            present.to_string()
+        };
+
         html! {
             <button
                 type="button"
@@ -97,18 +113,19 @@ impl App {
                 onclick={self.session().on_click(Shortcut::Class)}
             >
                 { "Class " }
-                <b>{ words }</b>
+                <b>{ count_text }</b>
             </button>
         }
     }
 }
 
-/// The class's answers to the lesson's question, once they are revealed.
-fn lesson_tally(class: &HostView) -> Option<ClassQuestion> {
-    let question = class.class.question.as_ref()?;
+/// The lesson's question along with the class's answers, once the host has revealed them.
+fn revealed_lesson_question(hosted: &HostView) -> Option<ClassQuestion> {
+    let question = hosted.class.question.as_ref()?;
     if !question.is_of_lesson || question.tally.is_none() {
         return None;
     }
-    // The lesson gives its own explanation.
+
+    // Leave out the explanation, because the lesson already shows its own.
     Some(ClassQuestion { because: None, ..question.clone() })
 }

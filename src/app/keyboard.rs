@@ -9,117 +9,155 @@ use crate::browser::keyboard::{guard_composition, is_composing, key_press};
 use crate::browser::page::has_sheets;
 use crate::browser::{focus, offline, page};
 use crate::features::course::guide;
+use crate::model::guide::request::GuideRequest;
 use crate::model::keys::{Focus, Shortcut};
 use crate::model::{AppState, Event};
-use crate::ui::handles::{Handles, Keys};
+use crate::ui::handles::Handles;
+use crate::ui::session::Session;
 
-/// Selects the guide if keys may advance or leave it. Challenges and recordings are excluded, so
-/// that a stray key can't end one.
+/// Matches the guide bar when the keyboard can advance or leave it. Challenges and recordings are
+/// excluded, so that a stray key can't end one.
 const KEYBOARD_GUIDE_SELECTOR: &str =
     ".guide:not([hidden], [data-kind=challenge], [data-kind=recording])";
 
-/// Turns keys into events, until the listeners are dropped.
+/// Handles the global keyboard shortcuts until the returned listeners are dropped.
 pub(super) fn listen(handles: &Handles) -> Vec<EventListener> {
-    [guard_composition(), listen_down(handles.clone()), listen_up(handles.keys.clone())]
-        .into_iter()
-        .flatten()
-        .collect()
+    let listeners = [
+        guard_composition(),
+        listen_for_keys("keydown", handles.clone(), on_keydown),
+        listen_for_keys("keyup", handles.clone(), on_keyup),
+    ];
+    listeners.into_iter().flatten().collect()
 }
 
-/// Browsers click the focused button when the space bar is released. Prevents that where the space
-/// bar is a shortcut.
-fn listen_up(keys: Keys) -> Option<EventListener> {
+/// Calls `handler` for each keyboard event of the given type, anywhere in the document. The handler
+/// is allowed to prevent the browser's default action.
+fn listen_for_keys(
+    event_type: &'static str,
+    handles: Handles,
+    handler: fn(&KeyboardEvent, &Handles),
+) -> Option<EventListener> {
     let document = page::document()?;
     let options = EventListenerOptions::enable_prevent_default();
-    Some(EventListener::new_with_options(&document, "keyup", options, move |event| {
-        let Some(event) = event.dyn_ref::<KeyboardEvent>().filter(|event| event.key() == " ")
-        else {
-            return;
-        };
-        let target = event.target_dyn_into::<Element>();
-        let is_shortcut = keys.look().shortcut(" ", focus_of(target.as_ref()), false).is_some();
-        if !is_dialog_open() && !page::has(".practice") && is_shortcut {
-            event.prevent_default();
+
+    Some(EventListener::new_with_options(&document, event_type, options, move |event| {
+        if let Some(event) = event.dyn_ref::<KeyboardEvent>() {
+            handler(event, &handles);
         }
     }))
 }
 
-fn listen_down(Handles { session, keys, .. }: Handles) -> Option<EventListener> {
-    let document = page::document()?;
-    let options = EventListenerOptions::enable_prevent_default();
-    Some(EventListener::new_with_options(&document, "keydown", options, move |event| {
-        let Some(event) = event.dyn_ref::<KeyboardEvent>() else {
-            return;
-        };
-        if event.default_prevented() || is_composing(event) || is_dialog_open() {
-            return;
-        }
-        if event.key() == "Escape" && page::has(":popover-open") {
-            // The browser closes the popover.
-            return;
-        }
-        let press = key_press(event);
-        let modified = press.is_modified();
-        let target = event.target_dyn_into::<Element>();
-        let focus = focus_of(target.as_ref());
-        let shortcut = keys.look().shortcut_of(&press, focus);
-        if session.page().practice.is_open() && event.key() != "Escape" {
-            // Keys must not act on the hidden cluster or lesson.
-            if let Some(shortcut) = shortcut.filter(|shortcut| shortcut.works_in_practice()) {
-                event.prevent_default();
-                session.send(shortcut);
-            }
-        } else if let Some(ask) = guide::answer_key(&press.name(), focus)
-            && !modified
-            && page::has(".answers")
-        {
-            event.prevent_default();
-            session.send(ask);
-        } else if shortcut.is_some_and(|shortcut| is_late_answer(&press.key, shortcut)) {
-            // A digit typed too late for a question must not select a node.
-            event.prevent_default();
-        } else if let Some(shortcut) = shortcut {
+/// Browsers click the focused button when the space bar is released. This prevents that click if
+/// the space bar has already acted as a shortcut.
+fn on_keyup(event: &KeyboardEvent, handles: &Handles) {
+    if event.key() != " " || is_dialog_open() || page::has(".practice") {
+        return;
+    }
+
+    let is_modified = false;
+    let shortcut = handles.keys.look().shortcut(" ", focus_kind(event), is_modified);
+    if shortcut.is_some() {
+        event.prevent_default();
+    }
+}
+
+/// Handles a key press. In order of priority, the key can answer a lesson's question, trigger a
+/// shortcut, move through a lesson, or close something.
+fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
+    if event.default_prevented() || is_composing(event) || is_dialog_open() {
+        return;
+    }
+    let is_escape = event.key() == "Escape";
+    if is_escape && page::has(":popover-open") {
+        // The browser closes the popover itself.
+        return;
+    }
+
+    let press = key_press(event);
+    let focus = focus_kind(event);
+    let shortcut = keys.look().shortcut_of(&press, focus);
+
+    // Practice mode hides the cluster and the lesson, so keys must not act on them.
+    if session.page().practice.is_open() && !is_escape {
+        if let Some(shortcut) = shortcut.filter(|shortcut| shortcut.works_in_practice()) {
             event.prevent_default();
             session.send(shortcut);
-        } else if let Some(ask) = guide::key(&event.key(), focus)
-            && !modified
-            && page::has(KEYBOARD_GUIDE_SELECTOR)
-            && !page::has(".practice")
-        {
-            event.prevent_default();
-            session.send(ask);
-        } else if let Some(ask) = guide::remote_key(&event.key())
-            && !modified
-            && takes_remote(&session.page())
-        {
-            event.prevent_default();
-            session.send(ask);
-        } else if event.key() == "Escape" && !modified {
-            let has_sheet = has_sheets()
-                && page::is_displayed(".sheet-button")
-                && session.page().panels.sheet.is_some();
-            if focus == Focus::Text && !has_sheet {
-                // Leave the text field, so that shortcuts work again.
-                focus::set(".stage");
-            } else {
-                if session.page().notice().is_none() && page::has(".notice[data-tone]") {
-                    offline::postpone_new_version();
-                }
-                session.send(Event::Escape { has_sheet });
-            }
         }
-    }))
+        return;
+    }
+
+    if let Some(answer) = guide::answer_key(&press.name(), focus)
+        && !press.is_modified()
+        && page::has(".answers")
+    {
+        event.prevent_default();
+        session.send(answer);
+        return;
+    }
+
+    if let Some(shortcut) = shortcut {
+        event.prevent_default();
+        if !is_late_answer(&press.key, shortcut) {
+            session.send(shortcut);
+        }
+        return;
+    }
+
+    if press.is_modified() {
+        return;
+    }
+    if let Some(request) = guide_request(&event.key(), focus, session) {
+        event.prevent_default();
+        session.send(request);
+    } else if is_escape {
+        on_escape(focus, session);
+    }
 }
 
-/// In a lecture, the remote also works in a challenge and in a text field, but not in the editor.
-fn takes_remote(page: &AppState) -> bool {
-    page.is_lecturing() && !page.shows_code()
+/// Maps a key from the keyboard or a presenter's remote to a request to continue, go back, or leave
+/// the lesson. Returns `None` if the key does none of those right now.
+fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequest> {
+    if let Some(request) = guide::key(key, focus)
+        && page::has(KEYBOARD_GUIDE_SELECTOR)
+        && !page::has(".practice")
+    {
+        return Some(request);
+    }
+
+    let request = guide::remote_key(key)?;
+    accepts_remote(&session.page()).then_some(request)
 }
 
-/// Whether the key is a digit during a lesson that has no open question.
+/// Handles the Escape key by leaving the text field or closing the topmost popup, sheet, or notice.
+fn on_escape(focus: Focus, session: &Session) {
+    // On narrow screens, the side panels open as sheets that cover the cluster.
+    let has_sheet = has_sheets()
+        && page::is_displayed(".sheet-button")
+        && session.page().panels.sheet.is_some();
+    if focus == Focus::Text && !has_sheet {
+        // Leave the text field, so that shortcuts work again.
+        focus::set(".stage");
+        return;
+    }
+
+    // The new version notice is the only one that isn't part of the app's state.
+    let shows_new_version = session.page().notice().is_none() && page::has(".notice[data-tone]");
+    if shows_new_version {
+        offline::postpone_new_version();
+    }
+    session.send(Event::Escape { has_sheet });
+}
+
+/// Whether a presenter's remote is active. During a lecture, it works even in a challenge or a text
+/// field, but not while the code editor is open.
+fn accepts_remote(state: &AppState) -> bool {
+    state.is_lecturing() && !state.shows_code()
+}
+
+/// Whether the key is a digit that was pressed during a lesson. The user probably meant to answer a
+/// question that has just closed, so the digit must not select a node.
 fn is_late_answer(key: &str, shortcut: Shortcut) -> bool {
-    let is_digit =
-        matches!(shortcut, Shortcut::Node(_)) || key.chars().all(|key| key.is_ascii_digit());
+    let is_digit = matches!(shortcut, Shortcut::Node(_)) || key.chars().all(|c| c.is_ascii_digit());
     is_digit && page::has(".page[data-guided=lesson]")
 }
 
@@ -127,16 +165,23 @@ fn is_dialog_open() -> bool {
     page::has("dialog[open]")
 }
 
-fn focus_of(target: Option<&Element>) -> Focus {
-    let Some(target) = target else {
+/// Classifies the element that received a key press. This determines which keys the element needs
+/// for itself, and which ones are free to be shortcuts.
+fn focus_kind(event: &KeyboardEvent) -> Focus {
+    let Some(target) = event.target_dyn_into::<Element>() else {
         return Focus::Elsewhere;
     };
-    let kind = target.dyn_ref::<HtmlInputElement>().map(HtmlInputElement::type_);
-    let is_in_menu = kind.as_deref().is_none_or(|kind| kind == "checkbox")
-        && !matches!(target.tag_name().as_str(), "TEXTAREA" | "SELECT")
-        && matches!(target.closest(".menu, .page-menu"), Ok(Some(_)));
-    match (target.tag_name().as_str(), kind.as_deref()) {
-        _ if is_in_menu => Focus::Choice,
+    let tag = target.tag_name();
+    let input_type = target.dyn_ref::<HtmlInputElement>().map(HtmlInputElement::type_);
+
+    // Everything in a menu counts as a menu item, except for fields that take a value.
+    let takes_value = input_type.as_deref().is_some_and(|input_type| input_type != "checkbox")
+        || matches!(tag.as_str(), "TEXTAREA" | "SELECT");
+    if !takes_value && matches!(target.closest(".menu, .page-menu"), Ok(Some(_))) {
+        return Focus::Choice;
+    }
+
+    match (tag.as_str(), input_type.as_deref()) {
         ("INPUT", Some("range" | "radio")) => Focus::Adjustable,
         ("INPUT", Some("checkbox")) => Focus::Choice,
         ("BUTTON" | "SUMMARY" | "A", _) => Focus::Pressable,

@@ -1,5 +1,8 @@
-//! The parts of the page, from top to bottom. The views that can replace the stage are in
-//! `main_view.rs`.
+//! Lays out the parts of the app, from top to bottom. The views that can replace the cluster view
+//! are in `main_view.rs`.
+//!
+//! The methods marked `#[inline(never)]` are listed in `later.txt`, which keeps their code out of
+//! the first download.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Chain;
@@ -14,11 +17,11 @@ use crate::app::caption::CaptionLine;
 use crate::app::cluster_view::ClusterView;
 use crate::app::header::bar::Header;
 use crate::app::header::menu::Menu;
-use crate::app::main_view::any_view;
+use crate::app::main_view::selected_view;
 use crate::app::notices::Notices;
 use crate::app::placeholders::{controls_placeholder, dialog_placeholder, side_placeholder};
 use crate::app::view_cache::ViewCache;
-use crate::app::view_switcher::{self, ViewModes};
+use crate::app::view_switcher::{self, ViewSwitcher};
 use crate::app::{App, projector};
 use crate::browser::{deferred, offline};
 use crate::cluster::area::{self, ClusterArea};
@@ -37,8 +40,8 @@ use crate::features::course::guide::GuideContent;
 use crate::features::details::Tabs;
 use crate::features::details::tools::Tools;
 use crate::features::observed::ObservedButtons;
+use crate::features::practice;
 use crate::features::practice::watch_bar::watch_bar;
-use crate::features::practice::{self};
 use crate::features::timeline::navigation::Navigation;
 use crate::features::timeline::transport::Transport;
 use crate::model::AppState;
@@ -49,111 +52,148 @@ use crate::ui::widgets::note::note;
 use crate::ui::widgets::placeholder::placeholder;
 use crate::ui::widgets::text::glossary_term::GlossaryPopovers;
 
-/// How long the cards of the nodes that a program change affected stay marked.
-const MARK_DURATION: Duration = Duration::from_millis(300);
+/// How long a node's card stays highlighted after its program is changed.
+const HIGHLIGHT_DURATION: Duration = Duration::from_millis(300);
+
+/// The parts of the app that aren't rendered until they're first needed.
+struct RenderedPanels {
+    controls: Html,
+    side: Html,
+    dialogs: Html,
+}
 
 impl App {
-    pub(super) fn page(&self, page: &AppState) -> Html {
-        let (session, screen, shown) =
-            (self.session(), &page.appearance.screen, self.guide.shown());
-        let (view, follows) = (&self.view_cache.view, page.follows());
-        // While only the stage is shown, CSS would hide them anyway, and rendering them would block
-        // a phone for half a second.
-        let shows_panels = deferred::is_loaded() && self.has_panels;
-        let notice = self.notice(page);
-        let menu = Menu::of(page);
-        let is_staged =
-            page.main_view.view_mode == ViewMode::Cluster && page.played_board().is_some();
-        let notice_kind = notice.as_ref().map(notice_key);
-        let controls =
-            if shows_panels { self.controls(page) } else { controls_placeholder(&page.panels) };
-        let dialogs = if shows_panels {
-            self.dialogs(page)
-        } else {
-            dialog_placeholder(session, &page.panels)
-        };
+    /// Renders the whole app. The stylesheet arranges the parts based on the `data-*` attributes.
+    pub(super) fn layout(&self, state: &AppState) -> Html {
+        let session = self.session();
+        let screen = &state.appearance.screen;
+        let view_mode = state.main_view.view_mode;
+        let guide_content = self.guide.shown();
+        let follows_host = state.follows();
+        let needs_consent = state.asks_for_consent();
+        let notice = self.current_notice(state);
+        let menu = Menu::of(state);
+        let RenderedPanels { controls, side, dialogs } = self.panels_or_placeholders(state);
+
+        let guide_kind = guide_content.map(GuideContent::kind).or(follows_host.then_some("class"));
+        let has_lesson_layout = state.appearance.has_lesson() && screen.embed.is_none();
+        let has_board_beside_cluster =
+            view_mode == ViewMode::Cluster && state.played_board().is_some();
+        let shows_lesson_history = view_mode == ViewMode::Clients && self.guide.shows_history();
+
         html! {
             <div
                 class="page"
-                data-request={(page.panels.sheet == Some(Sheet::Request)).then_some("")}
+                data-request={(state.panels.sheet == Some(Sheet::Request)).then_some("")}
                 data-only={screen.only_drawer()}
                 data-projector={screen.projector.then_some("")}
                 data-mode={screen.mode_of_styles()}
-                data-lesson={(page.appearance.has_lesson() && screen.embed.is_none()).then_some("")}
-                data-code={(self.has_code && page.shows_code()).then_some("")}
-                data-view={page.main_view.view_mode.is_stage().then_some("stage")}
+                data-lesson={has_lesson_layout.then_some("")}
+                data-code={(self.has_editor && state.shows_code()).then_some("")}
+                data-view={view_mode.is_stage().then_some("stage")}
                 data-embed={screen.embed.clone()}
-                data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))}
-                data-tour={guide::act(shown)}
-                data-follows={follows.then_some("")}
-                data-observed={observed_key(page)}
-                data-notice={notice_kind}
-                data-table={(page.main_view.view_mode == ViewMode::Data).then_some("")}
-                data-history={self.shows_lesson_history(page).then_some("")}
-                data-staged={is_staged.then_some("")}
-                data-board={page.shows_blackboard().then_some("")}
-                data-practice={practice_key(page)}
+                data-guided={guide_kind}
+                data-tour={guide::act(guide_content)}
+                data-follows={follows_host.then_some("")}
+                data-observed={observed_attribute(state)}
+                data-notice={notice.as_ref().map(notice_attribute)}
+                data-table={(view_mode == ViewMode::Data).then_some("")}
+                data-history={shows_lesson_history.then_some("")}
+                data-staged={has_board_beside_cluster.then_some("")}
+                data-board={state.shows_blackboard().then_some("")}
+                data-practice={practice_attribute(state)}
             >
-                { self.header(page, menu) }
+                { self.header(state, menu) }
                 { controls }
-                if self.has_code { { self.code(page) } } else { <div hidden=true /> }
-                { self.bar(page) }
-                <ViewModes
-                    session={session.clone()}
-                    observed={page.observed()}
-                    view_mode={page.main_view.view_mode}
-                />
-                { self.main_view(page) }
-                { note(session, &page.main_view.note) }
-                { self.manual_controls(page, menu) }
-                { self.caption(page).html(&self.handles) }
-                { self.request_bar(page) }
-                { if shows_panels { self.side(page) } else { side_placeholder(&page.panels) } }
-                { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
+                if self.has_editor { { self.code_panel(state) } } else { <div hidden=true /> }
+                { self.guide_bar(state) }
+                <ViewSwitcher session={session.clone()} observed={state.observed()} {view_mode} />
+                { self.main_view(state) }
+                { note(session, &state.main_view.note) }
+                { self.manual_controls(state, menu) }
+                { self.caption(state).render(session) }
+                { self.request_bar(state) }
+                { side }
+                { projector::full_page_link(screen, guide_content.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
-                { self.transport(page) }
-                <Notices
-                    session={session.clone()}
-                    {notice}
-                    progress={view.progress.filter(|_| !page.asks_for_consent())}
-                    script={view.script}
-                    is_waiting={page.is_waiting() || page.shows_code() && !self.has_code}
-                    on_save={self.on_save.clone()}
-                />
-                <p class="hidden" role="status" aria-live="polite">{ &self.announcer.spoken }</p>
+                { self.playback_bar(state) }
+                { self.notices(state, notice) }
+                <p class="hidden" role="status" aria-live="polite">
+                    { &self.announcer.announcement }
+                </p>
                 { dialogs }
-                if page.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
-                if page.has_deferred { <GlossaryPopovers /> }
+                if needs_consent { { self.consent_dialog() } } else { <div hidden=true /> }
+                if state.has_deferred { <GlossaryPopovers /> }
             </div>
         }
     }
 
-    fn shows_lesson_history(&self, page: &AppState) -> bool {
-        page.main_view.view_mode == ViewMode::Clients && self.guide.shows_history()
+    /// Renders the side panels and the dialogs, or placeholders if they haven't been needed yet.
+    /// CSS would hide unneeded panels anyway, but rendering them blocks a phone for half a second.
+    fn panels_or_placeholders(&self, state: &AppState) -> RenderedPanels {
+        if deferred::is_loaded() && self.has_panels {
+            RenderedPanels {
+                controls: self.fault_controls(state),
+                dialogs: self.dialogs(state),
+                side: self.side_panels(state),
+            }
+        } else {
+            RenderedPanels {
+                controls: controls_placeholder(&state.panels),
+                dialogs: dialog_placeholder(self.session(), &state.panels),
+                side: side_placeholder(&state.panels),
+            }
+        }
     }
 
-    fn request_bar(&self, page: &AppState) -> Html {
+    /// Renders the current notice and the progress of anything that the user is waiting for.
+    fn notices(&self, state: &AppState, notice: Option<Notice>) -> Html {
         let view = &self.view_cache.view;
-        let latest = self.request_traces(page).into_iter().next();
+        // Hide the progress bar while we're asking for permission to run a shared run's code.
+        let job_progress = if state.asks_for_consent() { None } else { view.progress };
+        let is_editor_loading = state.shows_code() && !self.has_editor;
+
+        html! {
+            <Notices
+                session={self.session().clone()}
+                {notice}
+                {job_progress}
+                script_progress={view.script}
+                is_loading={state.is_waiting() || is_editor_loading}
+                on_save={self.on_save.clone()}
+            />
+        }
+    }
+
+    /// Renders the bar for sending requests, which also shows the result of the latest one.
+    fn request_bar(&self, state: &AppState) -> Html {
+        let view = &self.view_cache.view;
+        let latest = self.own_request_traces(state).into_iter().next();
         let latest_node =
-            latest.as_ref().and_then(|latest| last_node(page.shown().request(latest.id)?));
+            latest.as_ref().and_then(|latest| last_node(state.shown().request(latest.id)?));
+
+        // The example request must not overwrite a store's real data.
+        let is_example_harmful = state.hub.shows_store() && example_overwrites(&state.playground);
+
         html! {
             <RequestBar
                 session={self.session().clone()}
                 nodes={self.view_cache.node_ids()}
                 {latest}
                 {latest_node}
-                is_paused={!view.clock.playing && !page.appearance.has_caption()}
+                is_paused={!view.clock.playing && !state.appearance.has_caption()}
                 has_programs={view.summary.has_programs}
-                has_options={page.appearance.screen.has_request_panel()}
+                has_options={state.appearance.screen.has_request_panel()}
                 is_loaded={deferred::is_loaded()}
-                is_example_harmful={page.hub.shows_store() && example_overwrites(&page.playground)}
+                {is_example_harmful}
             />
         }
     }
 
-    fn transport(&self, page: &AppState) -> Html {
+    /// Renders the play button, the speed control, and the timeline.
+    fn playback_bar(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
+
         html! {
             <Transport
                 session={self.session().clone()}
@@ -162,51 +202,60 @@ impl App {
                 speed={view.clock.speed}
                 past={view.clock.past}
                 span={self.handles.frame.span()}
-                is_own={page.can_code()}
-                has_base={page.playground.base().is_some() && page.observation().is_none()}
+                is_own={state.can_code()}
+                has_base={state.playground.base().is_some() && state.observation().is_none()}
             />
         }
     }
 
-    /// The page's notice, or else the offer of a new version, unless a reload would interrupt
-    /// something.
-    fn notice(&self, page: &AppState) -> Option<Notice> {
-        let is_occupied = || {
-            let is_guided =
-                !matches!(self.guide.shown(), None | Some(GuideContent::AfterLesson(..)));
-            let in_class = page.is_followed() || page.participant().is_some();
-            is_guided || in_class || page.appearance.screen.projector
-        };
-        let new_version =
-            || Notice::news("A new version of Kvorum is available.").offering(Offer::NewVersion);
-        page.notice().or_else(|| (offline::has_new_version() && !is_occupied()).then(new_version))
+    /// The notice to show, if any. When the app has nothing else to report, this announces a new
+    /// version of Kvorum, unless reloading would interrupt a lesson, a class, or a lecture.
+    fn current_notice(&self, state: &AppState) -> Option<Notice> {
+        if let Some(notice) = state.notice() {
+            return Some(notice);
+        }
+        if !offline::has_new_version() {
+            return None;
+        }
+
+        let is_guided = !matches!(self.guide.shown(), None | Some(GuideContent::AfterLesson(..)));
+        let is_in_class = state.is_followed() || state.participant().is_some();
+        if is_guided || is_in_class || state.appearance.screen.projector {
+            return None;
+        }
+
+        Some(Notice::news("A new version of Kvorum is available.").offering(Offer::NewVersion))
     }
 
-    fn header(&self, page: &AppState, menu: Menu) -> Html {
-        let (view, screen, observed) =
-            (&self.view_cache.view, &page.appearance.screen, page.observed());
-        let sides: Vec<usize> = view.sides.iter().map(Vec::len).collect();
-        let unasked = self.view_cache.nodes.iter().filter(|node| is_unasked(node)).count();
+    /// Renders the header, which shows the cluster's status and the main menu.
+    fn header(&self, state: &AppState, menu: Menu) -> Html {
+        let view = &self.view_cache.view;
+        let observed = state.observed();
+        let partition_sizes: Vec<usize> = view.sides.iter().map(Vec::len).collect();
+        let unpolled_nodes = self.view_cache.nodes.iter().filter(|node| is_unasked(node)).count();
+        let shows_past = view.clock.past && !state.hub.shows_store();
+        let store_status = if state.hub.is_store() { state.store_status() } else { None };
+
         html! {
             <Header
                 session={self.session().clone()}
                 summary={view.summary.clone()}
-                violated={self.view_cache.violated}
+                violated={self.view_cache.violated_property}
                 engine={observed.as_ref().map(|observed| observed.engine.clone())}
-                {sides}
+                sides={partition_sizes}
                 chaos={view.network.chaos}
-                past={(view.clock.past && !page.hub.shows_store()).then_some(view.clock.end)}
-                screen={screen.clone()}
-                is_own={page.can_code()}
-                shows_data={page.main_view.view_mode == ViewMode::Data}
+                past={shows_past.then_some(view.clock.end)}
+                screen={state.appearance.screen.clone()}
+                is_own={state.can_code()}
+                shows_data={state.main_view.view_mode == ViewMode::Data}
                 {menu}
-                store={page.hub.is_store().then(|| page.store_status()).flatten()}
-                {unasked}
+                store={store_status}
+                unasked={unpolled_nodes}
                 nodes={self.view_cache.nodes.len()}
-                heading={page.practice.is_open().then(|| practice::heading(page))}
+                heading={state.practice.is_open().then(|| practice::heading(state))}
             >
-                if page.practice.is_open() { { practice::exit_button(self.session()) } }
-                { self.class_button(page) }
+                if state.practice.is_open() { { practice::exit_button(self.session()) } }
+                { self.class_button(state) }
                 if let Some(observed) = observed {
                     <ObservedButtons session={self.session().clone()} {observed} />
                 }
@@ -214,100 +263,113 @@ impl App {
         }
     }
 
-    fn main_view(&self, page: &AppState) -> Html {
-        let (view_mode, handles) = (page.main_view.view_mode, &self.handles);
-        match view_mode {
-            _ if page.practice.is_open() => practice::screen(page, self.session()),
-            // Handled outside of `any_view`, so that the browser compiles the other views only when
-            // one is shown.
-            ViewMode::Cluster if page.played_board().is_none() => self.cluster_view(page),
-            _ if deferred::is_loaded() => {
-                let stage = || html! { <ClusterArea ..self.stage(page) /> };
-                any_view(
-                    page,
-                    &stage,
-                    (&self.view_cache, &self.subject(page)),
-                    handles,
-                    &self.runtime.pool,
-                )
-            }
-            _ => view_switcher::view(view_mode, handles, placeholder()),
+    /// Renders the middle of the app, which shows either practice mode or the selected view.
+    fn main_view(&self, state: &AppState) -> Html {
+        if state.practice.is_open() {
+            return practice::screen(state, self.session());
         }
+
+        // The default view bypasses `selected_view`, so that the browser doesn't have to compile
+        // the other views until one of them is shown.
+        let view_mode = state.main_view.view_mode;
+        if view_mode == ViewMode::Cluster && state.played_board().is_none() {
+            return self.cluster_view(state);
+        }
+
+        // The other views are in the deferred module.
+        if !deferred::is_loaded() {
+            return view_switcher::view_container(view_mode, &self.handles, placeholder());
+        }
+
+        let render_cluster = || html! { <ClusterArea ..self.cluster_area_props(state) /> };
+        selected_view(
+            state,
+            &render_cluster,
+            &self.view_cache,
+            &self.subject(state),
+            &self.handles,
+            &self.runtime.pool,
+        )
     }
 
-    fn cluster_view(&self, page: &AppState) -> Html {
-        let (stage, screen) = (self.stage(page), &page.appearance.screen);
+    /// Renders the node cards and the log table.
+    fn cluster_view(&self, state: &AppState) -> Html {
         html! {
             <ClusterView
-                {stage}
-                is_collapsed={page.appearance.hides_log_table}
-                allows_below={screen.shows_only_the_stage()}
-                needs={self.guide.table_needs()}
+                area={self.cluster_area_props(state)}
+                is_table_collapsed={state.appearance.hides_log_table}
+                allows_table_below={state.appearance.screen.shows_only_the_stage()}
+                table_needs={self.guide.table_needs()}
             />
         }
     }
 
-    fn stage(&self, page: &AppState) -> area::Props {
-        let ViewCache { view, nodes, requests, keys, failed_checks, .. } = &self.view_cache;
-        let subject = self.subject(page);
-        let host_names = page.participant().map(|view| view.host.named.clone());
-        let named = host_names
-            .or_else(|| changed_nodes(&page.playground))
-            .unwrap_or_else(|| subject.nodes.clone());
+    /// Builds the properties for the area that shows the node cards and their messages.
+    fn cluster_area_props(&self, state: &AppState) -> area::Props {
+        let ViewCache { view, nodes, requests, card_keys, failed_checks, .. } = &self.view_cache;
+        let screen = &state.appearance.screen;
+        let subject = self.subject(state);
         let marked = MarkedNodes {
-            selected: page.panels.inspected(),
-            named,
+            selected: state.panels.inspected(),
+            named: highlighted_nodes(state, &subject),
             tallies: self.view_cache.tallies.clone(),
         };
-        let opened = page.main_view.opened;
-        let lists_messages = opened.is_some_and(Popup::wants_a_pause);
-        let overlay =
-            Overlay { opened, revision: if lists_messages { page.shown().revision() } else { 0 } };
+
+        // A popup that lists messages has to render whenever the cluster changes. Other popups get
+        // a constant revision, so that Yew can skip them.
+        let popup = state.main_view.opened;
+        let lists_messages = popup.is_some_and(Popup::wants_a_pause);
+        let revision = if lists_messages { state.shown().revision() } else { 0 };
+
         area::Props {
             session: self.session().clone(),
             frame: self.handles.frame.clone(),
-            unmeasured: self.unmeasured,
-            view: StageView::new(view, nodes, requests, keys.clone(), subject)
+            unmeasured: self.initial_cluster_size,
+            view: StageView::new(view, nodes, requests, card_keys.clone(), subject)
                 .with_failed_checks(failed_checks),
             marked,
-            overlay,
-            has_inspector: !page.appearance.screen.shows_only_the_stage(),
+            overlay: Overlay { opened: popup, revision },
+            has_inspector: !screen.shows_only_the_stage(),
             has_log_table: false,
-            is_projector: page.appearance.screen.projector,
-            leads_back: view.summary.has_programs && page.can_code(),
-            callbacks: self.on_stage.clone(),
+            is_projector: screen.projector,
+            leads_back: view.summary.has_programs && state.can_code(),
+            callbacks: self.cluster_callbacks.clone(),
         }
     }
 
-    /// The subject of the caption, or of the lesson that takes its place.
-    fn subject(&self, page: &AppState) -> Subject {
-        self.caption(page).subject().unwrap_or_else(|| guide::subject(self.guide.shown()))
+    /// What the views should highlight: the subject of the caption, or else of the lesson's step.
+    fn subject(&self, state: &AppState) -> Subject {
+        self.caption(state).subject().unwrap_or_else(|| guide::subject(self.guide.shown()))
     }
 
-    fn caption<'a>(&'a self, page: &'a AppState) -> CaptionLine<'a> {
-        CaptionLine { page, view_cache: &self.view_cache }
+    fn caption<'a>(&'a self, state: &'a AppState) -> CaptionLine<'a> {
+        CaptionLine { state, view_cache: &self.view_cache }
     }
 
-    /// The bar of a watched practice problem, which takes the place of Manual mode's buttons.
-    fn manual_controls(&self, page: &AppState, menu: Menu) -> Html {
-        if page.practice.is_watching() {
-            watch_bar(page, self.session())
+    /// Renders Manual mode's buttons if that mode is on. While the user is watching a practice
+    /// problem play out, the problem's bar takes their place.
+    fn manual_controls(&self, state: &AppState, menu: Menu) -> Html {
+        if state.practice.is_watching() {
+            watch_bar(state, self.session())
         } else if menu.is_by_hand {
-            self.held(page)
+            self.held_events_bar(state)
         } else {
             html! { <div hidden=true /> }
         }
     }
 
+    /// Renders the buttons that release the timers and messages that Manual mode is holding.
     #[inline(never)]
-    fn held(&self, page: &AppState) -> Html {
-        let events = page.playground.held_events().unwrap_or_default();
+    fn held_events_bar(&self, state: &AppState) -> Html {
+        let events = state.playground.held_events().unwrap_or_default();
         html! { <Held session={self.session().clone()} {events} /> }
     }
 
+    /// Renders the *Faults* panel.
     #[inline(never)]
-    fn controls(&self, page: &AppState) -> Html {
+    fn fault_controls(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
+
         html! {
             <Controls
                 session={self.session().clone()}
@@ -316,24 +378,26 @@ impl App {
                 leader={self.view_cache.leader()}
                 sides={view.sides.clone()}
                 is_cut={!view.cuts.is_empty()}
-                is_broken={self.view_cache.is_broken}
-                is_open={page.panels.sheet == Some(Sheet::Controls)}
+                is_broken={self.view_cache.has_faults}
+                is_open={state.panels.sheet == Some(Sheet::Controls)}
             />
         }
     }
 
+    /// Renders the toolbar that opens the panels and navigates the run's history.
     #[inline(never)]
-    fn tools(&self, page: &AppState) -> Html {
+    fn toolbar(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
+
         html! {
             <Tools
                 session={self.session().clone()}
-                sheet={page.panels.sheet}
-                tab={page.panels.tab}
+                sheet={state.panels.sheet}
+                tab={state.panels.tab}
             >
                 <Navigation
                     session={self.session().clone()}
-                    landmark={page.timeline.landmark()}
+                    landmark={state.timeline.landmark()}
                     branches={view.branches.clone()}
                     is_zoomed={self.handles.frame.span().hides_some(view.clock.end)}
                 />
@@ -341,45 +405,51 @@ impl App {
         }
     }
 
+    /// Renders the code editor, or the module panel if the nodes run a compiled program.
     #[inline(never)]
-    fn code(&self, page: &AppState) -> Html {
+    fn code_panel(&self, state: &AppState) -> Html {
         let props = CodeProps {
             session: self.session().clone(),
             pool: self.runtime.pool.clone(),
             on_sync: self.runtime.on_editor_sync.clone(),
-            is_shown: page.shows_code(),
-            follows: page.appearance.screen.projector,
+            is_shown: state.shows_code(),
+            follows: state.appearance.screen.projector,
             progress: self.guide.progress.clone(),
             solutions: self.guide.solutions.clone(),
         };
-        if page.editor.exercise.is_none() && page.shows_module() {
+
+        if state.editor.exercise.is_none() && state.shows_module() {
             html! { <ModulePanel ..props /> }
         } else {
             html! { <CodePanel ..props /> }
         }
     }
 
+    /// Renders the dialog that asks for permission to run someone else's code.
     #[inline(never)]
-    fn code_consent(&self) -> Html {
+    fn consent_dialog(&self) -> Html {
         html! { <ConsentDialog session={self.session().clone()} /> }
     }
 
-    /// The panels beside the stage.
+    /// Renders the panels beside the main view: the user's requests, the tabs, and the toolbar.
     #[inline(never)]
-    fn side(&self, page: &AppState) -> Html {
-        let (view, feed) = (&self.view_cache.view, self.view_cache.feed);
-        let Panels { tab, sheet, selected, .. } = page.panels;
-        // Hidden tabs get constant properties, so that they are not rendered again.
+    fn side_panels(&self, state: &AppState) -> Html {
+        let view = &self.view_cache.view;
+        let Panels { tab, sheet, selected, .. } = state.panels;
+        let explanation = state.explanation();
+
+        // These values change all the time. Replace them with constants while nothing displays
+        // them, so that Yew can skip rendering the tabs.
         let nodes = if tab == Tab::Inspector { self.view_cache.nodes.clone() } else { Vec::new() };
-        let reason = page.explanation();
-        let events = reason.as_ref().map_or(0, |_| view.clock.events);
+        let events = if explanation.is_some() { view.clock.events } else { 0 };
         let now = if view.comparison.is_some() { view.clock.now } else { Time::ZERO };
+
         html! {
             <div class="side">
-                if page.appearance.screen.has_request_panel() {
+                if state.appearance.screen.has_request_panel() {
                     <RequestTraces
                         session={self.session().clone()}
-                        request_traces={self.request_traces(page)}
+                        request_traces={self.own_request_traces(state)}
                         is_open={sheet == Some(Sheet::Request)}
                     />
                 } else {
@@ -391,59 +461,82 @@ impl App {
                     {tab}
                     {nodes}
                     {selected}
-                    {reason}
+                    reason={explanation}
                     {events}
-                    {feed}
+                    feed={self.view_cache.feed}
                     is_open={sheet == Some(Sheet::Log)}
                     branches={view.branches.clone()}
                     comparison={view.comparison.clone()}
                     {now}
                 />
-                { self.tools(page) }
+                { self.toolbar(state) }
             </div>
         }
     }
 
-    /// The latest requests of this page's user.
-    fn request_traces(&self, page: &AppState) -> Vec<RequestTraceView> {
-        let mut request_traces = self.view_cache.view.request_traces.clone();
-        if let Some(own) = page.own_client() {
-            request_traces.retain(|trace| trace.client == MessageEnd::Named(own));
-            for trace in &mut request_traces {
-                trace.client = MessageEnd::You;
-                if let Some(first) = trace.hops.first_mut() {
-                    first.label = "you".to_string();
-                }
+    /// The user's latest requests, newest first.
+    fn own_request_traces(&self, state: &AppState) -> Vec<RequestTraceView> {
+        let mut traces = self.view_cache.view.request_traces.clone();
+        let Some(own_client) = state.own_client() else { return traces };
+
+        // In a class, the user is one of many clients of the host's cluster. Keep only that
+        // client's requests, and label it as "you".
+        traces.retain(|trace| trace.client == MessageEnd::Named(own_client));
+        for trace in &mut traces {
+            trace.client = MessageEnd::You;
+            if let Some(first_hop) = trace.hops.first_mut() {
+                first_hop.label = "you".to_string();
             }
         }
-        request_traces
+        traces
     }
 }
 
-/// The value of `data-notice`. An error takes the place of the caption, so that it moves no card.
-fn notice_key(notice: &Notice) -> &'static str {
+/// The value of the `data-notice` attribute. The stylesheet shows a simple error in place of the
+/// caption, so that the cards don't move when it appears.
+fn notice_attribute(notice: &Notice) -> &'static str {
     if notice.is_problem && notice.offers.is_empty() { "error" } else { "news" }
 }
 
-/// The value of `data-practice`.
-fn practice_key(page: &AppState) -> Option<&'static str> {
-    let watching = page.practice.is_watching().then_some("watching");
-    page.practice.is_open().then_some("open").or(watching)
+/// The value of the `data-practice` attribute, or `None` outside of practice mode.
+fn practice_attribute(state: &AppState) -> Option<&'static str> {
+    if state.practice.is_open() {
+        Some("open")
+    } else if state.practice.is_watching() {
+        Some("watching")
+    } else {
+        None
+    }
 }
 
-/// The kind of observed cluster, as the value of `data-observed` for CSS.
-fn observed_key(page: &AppState) -> Option<&'static str> {
-    page.observation().map(|observation| match observation.source() {
+/// The value of the `data-observed` attribute, which tells the stylesheet where a real cluster's
+/// data comes from. Returns `None` for a simulated cluster.
+fn observed_attribute(state: &AppState) -> Option<&'static str> {
+    let observation = state.observation()?;
+    Some(match observation.source() {
+        // We can only poll this cluster through its API.
         Source::Live if observation.system().is_endpoints() => "asked",
         Source::Live => "live",
         Source::File => "file",
     })
 }
 
-/// The nodes that a program change affected, if it happened within `MARK_DURATION`.
-fn changed_nodes(playground: &Playground) -> Option<Vec<NodeId>> {
-    let change = playground
-        .change()
-        .filter(|change| (change.at..change.at + MARK_DURATION).contains(&playground.now()))?;
+/// The nodes whose cards are highlighted. A participant in a class sees the same ones as the host.
+/// For everyone else, a recent program change takes priority over the caption's `subject`.
+fn highlighted_nodes(state: &AppState, subject: &Subject) -> Vec<NodeId> {
+    if let Some(participant) = state.participant() {
+        return participant.host.named.clone();
+    }
+    recently_changed_nodes(&state.playground).unwrap_or_else(|| subject.nodes.clone())
+}
+
+/// The nodes affected by the last program change, if it happened within `HIGHLIGHT_DURATION`.
+fn recently_changed_nodes(playground: &Playground) -> Option<Vec<NodeId>> {
+    let change = playground.change()?;
+    let highlight_period = change.at..change.at + HIGHLIGHT_DURATION;
+    if !highlight_period.contains(&playground.now()) {
+        return None;
+    }
+
     Some(change.nodes.iter().map(|(node, _)| *node).collect())
 }

@@ -1,4 +1,4 @@
-//! The middle of the page: the stage, two stages, or another view.
+//! Renders the view that the user has selected for the middle of the app.
 
 use kvorum_playground::view::Subject;
 use yew::{Html, html};
@@ -20,27 +20,40 @@ use crate::model::layout::main_view::ViewMode;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 
+/// Renders the view that's selected in the view switcher. The views that include the node cards get
+/// them from `render_cluster`.
 #[inline(never)]
-pub(super) fn any_view(
-    page: &AppState,
-    stage: &dyn Fn() -> Html,
-    (view_cache, subject): (&ViewCache, &Subject),
+pub(super) fn selected_view(
+    state: &AppState,
+    render_cluster: &dyn Fn() -> Html,
+    view_cache: &ViewCache,
+    subject: &Subject,
     handles: &Handles,
     pool: &WorkerPool,
 ) -> Html {
-    let (session, feed) = (handles.session.clone(), view_cache.feed);
-    let view_mode = page.main_view.view_mode;
-    let body = match view_mode {
+    let session = handles.session.clone();
+    let feed = view_cache.feed;
+    let view_mode = state.main_view.view_mode;
+
+    let content = match view_mode {
+        // The first two views don't need a container, because the cards bring their own.
         ViewMode::Cluster => {
-            let Some(board) = page.played_board() else { return stage() };
-            return played::beside_stage(stage(), board, &view_cache.nodes, &session);
+            let cluster = render_cluster();
+            return match state.played_board() {
+                Some(board) => played::beside_stage(cluster, board, &view_cache.nodes, &session),
+                None => cluster,
+            };
         }
         ViewMode::SplitView => {
-            let ViewCache { view, other, .. } = view_cache;
-            return split_view(stage(), (&session, &handles.frame), view, other.as_ref());
+            return split_view(
+                render_cluster(),
+                (&session, &handles.frame),
+                &view_cache.view,
+                view_cache.other_branch.as_ref(),
+            );
         }
-        ViewMode::Data => data(page, view_cache, session),
-        ViewMode::Logs => logs(page, view_cache, subject, session),
+        ViewMode::Data => data_view(state, view_cache, session),
+        ViewMode::Logs => logs_view(state, view_cache, subject, session),
         ViewMode::Spacetime => html! { <SpacetimeView handles={handles.clone()} {feed} /> },
         ViewMode::Clients => html! { <Clients handles={handles.clone()} {feed} /> },
         ViewMode::Charts => {
@@ -65,42 +78,58 @@ pub(super) fn any_view(
         }
         ViewMode::Rules => html! { <Laboratory {session} pool={pool.clone()} {feed} /> },
     };
-    view_switcher::view(view_mode, handles, body)
+
+    view_switcher::view_container(view_mode, handles, content)
 }
 
-fn data(page: &AppState, ViewCache { view, nodes, .. }: &ViewCache, session: Session) -> Html {
-    let minorities = view.sides.iter().filter(|side| side.len() < view.summary.quorum);
-    let cut_off: Vec<_> = minorities.flatten().copied().collect();
-    let marked = page.main_view.key.clone();
-    html! { <DataView {session} nodes={nodes.clone()} {cut_off} {marked} /> }
+/// Renders the *Data* view, a table of every key's value on every node.
+fn data_view(state: &AppState, view_cache: &ViewCache, session: Session) -> Html {
+    let ViewCache { view, nodes, .. } = view_cache;
+
+    // A node is cut off if its side of a partition is too small to form a quorum.
+    let minority_sides = view.sides.iter().filter(|side| side.len() < view.summary.quorum);
+    let cut_off: Vec<_> = minority_sides.flatten().copied().collect();
+    let highlighted_key = state.main_view.key.clone();
+
+    html! { <DataView {session} nodes={nodes.clone()} {cut_off} marked={highlighted_key} /> }
 }
 
-/// The cluster's logs, or the blackboard. A lesson of the course is not distracted by it.
-fn logs(page: &AppState, view_cache: &ViewCache, subject: &Subject, session: Session) -> Html {
-    let is_free = !page.activity.is_course() && page.appearance.screen.embed.is_none();
-    let (is_open, body) = match (page.board_view(), page.played_board()) {
-        (Some(board), _) if page.follows() => return html! { <FollowedBoard {board} /> },
-        (Some(board), _) => (true, html! { <BlackboardView session={session.clone()} {board} /> }),
+/// Renders the *Logs* view, which shows either the cluster's logs or the blackboard, where users
+/// enter logs of their own.
+fn logs_view(
+    state: &AppState,
+    view_cache: &ViewCache,
+    subject: &Subject,
+    session: Session,
+) -> Html {
+    let open_board = state.board_view();
+    let is_board_open = open_board.is_some();
+
+    let content = match (open_board, state.played_board()) {
+        // Someone who's following the host gets no toolbar.
+        (Some(board), _) if state.follows() => return html! { <FollowedBoard {board} /> },
+        (Some(board), _) => html! { <BlackboardView session={session.clone()} {board} /> },
+        // The cluster was created from a blackboard, so show its logs in the same form.
         (None, Some(board)) => return played::alone(board, &view_cache.nodes, &session),
-        (None, None) => (
-            false,
-            html! {
-                <LogsView
-                    nodes={view_cache.nodes.clone()}
-                    subject={subject.clone()}
-                    sides={view_cache.view.sides.clone()}
-                    failed_checks={view_cache.failed_checks.clone()}
-                    initial_size={page.shown().initial_size()}
-                />
-            },
-        ),
+        (None, None) => html! {
+            <LogsView
+                nodes={view_cache.nodes.clone()}
+                subject={subject.clone()}
+                sides={view_cache.view.sides.clone()}
+                failed_checks={view_cache.failed_checks.clone()}
+                initial_size={state.shown().initial_size()}
+            />
+        },
     };
+
+    // In a lesson or an embedded app, offering to open the blackboard would be a distraction.
+    let is_exploring = !state.activity.is_course() && state.appearance.screen.embed.is_none();
+    let shows_toolbar = state.offers_blackboard() && (is_exploring || is_board_open);
+
     html! {
         <>
-            if page.offers_blackboard() && (is_free || is_open) {
-                { blackboard::tools(&session, &page.blackboard, is_open) }
-            }
-            { body }
+            if shows_toolbar { { blackboard::tools(&session, &state.blackboard, is_board_open) } }
+            { content }
         </>
     }
 }

@@ -43,28 +43,33 @@ use crate::features::course::guide::Guide;
 use crate::features::observed::HeldMessages;
 use crate::features::runs::files;
 use crate::model::AppState;
-use crate::model::layout::main_view::ViewMode;
 use crate::model::layout::screen::Drawer;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::PermissionContext;
 
+/// How much time the space-time diagram initially shows for a real cluster, which is slower than a
+/// simulated one.
+const REAL_CLUSTER_SPACETIME_SPAN: Duration = Duration::from_secs(5);
+
+/// A reason to render the app.
 pub(crate) enum Message {
-    /// The cluster has moved on.
+    /// The cluster has advanced, so the cached views are out of date.
     Refresh,
-    /// It is time to show new sentences.
+    /// It's time to show new events in the event log and announce them to screen readers.
     Feed,
-    /// The page has changed: both of the above.
+    /// The app's state has changed, which calls for both a refresh and a feed.
     Changed,
+    /// Like `Changed`, except that another run has replaced the previous one.
     NewRun,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Properties)]
 pub(crate) struct Props {
-    /// Whether runs are saved in the browser, and links in the address are opened.
+    /// Whether to save runs in the browser and to open any link in the URL.
     #[prop_or_default]
     pub(crate) saves_runs: bool,
-    /// The size of the stage until it is measured.
+    /// The width and height to assume for the cluster view until it has been measured.
     #[prop_or_default]
     pub(crate) stage: (i32, i32),
 }
@@ -77,20 +82,24 @@ pub(crate) struct App {
     announcer: Announcer,
     sounds: Sounds,
     guide: Guide,
-    holding: HeldMessages,
-    /// The callbacks of components that render often. They are kept, because a callback equals only
-    /// itself.
-    on_stage: ClusterCallbacks,
+    /// The messages of a real cluster that are being held while a popup shows them.
+    held_messages: HeldMessages,
+
+    // Callbacks are compared by identity. We create these only once, because new ones would make
+    // their components render every time.
+    cluster_callbacks: ClusterCallbacks,
     on_save: Callback<()>,
-    on_settings: Callback<()>,
-    /// The title of the run, which is also the window's title.
-    title: String,
-    /// Whether the panels and the editor were ever needed. From then on they are rendered, and so
-    /// keep what was typed.
+    on_settings_change: Callback<()>,
+
+    /// The run's title, as last shown in the window's title bar.
+    window_title: String,
+    /// Whether the panels have ever been needed. From then on they're always rendered, so that they
+    /// keep whatever the user has typed.
     has_panels: bool,
-    has_code: bool,
-    /// The size of the stage until it is measured.
-    unmeasured: (i32, i32),
+    /// Like `has_panels`, but for the code editor.
+    has_editor: bool,
+    /// The width and height to assume for the cluster view until it has been measured.
+    initial_cluster_size: (i32, i32),
 }
 
 impl Component for App {
@@ -98,36 +107,41 @@ impl Component for App {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let session = Session::new(AppState::new(startup::read(ctx.props().saves_runs)));
+        let startup_context = startup::read_context(ctx.props().saves_runs);
+        let session = Session::new(AppState::new(startup_context));
         let handles = Handles::new(session.clone());
         if page::server_kind() == page::ServerKind::Real {
-            // A real cluster is slower than a simulated one.
-            handles.choices.change(|choices| choices.spacetime = Duration::from_secs(5));
+            handles.choices.change(|choices| choices.spacetime = REAL_CLUSTER_SPACETIME_SPAN);
         }
-        background::await_deferred(&session, ctx.link());
+
+        background::watch_deferred_module(&session, ctx.link());
         let runtime = Runtime::start(&handles, ctx.link());
+
         let styles = runtime.styles.clone();
+        let on_settings_change = ctx.link().callback(move |()| {
+            // The setting may have changed the theme, so the painter has to reread its colors.
+            styles.note();
+            Message::Refresh
+        });
+
         let mut app = Self {
             background: Background::listen(&handles),
             view_cache: ViewCache::default(),
             announcer: Announcer::default(),
             sounds: Sounds::default(),
             guide: Guide::new(session.clone()),
-            holding: HeldMessages::default(),
-            on_stage: ClusterCallbacks::new(&session),
+            held_messages: HeldMessages::default(),
+            cluster_callbacks: ClusterCallbacks::new(&session),
             on_save: Callback::from(move |()| files::save(&session, &session.playground().title())),
-            on_settings: ctx.link().callback(move |()| {
-                styles.note();
-                Message::Refresh
-            }),
-            title: String::new(),
+            on_settings_change,
+            window_title: String::new(),
             has_panels: false,
-            has_code: false,
-            unmeasured: ctx.props().stage,
+            has_editor: false,
+            initial_cluster_size: ctx.props().stage,
             runtime,
             handles,
         };
-        app.follow_page();
+        app.refresh();
         app
     }
 
@@ -135,37 +149,45 @@ impl Component for App {
         if matches!(message, Message::NewRun) {
             self.announcer.reset();
         }
-        if !matches!(message, Message::Feed) {
-            self.follow_page();
+
+        match message {
+            Message::Refresh => self.refresh(),
+            Message::Feed => self.publish_new_events(),
+            Message::Changed | Message::NewRun => {
+                self.refresh();
+                self.publish_new_events();
+            }
         }
-        if !matches!(message, Message::Refresh) {
-            self.feed();
-        }
+
+        // Record what's on screen for a class or a second window that's following this tab.
         if self.session().page().is_followed() {
             self.runtime.connections.focus.replace(self.host_focus());
         }
         true
     }
 
-    fn rendered(&mut self, ctx: &Context<Self>, is_first: bool) {
-        // The render may have changed what the frames have to draw.
+    fn rendered(&mut self, ctx: &Context<Self>, is_first_render: bool) {
+        // The render may have changed what the frame loop has to draw.
         idle_loop::wake();
-        if is_first {
-            self.background.run(ctx.link(), &self.handles, self.runtime.styles.clone());
+
+        if is_first_render {
+            self.background.start_loops(ctx.link(), &self.handles, self.runtime.styles.clone());
         }
     }
 
     fn view(&self, _ctx: &Context<Self>) -> Html {
-        let page = self.session().page();
-        let permitted: PermissionContext = page.shown().permission().cloned();
+        let state = self.session().page();
+        let permission: PermissionContext = state.shown().permission().cloned();
+
         html! {
-            <ContextProvider<PermissionContext> context={permitted}>
-                { self.page(&page) }
+            <ContextProvider<PermissionContext> context={permission}>
+                { self.layout(&state) }
             </ContextProvider<PermissionContext>>
         }
     }
 
     fn destroy(&mut self, _ctx: &Context<Self>) {
+        // Detach the runtime, so that no more effects are performed.
         self.session().attach(None);
     }
 }
@@ -175,57 +197,87 @@ impl App {
         &self.handles.session
     }
 
-    /// Passes new events on to the event log and screen readers.
-    fn feed(&mut self) {
+    /// Passes the cluster's new events on to the event log and to screen readers.
+    fn publish_new_events(&mut self) {
         let session = &self.handles.session;
         if session.page().is_live() {
-            self.holding.follow(session);
+            self.held_messages.follow(session);
         }
+
+        // The event log renders again whenever this counter changes.
         self.view_cache.feed += 1;
-        self.announcer.follow(&*session.shown(), &self.view_cache.view, page::now());
+        self.announcer.update(&*session.shown(), &self.view_cache.view, page::now());
     }
 
-    /// Derives from the page what is rendered, heard and drawn.
-    fn follow_page(&mut self) {
+    /// Brings everything that's derived from the app's state up to date for the next render.
+    fn refresh(&mut self) {
         self.guide.look();
-        let session = &self.handles.session;
-        let page = session.page();
-        let (screen, view_mode) = (&page.appearance.screen, page.main_view.view_mode);
-        let other = if view_mode == ViewMode::SplitView { page.other_view() } else { None };
-        self.view_cache.take(page.shown(), other.map(|view| (view, page.other_requests())));
-        self.view_cache.keys =
-            kvorum_playground::card_keys(&page.playground).filter(|_| page.observation().is_none());
-        self.view_cache.failed_checks = match page.observation() {
-            Some(_) => Vec::new(),
-            None => kvorum_playground::failed_checks(&page.playground),
-        };
-        if let Some(beat) = page.appearance.explained() {
-            self.view_cache.beat = Some(beat.clone());
+
+        {
+            let state = self.handles.session.page();
+            self.view_cache.update(&state);
+            self.sounds.update(state.shown(), self.view_cache.leader(), page::now());
         }
-        self.sounds.listen(page.shown(), self.view_cache.leader(), page::now());
-        // Closed dialogs have work to do too: they count the answers of a class.
-        self.has_panels |= page.panels.dialog.is_some()
-            || !screen.shows_only_the_stage()
-            || page.hub.class().is_some();
-        self.has_code |= page.shows_code() && deferred::is_loaded();
-        if self.has_panels || !view_mode.is_stage() || self.view_cache.leader().is_some() {
+
+        self.enable_needed_parts();
+        self.update_window_title();
+        self.update_frame_context();
+    }
+
+    /// Starts rendering the panels and the editor once they're needed, and requests the deferred
+    /// module that contains their code.
+    fn enable_needed_parts(&mut self) {
+        let state = self.handles.session.page();
+
+        // A class needs the dialogs even while they're closed, because they count its answers.
+        let needs_panels = state.panels.dialog.is_some()
+            || !state.appearance.screen.shows_only_the_stage()
+            || state.hub.class().is_some();
+        if needs_panels {
+            self.has_panels = true;
+        }
+        if state.shows_code() && deferred::is_loaded() {
+            self.has_editor = true;
+        }
+
+        // Even if nothing needs the module yet, start loading it once the first election is over.
+        let shows_other_view = !state.main_view.view_mode.is_stage();
+        if self.has_panels || shows_other_view || self.view_cache.leader().is_some() {
             deferred::ask();
         }
-        let title = page.observation().map_or(page.playground.introduction().title(), |_| "");
-        if title != self.title {
+    }
+
+    /// Shows the title of the simulated run in the window's title bar, if it has changed.
+    fn update_window_title(&mut self) {
+        let state = self.handles.session.page();
+        let is_simulated = state.observation().is_none();
+        let title = if is_simulated { state.playground.introduction().title() } else { "" };
+
+        if title != self.window_title {
             page::set_window_title(title);
-            self.title = title.to_string();
+            self.window_title = title.to_string();
         }
+    }
+
+    /// Tells the frame loop which view is showing and how to draw the timeline.
+    fn update_frame_context(&self) {
+        let state = self.session().page();
+        let screen = &state.appearance.screen;
+        let shows_cluster = state.main_view.view_mode.is_stage();
         let clock = self.view_cache.view.clock;
-        let span = page.timeline.span(clock.now, clock.end);
-        self.handles.frame.change(|rendered| {
-            rendered.span = span;
-            rendered.has_view = !view_mode.is_stage();
-            let has_details = screen.has_tabs() && screen.mode.has(Drawer::Details);
-            rendered.tells_story = !has_details
-                && screen.embed.is_none()
-                && view_mode.is_stage()
-                && !span.hides_some(clock.end);
+        let span = state.timeline.span(clock.now, clock.end);
+
+        // The simplified timeline labels the key moments instead of showing a scale. It's only for
+        // users who are watching the whole run without looking at any details.
+        let has_details = screen.has_tabs() && screen.mode.has(Drawer::Details);
+        let is_zoomed = span.hides_some(clock.end);
+        let has_simple_timeline =
+            shows_cluster && !has_details && !is_zoomed && screen.embed.is_none();
+
+        self.handles.frame.change(|frame| {
+            frame.span = span;
+            frame.has_view = !shows_cluster;
+            frame.tells_story = has_simple_timeline;
         });
     }
 }

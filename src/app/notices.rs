@@ -1,7 +1,6 @@
-//! The notices over the page, and the progress of a long job and of a script.
+//! The notices that float over the app, including the progress of a long job or a script.
 //!
-//! When a notice is closed or a job is stopped, the element that had the focus before gets it
-//! again.
+//! When the user closes a notice or stops a job, the focus returns to where it was before.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -10,7 +9,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::Input;
 use kvorum_playground::view::{JobProgress, ScriptProgress};
 use wasm_bindgen::JsCast;
-use web_sys::{Element, FocusEvent, HtmlElement, MouseEvent};
+use web_sys::{FocusEvent, HtmlElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_mut_ref};
 
 use crate::browser::{focus, offline, page};
@@ -26,42 +25,56 @@ use crate::ui::widgets::text::marked_text::text_with_marks;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) notice: Option<Notice>,
-    pub(crate) progress: Option<JobProgress>,
-    pub(crate) script: Option<ScriptProgress>,
-    /// Whether something that the user has asked for waits for a part of the page, or for its run.
-    pub(crate) is_waiting: bool,
+    pub(crate) job_progress: Option<JobProgress>,
+    pub(crate) script_progress: Option<ScriptProgress>,
+    /// Whether something that the user asked for is waiting for code or a run to load.
+    pub(crate) is_loading: bool,
     /// Saves the run as a file.
     pub(crate) on_save: Callback<()>,
 }
 
+/// The contents of a progress bar.
+struct Progress {
+    label: String,
+    percent: u64,
+}
+
+/// Shows the current notice with its buttons, and the progress of any running job or script.
 #[component]
 pub(crate) fn Notices(props: &Props) -> Html {
-    // The element that had the focus before a notice got it.
-    let came_from = use_mut_ref(|| None::<HtmlElement>);
-    let on_focus = remember_origin(came_from.clone());
+    let previous_focus = use_mut_ref(|| None::<HtmlElement>);
+    let onfocusin = remember_previous_focus(previous_focus.clone());
+
+    // The clicked button is about to disappear, so give the focus back before running its action.
     let on_click = |action: fn(&Session)| {
-        let (session, came_from) = (props.session.clone(), Rc::clone(&came_from));
+        let session = props.session.clone();
+        let previous_focus = Rc::clone(&previous_focus);
         Callback::from(move |_: MouseEvent| {
             if page::has(".notices :focus") {
-                focus::restore(came_from.borrow_mut().take());
+                focus::restore(previous_focus.borrow_mut().take());
             }
             action(&session);
         })
     };
-    let offer = |offer: &Offer| offer_button(offer, &props.on_save, on_click);
-    let progress = props.progress.map(job).or_else(|| props.script.map(script));
+    let button = |offer: &Offer| offer_button(offer, &props.on_save, on_click);
+
+    let progress = match props.job_progress {
+        Some(job) => Some(describe_job(job)),
+        None => props.script_progress.map(describe_script),
+    };
+
     html! {
-        <div class="notices" onfocusin={on_focus}>
-            if let Some((words, percent)) = progress {
+        <div class="notices" {onfocusin}>
+            if let Some(Progress { label, percent }) = progress {
                 <div class="notice progress">
-                    <span>{ &words }</span>
-                    <progress max="100" value={percent.to_string()} aria-label={words} />
-                    <button type="button" class="button" onclick={on_click(give_up)}>
+                    <span>{ &label }</span>
+                    <progress max="100" value={percent.to_string()} aria-label={label} />
+                    <button type="button" class="button" onclick={on_click(stop_job)}>
                         { "Stop" }
                     </button>
                 </div>
             }
-            if props.is_waiting {
+            if props.is_loading {
                 <div class="notice progress" role="status">
                     { "Still loading. Just a moment…" }
                 </div>
@@ -74,9 +87,9 @@ pub(crate) fn Notices(props: &Props) -> Html {
                     >
                         <span class="notice-text">
                             <b>{ &notice.title }</b>
-                            <span>{ text(notice) }</span>
+                            <span>{ notice_text(notice) }</span>
                         </span>
-                        <div class="notice-offers">{ for notice.offers.iter().map(offer) }</div>
+                        <div class="notice-offers">{ for notice.offers.iter().map(button) }</div>
                         <button
                             type="button"
                             class="button"
@@ -92,31 +105,32 @@ pub(crate) fn Notices(props: &Props) -> Html {
     }
 }
 
-/// `on_click` makes a callback that restores the focus, and then runs an action.
+/// Renders the button for an action that a notice offers. `on_click` turns an action into a click
+/// handler that restores the focus first.
 fn offer_button(
     offer: &Offer,
     on_save: &Callback<()>,
     on_click: impl Fn(fn(&Session)) -> Callback<MouseEvent>,
 ) -> Html {
-    let (words, title, onclick) = match offer {
+    let (label, tooltip, onclick) = match offer {
         Offer::Save => ("Save as file", "", on_save.reform(|_| ())),
         Offer::FromTheStart => {
-            ("From the start", "Play from the beginning", on_click(from_the_start))
+            ("From the start", "Play from the beginning", on_click(play_from_start))
         }
         Offer::AtTheLastAction => {
-            ("Last action", "Jump to just before the last action", on_click(at_the_last_action))
+            ("Last action", "Jump to just before the last action", on_click(jump_to_last_action))
         }
         Offer::Checks => {
-            ("Checks", "See how and why the property was violated", on_click(verdicts))
+            ("Checks", "See how and why the property was violated", on_click(show_checks))
         }
-        Offer::BeginTalk => ("Run it", "", on_click(begin_talk)),
+        Offer::BeginTalk => ("Run it", "", on_click(start_walkthrough)),
         Offer::Store => ("Show the store", "", on_click(|session| session.send(Shortcut::Back))),
         Offer::RepairStore => {
             ("Bring it back online", "", on_click(|session| session.send(Event::RepairStore)))
         }
         Offer::TakeOver => {
-            let title = "Show that cluster here and keep this one under “Saved runs”";
-            ("Take over", title, on_click(|session| session.send(Shortcut::TakeOver)))
+            let tooltip = "Show that cluster here and keep this one under “Saved runs”";
+            ("Take over", tooltip, on_click(|session| session.send(Shortcut::TakeOver)))
         }
         Offer::Projector => {
             ("Use projector mode", "", on_click(|session| session.send(Shortcut::Projector)))
@@ -129,12 +143,17 @@ fn offer_button(
             ("Use it now", "Reload the page without losing your work", reload)
         }
     };
-    html! { <button key={words} type="button" class="button" {onclick} {title}>{ words }</button> }
+
+    html! {
+        <button key={label} type="button" class="button" {onclick} title={tooltip}>
+            { label }
+        </button>
+    }
 }
 
-/// Our own problems quote code. Other notices may be the note of whoever shared a run, which stays
-/// as it was typed.
-fn text(notice: &Notice) -> Html {
+/// Renders a notice's text. Kvorum's own error messages use backticks to format code. Other notices
+/// may contain a note from whoever shared the run, so they're shown exactly as typed.
+fn notice_text(notice: &Notice) -> Html {
     if notice.is_problem {
         text_with_marks(&notice.text)
     } else {
@@ -142,72 +161,86 @@ fn text(notice: &Notice) -> Html {
     }
 }
 
-/// Keeps the element from which the focus comes into the notices.
-fn remember_origin(came_from: Rc<RefCell<Option<HtmlElement>>>) -> Callback<FocusEvent> {
+/// Returns a `focusin` handler that records which element had the focus before the notices did.
+fn remember_previous_focus(
+    previous_focus: Rc<RefCell<Option<HtmlElement>>>,
+) -> Callback<FocusEvent> {
     Callback::from(move |event: FocusEvent| {
-        let before =
+        let blurred =
             event.related_target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
-        if !before.as_ref().is_some_and(is_here) {
-            *came_from.borrow_mut() = before;
+
+        // Moving between a notice's own buttons doesn't count.
+        if !blurred.as_ref().is_some_and(is_inside_notices) {
+            *previous_focus.borrow_mut() = blurred;
         }
     })
 }
 
-/// The label of a job, and its progress in percent.
-fn job(progress: JobProgress) -> (String, u64) {
-    let (words, percent) = match progress {
+fn is_inside_notices(element: &HtmlElement) -> bool {
+    matches!(element.closest(".notices"), Ok(Some(_)))
+}
+
+/// The label and percentage for a running job's progress bar.
+fn describe_job(progress: JobProgress) -> Progress {
+    let (label, percent) = match progress {
         JobProgress::Seeking(percent) => ("Replaying up to that point", percent),
         JobProgress::Opening(percent) => ("Opening the run", percent),
         JobProgress::Explaining(percent) => ("Looking for the causes", percent),
         JobProgress::Bisecting(percent) => ("Finding when it became unavoidable", percent),
     };
-    (words.to_string(), percent)
+    Progress { label: label.to_string(), percent }
 }
 
-/// The text for a running script, and its progress in percent.
-fn script(ScriptProgress { line, lines }: ScriptProgress) -> (String, u64) {
-    let percent = line.saturating_sub(1) * 100 / lines.max(1);
-    (format!("Running the script, line {line} of {lines}"), percent as u64)
+/// The label and percentage for a running script's progress bar.
+fn describe_script(ScriptProgress { line, lines }: ScriptProgress) -> Progress {
+    let finished_lines = line.saturating_sub(1);
+    Progress {
+        label: format!("Running the script, line {line} of {lines}"),
+        percent: (finished_lines * 100 / lines.max(1)) as u64,
+    }
 }
 
-fn is_here(element: &HtmlElement) -> bool {
-    element.closest(".notices").is_ok_and(|found: Option<Element>| found.is_some())
-}
-
-/// Dismisses the shown notice.
+/// Dismisses the notice that's showing.
 fn dismiss(session: &Session) {
-    // The notice of a new version appears only when there is no other, so that is the one being
-    // dismissed.
+    // If the app's state has no notice, the one on screen must be announcing a new version.
     if session.page().notice().is_none() {
         offline::postpone_new_version();
     }
     session.send(Event::Dismiss);
 }
 
-fn give_up(session: &Session) {
+/// Stops the running job or script.
+fn stop_job(session: &Session) {
     session.send(Input::GiveUp);
 }
 
-fn verdicts(session: &Session) {
+/// Closes the notice and opens the *Checks* tab.
+fn show_checks(session: &Session) {
     session.forget_notice();
     session.send(Shortcut::Checks);
 }
 
-fn begin_talk(session: &Session) {
+/// Closes the notice and starts the walkthrough from the link, which the user has agreed to run.
+fn start_walkthrough(session: &Session) {
     session.forget_notice();
-    stored::begin_linked(session, true);
+
+    let has_consent = true;
+    stored::begin_linked(session, has_consent);
 }
 
-fn from_the_start(session: &Session) {
+/// Closes the notice and plays the run from the beginning.
+fn play_from_start(session: &Session) {
     session.forget_notice();
     session.send(Input::Seek(Time::ZERO));
     session.send(Input::Play);
 }
 
-fn at_the_last_action(session: &Session) {
+/// Closes the notice and jumps to just before the run's last action, if it has one.
+fn jump_to_last_action(session: &Session) {
     session.forget_notice();
-    let spot = session.playground().before_last_action();
-    if let Some(spot) = spot {
-        session.send(Input::Return(spot));
+
+    let position = session.playground().before_last_action();
+    if let Some(position) = position {
+        session.send(Input::Return(position));
     }
 }

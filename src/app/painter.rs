@@ -32,169 +32,201 @@ use crate::ui::canvas::palette::{Palette, Probes};
 use crate::ui::handles::Handles;
 use crate::ui::highlight::Marker;
 
-/// The state that is kept from one frame to the next.
+/// Draws the animations, and holds the state that they need from one frame to the next.
 pub(crate) struct Painter {
     handles: Handles,
-    styles: StyleChanges,
+    style_changes: StyleChanges,
     document: Document,
-    probes: Option<Probes>,
+    /// Elements whose computed styles reveal the theme's colors.
+    color_probes: Option<Probes>,
     palette: Rc<Palette>,
-    /// Whether the user prefers reduced motion.
-    is_still: bool,
-    /// The clock's text node.
-    clock: Option<Node>,
-    /// The time that the clock shows.
-    shown_millis: Option<u64>,
-    stage: ClusterRenderer,
-    /// The second stage of the split view.
-    other: ClusterRenderer,
-    /// The motion of both stages in the last frame.
-    motions: [Option<Rc<Traffic>>; 2],
-    strip: strip::Strip,
-    thumb: ScrubberThumb,
+    prefers_reduced_motion: bool,
+
+    clock_text_node: Option<Node>,
+    /// The time that the clock currently shows.
+    clock_millis: Option<u64>,
+
+    cluster: ClusterRenderer,
+    /// The cluster's messages and timers as of the last frame.
+    traffic: Option<Rc<Traffic>>,
+    /// The second cluster in the split view.
+    other_cluster: ClusterRenderer,
+    other_traffic: Option<Rc<Traffic>>,
+
+    timeline_strip: strip::Strip,
+    timeline_thumb: ScrubberThumb,
     spacetime: SpaceTimeRenderer,
     operations: OperationsRenderer,
-    veil: Veil,
-    marker: Marker,
+    /// Covers the part of the charts that lies in the future.
+    chart_veil: Veil,
+    /// Highlights the item under the pointer everywhere that it appears.
+    highlighter: Marker,
 }
 
 impl Painter {
-    /// Reads the styles in the first frame, and again after each change of the styles.
-    pub(crate) fn new(handles: Handles, styles: StyleChanges) -> Option<Self> {
+    /// Creates a painter, or returns `None` if there's no document. The painter reads the theme's
+    /// colors in its first frame, and again whenever `style_changes` reports a change.
+    pub(crate) fn new(handles: Handles, style_changes: StyleChanges) -> Option<Self> {
         let document = page::window()?.document()?;
-        let probes = Probes::new(&document);
+        let color_probes = Probes::new(&document);
+
         Some(Self {
             handles,
-            styles,
+            style_changes,
             document,
-            probes,
+            color_probes,
             palette: Rc::default(),
-            is_still: false,
-            clock: None,
-            shown_millis: None,
-            stage: ClusterRenderer::new("stage-canvas", ""),
-            other: ClusterRenderer::new("other-canvas", OTHER_STAGE_PREFIX),
-            motions: [None, None],
-            strip: strip::Strip::default(),
-            thumb: ScrubberThumb::default(),
+            prefers_reduced_motion: false,
+            clock_text_node: None,
+            clock_millis: None,
+            cluster: ClusterRenderer::new("stage-canvas", ""),
+            traffic: None,
+            other_cluster: ClusterRenderer::new("other-canvas", OTHER_STAGE_PREFIX),
+            other_traffic: None,
+            timeline_strip: strip::Strip::default(),
+            timeline_thumb: ScrubberThumb::default(),
             spacetime: SpaceTimeRenderer::default(),
             operations: OperationsRenderer::default(),
-            veil: Veil::default(),
-            marker: Marker::default(),
+            chart_veil: Veil::default(),
+            highlighter: Marker::default(),
         })
     }
 
-    /// Draws one frame, with these details.
-    pub(crate) fn frame(&mut self, now_ms: f64, details: &[Detail]) {
-        if self.styles.take() {
+    /// Draws one frame. Of the secondary animations, such as the clock, only those in `details` are
+    /// drawn.
+    pub(crate) fn draw_frame(&mut self, now_ms: f64, details: &[Detail]) {
+        if self.style_changes.take() {
             self.read_styles();
         }
-        let (stage, other, interaction) = {
-            let rendered = self.handles.frame.look();
-            let lit = self.handles.pointer.highlight();
-            let interaction = Interaction { mark: rendered.mark, line: rendered.line, lit };
-            (rendered.stage.clone(), rendered.other.clone(), interaction)
-        };
-        let motion = Rc::new(stage.shown(self.handles.session.traffic()));
-        let other = other.and_then(|other| {
-            let motion = Rc::new(other.shown(self.handles.session.page().other_traffic()?));
-            Some((other, motion))
-        });
-        let brush = DrawContext {
+
+        self.draw_messages(now_ms);
+
+        // The diagrams' code is in the deferred module, so we can't call it until that has loaded.
+        let may_show_diagram = self.handles.frame.look().has_view && deferred::is_loaded();
+        if may_show_diagram {
+            self.draw_diagrams();
+        }
+        for detail in details {
+            self.draw_detail(*detail);
+        }
+        if may_show_diagram {
+            let now = self.handles.session.now();
+            self.chart_veil.draw(&self.document, self.handles.frame.span(), now);
+        }
+
+        self.highlighter.mark(self.handles.pointer.highlight());
+    }
+
+    /// Draws the messages in flight, both in the cluster view and in the split view's second
+    /// cluster. The traffic is saved for drawing the election timer rings later.
+    fn draw_messages(&mut self, now_ms: f64) {
+        // Copy what we need from the last render, so that it isn't borrowed while we draw.
+        let rendered = self.handles.frame.look();
+        let area = rendered.stage.clone();
+        let other_area = rendered.other.clone();
+        let highlight = self.handles.pointer.highlight();
+        let interaction = Interaction { mark: rendered.mark, line: rendered.line, lit: highlight };
+        drop(rendered);
+
+        let session = &self.handles.session;
+        let context = DrawContext {
             document: &self.document,
             palette: &self.palette,
             now_ms,
-            is_still: self.is_still,
+            is_still: self.prefers_reduced_motion,
         };
-        self.stage.draw_messages(&brush, &motion, &stage, interaction);
-        if let Some((other, motion)) = &other {
-            let interaction = Interaction { lit: interaction.lit, ..Interaction::default() };
-            self.other.draw_messages(&brush, motion, other, interaction);
-        }
-        self.motions = [Some(motion), other.map(|(_, motion)| motion)];
-        let has_view = self.handles.frame.look().has_view && deferred::is_loaded();
-        if has_view {
-            self.draw_views();
-        }
-        for detail in details {
-            self.draw(*detail);
-        }
-        if has_view {
-            self.veil.draw(&self.document, self.handles.frame.span(), self.handles.session.now());
-        }
-        self.marker.mark(self.handles.pointer.highlight());
+
+        let traffic = Rc::new(area.shown(session.traffic()));
+        self.cluster.draw_messages(&context, &traffic, &area, interaction);
+        self.traffic = Some(traffic);
+
+        self.other_traffic = None;
+        let Some(other_area) = other_area else { return };
+        let Some(traffic) = session.page().other_traffic() else { return };
+
+        // The second cluster shares the highlight, but the user can't interact with it.
+        let interaction = Interaction { lit: highlight, ..Interaction::default() };
+        let traffic = Rc::new(other_area.shown(traffic));
+        self.other_cluster.draw_messages(&context, &traffic, &other_area, interaction);
+        self.other_traffic = Some(traffic);
     }
 
-    /// Warms up the drawing code with these messages, then draws the real ones before the browser
-    /// paints.
-    pub(crate) fn warm_up(&mut self, motion: Traffic) {
-        let stage = self.handles.frame.look().stage.clone();
+    /// Makes the browser compile the drawing code ahead of time by drawing some sample traffic. The
+    /// user never sees it, because we draw a real frame over it before the browser paints.
+    pub(crate) fn warm_up(&mut self, sample_traffic: Traffic) {
+        let area = self.handles.frame.look().stage.clone();
         let now_ms = page::now();
-        let brush = DrawContext {
+        let context = DrawContext {
             document: &self.document,
             palette: &self.palette,
             now_ms,
             is_still: false,
         };
-        self.stage.draw_messages(
-            &brush,
-            &Rc::new(stage.shown(motion)),
-            &stage,
-            Interaction::default(),
-        );
-        self.frame(now_ms, &[]);
+        let traffic = Rc::new(area.shown(sample_traffic));
+        self.cluster.draw_messages(&context, &traffic, &area, Interaction::default());
+
+        self.draw_frame(now_ms, &[]);
     }
 
-    /// Draws a detail, in a frame or between two.
-    pub(crate) fn draw(&mut self, detail: Detail) {
+    /// Draws one secondary animation. Slow devices call this between frames instead of during one.
+    pub(crate) fn draw_detail(&mut self, detail: Detail) {
         let session = &self.handles.session;
-        let scale = || Scale::of(&*session.shown(), &self.handles.frame);
+        let document = &self.document;
+        let timeline_scale = || Scale::of(&*session.shown(), &self.handles.frame);
+
         match detail {
             Detail::Strip => {
-                self.strip.draw(&self.document, &self.palette, &session.page(), &scale())
+                let state = session.page();
+                self.timeline_strip.draw(document, &self.palette, &state, &timeline_scale());
             }
-            Detail::Slider => self.thumb.follow(&self.document, &*session.shown(), &scale()),
+            Detail::Slider => {
+                self.timeline_thumb.follow(document, &*session.shown(), &timeline_scale());
+            }
             Detail::Rings => {
-                for (stage, motion) in
-                    [&mut self.stage, &mut self.other].into_iter().zip(&self.motions)
-                {
-                    if let Some(motion) = motion {
-                        stage.turn_rings(&self.document, motion);
-                    }
+                if let Some(traffic) = &self.traffic {
+                    self.cluster.turn_rings(document, traffic);
+                }
+                if let Some(traffic) = &self.other_traffic {
+                    self.other_cluster.turn_rings(document, traffic);
                 }
             }
             Detail::Clock => self.set_clock(session.now()),
         }
     }
 
-    /// Draws the canvases of the views other than the stage.
+    /// Draws the space-time diagram or the clients' operations, if either one is on screen.
     #[inline(never)]
-    fn draw_views(&mut self) {
+    fn draw_diagrams(&mut self) {
         self.spacetime.draw(&self.document, &self.palette, &self.handles);
         self.operations.draw(&self.document, &self.palette, &self.handles);
     }
 
+    /// Reads the user's motion preference and the theme's colors from the browser.
     fn read_styles(&mut self) {
-        self.is_still = wants_less_motion();
-        let Some(palette) = self.probes.as_ref().map(Probes::read) else { return };
+        self.prefers_reduced_motion = wants_less_motion();
+
+        let Some(palette) = self.color_probes.as_ref().map(Probes::read) else { return };
         if *self.palette != palette {
             self.palette = Rc::new(palette);
-            self.stage.forget_colors();
-            self.other.forget_colors();
+            self.cluster.forget_colors();
+            self.other_cluster.forget_colors();
         }
     }
 
+    /// Shows `now` on the clock. The DOM is only updated if the displayed time would change.
     fn set_clock(&mut self, now: Time) {
-        let millis = Some(now.as_millis());
-        if self.clock.as_ref().is_none_or(|clock| !clock.is_connected()) {
-            self.clock = page::text_of(&self.document, "clock");
-            self.shown_millis = None;
+        // Look up the text node again if Yew has replaced the clock's element.
+        if self.clock_text_node.as_ref().is_none_or(|node| !node.is_connected()) {
+            self.clock_text_node = page::text_of(&self.document, "clock");
+            self.clock_millis = None;
         }
-        if self.shown_millis != millis
-            && let Some(clock) = &self.clock
+
+        let millis = Some(now.as_millis());
+        if self.clock_millis != millis
+            && let Some(node) = &self.clock_text_node
         {
-            clock.set_node_value(Some(&clock_text(now)));
-            self.shown_millis = millis;
+            node.set_node_value(Some(&clock_text(now)));
+            self.clock_millis = millis;
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The placeholders of the panels and dialogs, while the deferred module ([`deferred`]) is loading.
+//! Placeholders that stand in for the panels and dialogs until the
+//! [deferred module](crate::browser::deferred) has loaded.
 
 use yew::{Html, html};
 
@@ -7,8 +8,10 @@ use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_button, closer};
 use crate::ui::widgets::placeholder::placeholder;
 
+/// Renders a placeholder for the *Faults* panel.
 pub(super) fn controls_placeholder(panels: &Panels) -> Html {
     let is_open = panels.sheet == Some(Sheet::Controls);
+
     html! {
         <aside class="panel controls" aria-label="Faults" data-open={is_open.to_string()}>
             { placeholder() }
@@ -16,8 +19,10 @@ pub(super) fn controls_placeholder(panels: &Panels) -> Html {
     }
 }
 
+/// Renders a placeholder for the panels that show requests and events.
 pub(super) fn side_placeholder(panels: &Panels) -> Html {
     let is_open = matches!(panels.sheet, Some(Sheet::Log | Sheet::Request));
+
     html! {
         <div class="side">
             <section
@@ -31,15 +36,13 @@ pub(super) fn side_placeholder(panels: &Panels) -> Html {
     }
 }
 
+/// Renders a *Loading* dialog, which appears if the user opens a dialog before its code has loaded.
 pub(super) fn dialog_placeholder(session: &Session, panels: &Panels) -> Html {
     let on_close = closer(session);
+    let opening = panels.dialog.is_some().then_some(panels.opening);
+
     html! {
-        <Dialog
-            class="dialog small"
-            title="Loading"
-            opening={panels.dialog.map(|_| panels.opening)}
-            on_close={&on_close}
-        >
+        <Dialog class="dialog small" title="Loading" {opening} on_close={&on_close}>
             { placeholder() }
             <div class="row dialog-foot">{ close_button(&on_close) }</div>
         </Dialog>

@@ -1,4 +1,4 @@
-//! The parts of the page that appear only on a projector, or only when it is embedded in another
+//! The parts of the app that appear only in projector mode, or only when it's embedded in another
 //! page.
 
 use gloo_events::EventListener;
@@ -10,28 +10,17 @@ use crate::browser::page;
 use crate::features::course::guide::CourseAddress;
 use crate::model::layout::screen::Screen;
 
-/// The link from an embedded page to the full page. `guided` is the lesson with its current step,
-/// or the challenge, that the full page should open.
-pub(crate) fn full_page_link(screen: &Screen, guided: Option<CourseAddress>) -> Html {
+/// Renders the link that opens an embedded app in a tab of its own. If the user is in a lesson or a
+/// challenge, the link continues from that `course_position`.
+pub(crate) fn full_page_link(screen: &Screen, course_position: Option<CourseAddress>) -> Html {
     if screen.embed.is_none() {
         return html! { <span hidden=true /> };
     }
-    let query = UrlSearchParams::new_with_str(&page::query()).ok();
-    let query = query.map(|query| {
-        query.delete("embed");
-        if let Some(guided) = &guided {
-            for name in ["lesson", "challenge", "step"] {
-                query.delete(name);
-            }
-            query.set(guided.kind, guided.id.as_str());
-            if let Some(step) = guided.step {
-                query.set("step", &step.to_string());
-            }
-        }
-        String::from(query.to_string())
-    });
-    let link = page::link().or_else(page::talk_link).unwrap_or_default();
-    let href = format!("{}?{}{link}", page::address(), query.unwrap_or_default());
+
+    let query = full_page_query(course_position).unwrap_or_default();
+    let fragment = page::link().or_else(page::talk_link).unwrap_or_default();
+    let href = format!("{}?{query}{fragment}", page::address());
+
     html! {
         <nav class="way-out" aria-label="Full app">
             <a {href} target="_blank" rel="noopener">{ "Open in Kvorum" }</a>
@@ -39,21 +28,41 @@ pub(crate) fn full_page_link(screen: &Screen, guided: Option<CourseAddress>) -> 
     }
 }
 
-/// Darkens everything except the area around the pointer.
+/// The current query string without its `embed` parameter. If a `course_position` is given, it
+/// replaces the lesson or challenge that the app was opened with.
+fn full_page_query(course_position: Option<CourseAddress>) -> Option<String> {
+    let query = UrlSearchParams::new_with_str(&page::query()).ok()?;
+    query.delete("embed");
+
+    if let Some(position) = course_position {
+        for name in ["lesson", "challenge", "step"] {
+            query.delete(name);
+        }
+        query.set(position.kind, position.id.as_str());
+        if let Some(step) = position.step {
+            query.set("step", &step.to_string());
+        }
+    }
+
+    Some(String::from(query.to_string()))
+}
+
+/// Renders an overlay that darkens everything except the area around the pointer.
 pub(crate) fn spotlight(screen: &Screen) -> Html {
     html! { <div class="spotlight" aria-hidden="true" hidden={!screen.spotlight} /> }
 }
 
 /// Moves the spotlight with the pointer, until the listener is dropped.
-pub(crate) fn follow_pointer() -> Option<EventListener> {
+pub(crate) fn move_spotlight_with_pointer() -> Option<EventListener> {
     let document = page::document()?;
+
     Some(EventListener::new(&document, "pointermove", move |event| {
-        let light = page::find_html(".spotlight:not([hidden])");
-        if let Some((light, event)) = light.zip(event.dyn_ref::<MouseEvent>()) {
-            for (name, place) in [("--x", event.client_x()), ("--y", event.client_y())] {
-                // The browser accepts every length.
-                let _ = light.style().set_property(name, &format!("{place}px"));
-            }
+        let Some(spotlight) = page::find_html(".spotlight:not([hidden])") else { return };
+        let Some(event) = event.dyn_ref::<MouseEvent>() else { return };
+
+        for (property, pixels) in [("--x", event.client_x()), ("--y", event.client_y())] {
+            // This can't fail, because the browser accepts any length.
+            let _ = spotlight.style().set_property(property, &format!("{pixels}px"));
         }
     }))
 }

@@ -16,6 +16,7 @@ use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, deferred_styles, dev_server, focus, history, page};
 use crate::features::class::connections::{Connections, open_window};
 use crate::features::class::lost_tab;
+use crate::features::course::guide;
 use crate::features::course::walkthrough::stored;
 use crate::features::observed::Observer;
 use crate::features::programs::program_loader;
@@ -28,48 +29,56 @@ use crate::model::{Effect, Event};
 use crate::ui::handles::Handles;
 use crate::ui::practice_responses;
 
-/// The connections to the world outside of the page.
+/// Performs effects, and owns the app's connections to storage, the server, and web workers.
 pub(super) struct Runtime {
     handles: Handles,
     app: Scope<App>,
     pub(super) storage: Storage,
     pub(super) connections: Connections,
-    /// The callback of the editor, once that is rendered.
+    /// Tells the code editor to catch up with the run. The editor sets this when it's rendered.
     pub(super) on_editor_sync: Rc<RefCell<Callback<()>>>,
     pub(super) pool: WorkerPool,
     /// Notifies the painter when the styles change.
     pub(super) styles: StyleChanges,
+    /// The connection to a real cluster, if the app is observing one.
     observer: Option<Observer>,
-    /// The element that had the focus before a popup opened on the stage.
+    /// The element that had the focus before a popup opened in the cluster view.
     focus_before_popup: RefCell<Option<HtmlElement>>,
 }
 
 impl Runtime {
+    /// Starts the app and attaches a new runtime to its session, which then sends it every effect.
     pub(super) fn start(handles: &Handles, app: &Scope<App>) -> Rc<Self> {
         let session = &handles.session;
         session.send(Event::Start);
-        let on_found = session.sender().reform(|()| MainViewMessage::View(ViewMode::Cluster));
-        let is_live = session.page().is_live();
+
+        let show_cluster = session.sender().reform(|()| MainViewMessage::View(ViewMode::Cluster));
+        let observes_real_cluster = session.page().is_live();
         let runtime = Rc::new(Self {
             handles: handles.clone(),
             app: app.clone(),
             storage: Storage::new(session.clone()),
             connections: Connections::default(),
             on_editor_sync: Rc::default(),
-            pool: WorkerPool::new(session.clone(), on_found),
+            pool: WorkerPool::new(session.clone(), show_cluster),
             styles: StyleChanges::listen(),
-            observer: is_live.then(|| Observer::start(session)),
+            observer: observes_real_cluster.then(|| Observer::start(session)),
             focus_before_popup: RefCell::default(),
         });
-        let performer = Rc::clone(&runtime);
-        session.attach(Some((move |effect| performer.perform(effect)).into()));
+
+        let on_effect = {
+            let runtime = Rc::clone(&runtime);
+            move |effect| runtime.perform(effect)
+        };
+        session.attach(Some(on_effect.into()));
         runtime
     }
 
-    fn move_focus(&self, change: PopupChange) {
+    /// Saves the focus when a popup opens, and restores it when the popup closes.
+    fn on_popup_change(&self, change: PopupChange) {
         match change {
             PopupChange::Opened => *self.focus_before_popup.borrow_mut() = focus::current(),
-            // The popup is still in the document.
+            // The popup hasn't been removed yet, so we can still check whether it has the focus.
             PopupChange::Closed if page::has(".opened :focus") => {
                 focus::restore(self.focus_before_popup.take())
             }
@@ -77,40 +86,43 @@ impl Runtime {
         }
     }
 
+    /// Tells the code editor that the run, the exercise, or the file has changed.
     fn sync_editor(&self) {
-        // The message may render another panel, which replaces the callback.
+        // Release the borrow first. The callback may render another panel, which would replace it.
         let on_sync = self.on_editor_sync.borrow().clone();
         on_sync.emit(());
     }
 
+    /// Carries out one of the effects that updating the app's state asked for.
     fn perform(&self, effect: Effect) {
         let session = self.handles.session.clone();
         let connections = &self.connections;
+
         match effect {
             Effect::Render => {
-                // The user may have opened anything.
+                // The user may have opened something whose styles haven't been loaded yet.
                 deferred_styles::need();
                 self.app.send_message(Message::Changed);
             }
+            // The session has already returned the reason to whoever sent the input.
             Effect::Refused(_) => {}
             Effect::NewRun => self.app.send_message(Message::NewRun),
+
             Effect::Focus(selector) => focus::set_when_rendered(selector),
             Effect::EnterGuide => history::enter_lesson(),
-            Effect::LeaveGuide if page::has(".guide :focus") || focus::current().is_none() => {
-                focus::set_when_rendered("#lessons");
-            }
-            Effect::LeaveGuide => {}
-            Effect::Popup(change) => self.move_focus(change),
+            Effect::LeaveGuide => move_focus_out_of_guide(),
+            Effect::Popup(change) => self.on_popup_change(change),
             Effect::Point(item) => self.handles.pointer.point(item),
             Effect::SyncEditor => self.sync_editor(),
             Effect::NextTheme => {
                 THEME.choose_next();
                 self.styles.note();
             }
-            Effect::Store(key, value) => store(key, value),
+            Effect::Store(key, value) => write_to_storage(key, value),
             Effect::UnlinkTrace => {
                 page::take_fragment(kvorum_trace::TRACE_MARK);
             }
+
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
             Effect::LoadDeferred { is_awaited: false } => deferred::ask(),
             Effect::LoadEngine => program_loader::load_engine(session),
@@ -120,10 +132,12 @@ impl Runtime {
             Effect::Search(program, weakness) => {
                 self.pool.begin_for_program(&program, &weakness.search())
             }
+
             Effect::OpenStorage(lookup) => self.storage.clone().open(lookup),
             Effect::Save(run) => self.storage.clone().save(run),
             Effect::Tidy(new) => self.storage.clone().tidy(new),
             Effect::Backup(runs) => backup::write(&runs),
+
             Effect::Connect => connections.connect(session),
             Effect::Disconnect => connections.upstream.disconnect(),
             Effect::ToHub(message) => connections.upstream.send(&message),
@@ -144,12 +158,11 @@ impl Runtime {
                     observer.send(command);
                 }
             }
+
             Effect::FindTalk(position) => stored::resume(&session, position),
-            Effect::BeginsLesson(lesson) => {
-                crate::features::course::guide::note_beginning(&session, lesson.as_ref())
-            }
+            Effect::BeginsLesson(lesson) => guide::note_beginning(&session, lesson.as_ref()),
             Effect::LinkTalk(text) => stored::link(&text),
-            Effect::KeepTalk(talk) => stored::keep(&session, &talk),
+            Effect::KeepTalk(walkthrough) => stored::keep(&session, &walkthrough),
             Effect::SavePracticeResponse(set, position, response) => {
                 practice_responses::save(&self.handles.practice_responses, set, position, response);
             }
@@ -157,7 +170,17 @@ impl Runtime {
     }
 }
 
-fn store(key: StorageKey, value: Option<String>) {
+/// Moves the focus to the *Lessons* button when the guide closes, unless it's already somewhere
+/// else. Otherwise, a keyboard user would lose their place.
+fn move_focus_out_of_guide() {
+    if page::has(".guide :focus") || focus::current().is_none() {
+        focus::set_when_rendered("#lessons");
+    }
+}
+
+/// Writes a value to session storage if its key belongs to this tab, and to local storage
+/// otherwise. `None` removes the key, but only from session storage.
+fn write_to_storage(key: StorageKey, value: Option<String>) {
     match value {
         None => page::session_remove(key.name()),
         Some(value) if key.is_of_tab() => page::session_set(key.name(), &value),

@@ -1,5 +1,5 @@
-//! The sounds of the page, if the user has switched them on: a quiet tick for each round of
-//! heartbeats, a tone for a new leader, and a low one when it is gone.
+//! Plays sounds if the user has turned them on: a quiet tick for each round of heartbeats, a high
+//! tone when a leader is elected, and a low one when the leader is lost.
 
 use kvorum_playground::ViewSource;
 use kvorum_playground::view::Shape;
@@ -8,51 +8,73 @@ use kvorum_raft::NodeId;
 use crate::browser::preferences::SOUNDS;
 use crate::browser::tone;
 
-/// The state of the cluster when sounds were last chosen.
+pub(super) const NEW_LEADER_SOUND: Sound = Sound { pitch_hz: 660.0, seconds: 0.5, gain: 0.2 };
+const LOST_LEADER_SOUND: Sound = Sound { pitch_hz: 180.0, seconds: 0.5, gain: 0.25 };
+const HEARTBEAT_SOUND: Sound = Sound { pitch_hz: 1_200.0, seconds: 0.03, gain: 0.04 };
+
+/// A tone that fades away.
+#[derive(Clone, Copy)]
+pub(super) struct Sound {
+    pitch_hz: f32,
+    seconds: f64,
+    gain: f32,
+}
+
+impl Sound {
+    pub(super) fn play(self) {
+        tone::play(self.pitch_hz, self.seconds, self.gain);
+    }
+}
+
+/// Remembers the cluster's previous state, in order to play a sound when it changes.
 #[derive(Default)]
 pub(crate) struct Sounds {
-    /// The playground's count of jumps in time. Events that a jump skips make no sound.
-    jumps: u64,
+    /// How many times the cluster has jumped to another time.
+    jump_count: u64,
     leader: Option<NodeId>,
-    /// The id of the last heartbeat that was sent.
-    heartbeat: u64,
-    ticked_at: f64,
+    last_heartbeat_id: u64,
+    last_tick_ms: f64,
 }
 
 impl Sounds {
-    /// The minimum time between two ticks.
+    /// The minimum time between two heartbeat ticks.
     const MIN_TICK_INTERVAL_MS: f64 = 90.0;
 
-    /// Plays the sound for a change of leader or a new heartbeat. `leader` is the leader that the
-    /// page shows.
-    pub(crate) fn listen(
-        &mut self,
-        playground: &dyn ViewSource,
-        leader: Option<NodeId>,
-        now_ms: f64,
-    ) {
+    /// Plays a sound if the leader has changed or a heartbeat has been sent since the last call.
+    /// `leader` is the leader that the app is showing.
+    pub(crate) fn update(&mut self, cluster: &dyn ViewSource, leader: Option<NodeId>, now_ms: f64) {
         if SOUNDS.get() != "on" {
             return;
         }
-        let motion = playground.motion();
-        let heartbeats = motion.messages.iter().filter(|message| message.shape == Shape::Heartbeat);
-        let newest = heartbeats.map(|message| message.id).max().unwrap_or_default();
+
+        let heartbeat_id = newest_heartbeat_id(cluster).unwrap_or_default();
         let previous_leader = std::mem::replace(&mut self.leader, leader);
-        if self.jumps != playground.jumps() {
-            self.jumps = playground.jumps();
-            self.heartbeat = newest;
+
+        // Stay silent about whatever a jump in time has skipped.
+        if self.jump_count != cluster.jumps() {
+            self.jump_count = cluster.jumps();
+            self.last_heartbeat_id = heartbeat_id;
             return;
         }
-        let is_new = newest > self.heartbeat;
-        self.heartbeat = newest.max(self.heartbeat);
+
+        let has_new_heartbeat = heartbeat_id > self.last_heartbeat_id;
+        self.last_heartbeat_id = self.last_heartbeat_id.max(heartbeat_id);
+
         if leader != previous_leader {
             match leader {
-                Some(_) => tone::play(660.0, 0.5, 0.2),
-                None => tone::play(180.0, 0.5, 0.25),
+                Some(_) => NEW_LEADER_SOUND.play(),
+                None => LOST_LEADER_SOUND.play(),
             }
-        } else if is_new && now_ms - self.ticked_at >= Self::MIN_TICK_INTERVAL_MS {
-            self.ticked_at = now_ms;
-            tone::play(1_200.0, 0.03, 0.04);
+        } else if has_new_heartbeat && now_ms - self.last_tick_ms >= Self::MIN_TICK_INTERVAL_MS {
+            self.last_tick_ms = now_ms;
+            HEARTBEAT_SOUND.play();
         }
     }
+}
+
+/// The ID of the newest heartbeat that's in flight, if there is one.
+fn newest_heartbeat_id(cluster: &dyn ViewSource) -> Option<u64> {
+    let messages = cluster.motion().messages;
+    let heartbeats = messages.iter().filter(|message| message.shape == Shape::Heartbeat);
+    heartbeats.map(|message| message.id).max()
 }

@@ -1,4 +1,4 @@
-//! Reads from the browser what the page starts from.
+//! Gathers what the app needs at startup from the URL, the server, and the browser's storage.
 
 use crate::browser::page::ServerKind;
 use crate::browser::preferences::preferred_speed;
@@ -6,26 +6,44 @@ use crate::browser::{deferred, dev_server, handout, page};
 use crate::features::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
 use crate::model::startup::{Role, StartupContext, StorageKey};
 
-pub(super) fn read(saves_runs: bool) -> StartupContext {
-    let window = page::parameter(FOLLOW_PARAMETER);
-    let role = if window.is_some() { Role::Participant { window } } else { role() };
+/// Gathers everything that the app's initial state depends on, and records the user's visit.
+pub(super) fn read_context(saves_runs: bool) -> StartupContext {
+    let role = match page::parameter(FOLLOW_PARAMETER) {
+        // This is a second window, which mirrors the one that opened it.
+        Some(window) => Role::Participant { window: Some(window) },
+        None => role_for_server(),
+    };
+
+    // A restarted server opens a new tab, which picks up where the old tab left off. This has to
+    // happen before we read the URL and the storage, because it restores both.
     let is_new_host = saves_runs && matches!(role, Role::Host { is_back: false, .. });
     let continues_lost_tab = is_new_host && lost_tab::adopt();
-    let mut visit = StartupContext { role, saves_runs, ..of_address() };
-    visit.is_reload |= continues_lost_tab;
-    if handout::shows_example() {
-        // All local files may share one storage, in which the student has left *Code* open.
-        visit.stored[StorageKey::Mode as usize] = None;
+
+    let mut context = StartupContext { role, saves_runs, ..read_url_and_storage() };
+    if continues_lost_tab {
+        context.is_reload = true;
     }
-    let is_own = matches!(visit.role, Role::Alone | Role::Host { .. });
-    visit.is_first = saves_runs && is_own && !visit.asks_for_content && page::record_first_visit();
-    visit
+
+    // Local HTML files may all share the same storage. Ignore the stored mode in an example
+    // handout, because the student may have left *Code* open in another file.
+    if handout::shows_example() {
+        context.stored[StorageKey::Mode as usize] = None;
+    }
+
+    let runs_own_cluster = matches!(context.role, Role::Alone | Role::Host { .. });
+    if saves_runs && runs_own_cluster && !context.asks_for_content {
+        context.is_first = page::record_first_visit();
+    }
+    context
 }
 
-fn of_address() -> StartupContext {
-    let get = |(key, name): (StorageKey, &str)| {
+/// Reads the parts of the startup context that don't depend on the server, without changing
+/// anything. The other fields get their default values.
+fn read_url_and_storage() -> StartupContext {
+    let read_stored = |(key, name): (StorageKey, &str)| {
         if key.is_of_tab() { page::session_get(name) } else { page::local_get(name) }
     };
+
     StartupContext {
         query: page::query(),
         link: page::link(),
@@ -33,36 +51,52 @@ fn of_address() -> StartupContext {
         is_reload: page::is_reloaded(),
         has_deferred: deferred::is_loaded(),
         preferred_speed: preferred_speed(),
-        stored: StorageKey::ALL.map(get),
+        stored: StorageKey::ALL.map(read_stored),
         random: page::random(),
         now_ms: page::now(),
         ..StartupContext::default()
     }
 }
 
-fn role() -> Role {
-    let host =
-        |token, is_back| Role::Host { token, is_back, is_early: dev_server::hub_comes_later() };
+/// Determines this tab's role from the kind of server that the app was loaded from.
+fn role_for_server() -> Role {
     match page::server_kind() {
         ServerKind::Real if page::trace_link().is_none() => Role::Observer,
         ServerKind::Nothing | ServerKind::Real => Role::Alone,
-        ServerKind::Hub => host(String::new(), false),
-        ServerKind::Class => {
-            let given = page::take_fragment(page::TOKEN_MARK);
-            if let Some(token) = &given {
-                page::session_set(TOKEN_KEY, token);
-            }
-            page::session_get(TOKEN_KEY)
-                .map_or(Role::Participant { window: None }, |token| host(token, given.is_none()))
-        }
+        ServerKind::Hub => Role::Host {
+            token: String::new(),
+            is_back: false,
+            is_early: dev_server::hub_comes_later(),
+        },
+        ServerKind::Class => role_in_class(),
     }
 }
 
-/// Whether the page starts by only showing a new cluster, which does not need the deferred module.
+/// Determines whether this tab is the host of the class or a participant. The host is whoever has
+/// the token, which first arrives in the URL.
+fn role_in_class() -> Role {
+    // Move the token from the URL to session storage, where it survives a reload.
+    let token_from_url = page::take_fragment(page::TOKEN_MARK);
+    if let Some(token) = &token_from_url {
+        page::session_set(TOKEN_KEY, token);
+    }
+
+    match page::session_get(TOKEN_KEY) {
+        Some(token) => Role::Host {
+            token,
+            is_back: token_from_url.is_none(),
+            is_early: dev_server::hub_comes_later(),
+        },
+        None => Role::Participant { window: None },
+    }
+}
+
+/// Whether the app can start before the deferred module has loaded. That's only possible if all it
+/// has to do is show a new cluster.
 pub(crate) fn starts_without_deferred() -> bool {
     page::server_kind() == ServerKind::Nothing
         && !page::has_parameter(FOLLOW_PARAMETER)
-        // Reading a link needs the deferred module.
+        // A fragment with `=` is a link to shared content, which only the deferred module can read.
         && page::fragment().is_none_or(|fragment| !fragment.contains('='))
-        && of_address().is_plain()
+        && read_url_and_storage().is_plain()
 }

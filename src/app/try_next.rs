@@ -1,9 +1,9 @@
-//! One suggestion of what to try next: the way back, the tour, or the next step of the director's
-//! path. A demonstration can be offered beside it.
+//! Suggests what to do next, such as killing the leader, taking the tour, or going back to your own
+//! cluster. A demonstration can be offered beside the suggestion.
 
 use std::rc::Rc;
 
-use kvorum_playground::director::{Demonstration, Suggestion as PathStep};
+use kvorum_playground::director::{Demonstration, Suggestion};
 use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Input, Permission};
 use kvorum_raft::NodeId;
@@ -22,72 +22,35 @@ use crate::ui::widgets::permit::PermissionContext;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) next: Option<PathStep>,
+    pub(crate) suggestion: Option<Suggestion>,
     pub(crate) demonstration: Option<Demonstration>,
-    /// Whether this is a first visit, and the user has done nothing yet.
+    /// Whether this is a first visit, and the user hasn't done anything yet.
     pub(crate) offers_tour: bool,
-    /// Whether something has replaced the user's cluster.
+    /// Whether the user's cluster has been replaced and can be brought back.
     pub(crate) offers_way_back: bool,
-    /// Whether a property is broken.
-    pub(crate) is_broken: bool,
+    /// Whether one of Raft's properties has been violated.
+    pub(crate) has_violation: bool,
 }
 
-/// Whether a cluster has no key, no cut link and no dead node.
+/// Whether the cluster still looks new, with no keys, no cut links, and no dead nodes.
 pub(crate) fn is_untouched(cuts: &[(NodeId, NodeId)], nodes: &[Rc<NodeView>]) -> bool {
     cuts.is_empty() && nodes.iter().all(|node| node.store_len == 0 && node.status != Status::Down)
 }
 
+/// Shows the *Try next* button, along with buttons for a demonstration and the tour if they're on
+/// offer. If the user's own cluster has been replaced, it shows only a button to go back.
 #[component]
-pub(crate) fn Suggestion(props: &Props) -> Html {
+pub(crate) fn TryNext(props: &Props) -> Html {
     let permission = use_context::<PermissionContext>().flatten();
-    let session = props.session.clone();
     if props.offers_way_back {
-        return html! {
-            <div class="suggestion" data-way-back="">
-                <button
-                    type="button"
-                    class="pill"
-                    aria-label="Back to your cluster"
-                    onclick={session.on_click(Shortcut::Back)}
-                >
-                    { "Back" }
-                    <span class="long">{ " to your cluster" }</span>
-                </button>
-            </div>
-        };
+        return back_button(&props.session);
     }
-    let allows = |action: &Action| {
-        permission.iter().all(|permission: &Permission| permission.allows(action))
-    };
-    let next = match &props.next {
-        _ if props.is_broken => Some(("Create a cluster…", session.on_click(Shortcut::NewCluster))),
-        Some(PathStep::AddNode) if allows(&Action::Add(NodeId(1))) => {
-            Some(("Add a node", session.on_click(Shortcut::AddNode)))
-        }
-        Some(PathStep::AddNode | PathStep::Lessons) => {
-            Some(("Start a lesson", session.on_click(Shortcut::Lessons)))
-        }
-        Some(PathStep::Act(words, actions)) if actions.iter().all(allows) => {
-            let input = Input::Together(actions.clone());
-            let onclick = Callback::from(move |event: MouseEvent| {
-                // The second click of a double click would take the next suggestion.
-                if event.detail() < 2 {
-                    keep_keyboard_focus(&event);
-                    match session.apply(input.clone()) {
-                        Ok(()) => session.send(Input::Play),
-                        Err(problem) => session.show_problem(problem),
-                    }
-                }
-            });
-            Some((words.as_str(), onclick))
-        }
-        Some(PathStep::Act(..)) | None => None,
-    };
+
     html! {
         <div class="suggestion">
-            if let Some((words, onclick)) = next {
+            if let Some((label, onclick)) = suggested_action(props, permission.as_ref()) {
                 <span>{ "Try next:" }</span>
-                <button type="button" class="pill" {onclick}>{ words }</button>
+                <button type="button" class="pill" {onclick}>{ label }</button>
             }
             if let Some(demonstration) = props.demonstration {
                 { demonstration_button(&props.session, demonstration, "demonstration-offer") }
@@ -105,6 +68,68 @@ pub(crate) fn Suggestion(props: &Props) -> Html {
     }
 }
 
+/// Renders the button that returns to the user's own cluster.
+fn back_button(session: &Session) -> Html {
+    html! {
+        <div class="suggestion" data-way-back="">
+            <button
+                type="button"
+                class="pill"
+                aria-label="Back to your cluster"
+                onclick={session.on_click(Shortcut::Back)}
+            >
+                { "Back" }
+                <span class="long">{ " to your cluster" }</span>
+            </button>
+        </div>
+    }
+}
+
+/// The label and click handler for the *Try next* button, or `None` if there's nothing to suggest
+/// that the user has permission to do.
+fn suggested_action<'a>(
+    props: &'a Props,
+    permission: Option<&Permission>,
+) -> Option<(&'a str, Callback<MouseEvent>)> {
+    let session = &props.session;
+    if props.has_violation {
+        return Some(("Create a cluster…", session.on_click(Shortcut::NewCluster)));
+    }
+
+    let is_allowed =
+        |action: &Action| permission.is_none_or(|permission| permission.allows(action));
+    match props.suggestion.as_ref()? {
+        Suggestion::AddNode if is_allowed(&Action::Add(NodeId(1))) => {
+            Some(("Add a node", session.on_click(Shortcut::AddNode)))
+        }
+        Suggestion::AddNode | Suggestion::Lessons => {
+            Some(("Start a lesson", session.on_click(Shortcut::Lessons)))
+        }
+        Suggestion::Act(label, actions) if actions.iter().all(is_allowed) => {
+            Some((label, apply_and_play(session.clone(), Input::Together(actions.clone()))))
+        }
+        Suggestion::Act(..) => None,
+    }
+}
+
+/// Returns a click handler that applies a suggested input and then plays the cluster, so that the
+/// user can watch the result.
+fn apply_and_play(session: Session, input: Input) -> Callback<MouseEvent> {
+    Callback::from(move |click: MouseEvent| {
+        // The second click of a double click would accidentally accept the next suggestion too.
+        if is_repeated_click(&click) {
+            return;
+        }
+
+        keep_keyboard_focus(&click);
+        match session.apply(input.clone()) {
+            Ok(()) => session.send(Input::Play),
+            Err(problem) => session.show_problem(problem),
+        }
+    })
+}
+
+/// Renders a button that starts a demonstration.
 #[inline(never)]
 pub(crate) fn demonstration_button(
     session: &Session,
@@ -112,16 +137,21 @@ pub(crate) fn demonstration_button(
     class: &'static str,
 ) -> Html {
     let session = session.clone();
-    let onclick = Callback::from(move |event: MouseEvent| {
+    let onclick = Callback::from(move |click: MouseEvent| {
         // This button can appear under the pointer in the middle of a double click.
-        if event.detail() < 2 {
-            keep_keyboard_focus(&event);
+        if !is_repeated_click(&click) {
+            keep_keyboard_focus(&click);
             session.send(demonstration);
         }
     });
 
     let title = sentence(demonstration.hint());
     html! { <button type="button" {class} {title} {onclick}>{ demonstration.label() }</button> }
+}
+
+/// Whether this is the second or a later click in a quick series, such as a double click.
+fn is_repeated_click(click: &MouseEvent) -> bool {
+    click.detail() >= 2
 }
 
 /// A suggestion's button disappears while its step is narrated. Moving the focus to its container

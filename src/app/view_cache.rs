@@ -1,6 +1,4 @@
 //! A copy of the playground's latest views, which the components use for rendering.
-//!
-//! Despite its name, a [`ViewCache`] has nothing to do with Raft's snapshots.
 
 use std::rc::Rc;
 
@@ -12,57 +10,84 @@ use kvorum_raft::NodeId;
 use kvorum_sim::check::Property;
 
 use crate::cluster::split_view::OtherBranch;
+use crate::model::AppState;
+use crate::model::layout::main_view::ViewMode;
 
 #[derive(Default)]
 pub(crate) struct ViewCache {
     /// The view without its nodes, which are moved to `nodes`.
     pub(crate) view: View,
     pub(crate) nodes: Vec<Rc<NodeView>>,
-    /// The latest manual requests, the newest first.
+    /// The latest manual requests, newest first.
     pub(crate) requests: Vec<RequestFacts>,
-    /// The second stage of the split view.
-    pub(crate) other: Option<OtherBranch>,
-    /// The sentence below the stage.
+    /// The second cluster in the split view, if that view is open.
+    pub(crate) other_branch: Option<OtherBranch>,
+    /// The caption below the cluster view.
     pub(crate) beat: Option<Beat>,
     pub(crate) tallies: Vec<Tally>,
     /// The property that was violated most recently.
-    pub(crate) violated: Option<Property>,
-    /// `None` for a real cluster, and before the first request.
-    pub(crate) keys: Option<CardKeys>,
-    /// The rejections that the picture explains. A real cluster has none.
+    pub(crate) violated_property: Option<Property>,
+    /// The keys to show on the cards. It's `None` for a real cluster, and before the first request.
+    pub(crate) card_keys: Option<CardKeys>,
+    /// The rejections that the log table explains. A real cluster has none.
     pub(crate) failed_checks: Vec<FailedCheck>,
-    /// Whether anything in the world is broken or slow.
-    pub(crate) is_broken: bool,
+    /// Whether the environment has any faults or slowdowns.
+    pub(crate) has_faults: bool,
     /// Incremented whenever append-only content, such as the event log, should be rendered again.
     pub(crate) feed: u64,
 }
 
 impl ViewCache {
-    /// Reads the playground again. `other` describes the second stage, if that is visible.
-    pub(crate) fn take(
-        &mut self,
-        playground: &dyn ViewSource,
-        other: Option<(View, Vec<RequestFacts>)>,
-    ) {
-        let mut view = playground.view();
-        self.nodes = reuse_unchanged(&self.nodes, std::mem::take(&mut view.nodes));
-        if view.summary.violation != self.view.summary.violation {
-            self.violated = latest_violation(playground);
+    /// Replaces the cached views with the latest ones.
+    pub(crate) fn update(&mut self, state: &AppState) {
+        self.update_other_branch(state);
+        self.update_cluster(state.shown());
+
+        // These are only available for a simulated cluster.
+        if state.observation().is_none() {
+            self.card_keys = kvorum_playground::card_keys(&state.playground);
+            self.failed_checks = kvorum_playground::failed_checks(&state.playground);
+        } else {
+            self.card_keys = None;
+            self.failed_checks = Vec::new();
         }
-        self.view = view;
-        self.requests = playground.request_facts();
-        let known = self.other.take().map_or(Vec::new(), |other| other.nodes);
-        self.other = other.map(|(mut view, requests)| {
-            let nodes = reuse_unchanged(&known, std::mem::take(&mut view.nodes));
-            OtherBranch { view, nodes, requests }
-        });
-        self.is_broken = playground.is_broken();
-        self.beat = playground.director().and_then(Director::beat).cloned();
-        self.tallies = playground.tallies();
+
+        // Keep showing a caption for as long as its *Why?* explanation is open.
+        if let Some(caption) = state.appearance.explained() {
+            self.beat = Some(caption.clone());
+        }
     }
 
-    pub(crate) fn has(&self, node: NodeId) -> bool {
-        self.nodes.iter().any(|known| known.id == node)
+    /// Caches the latest views of the main cluster.
+    fn update_cluster(&mut self, cluster: &dyn ViewSource) {
+        let mut view = cluster.view();
+        self.nodes = reuse_unchanged(&self.nodes, std::mem::take(&mut view.nodes));
+        // `latest_violation` isn't in the first download, so call it only if a check changed.
+        if view.summary.violation != self.view.summary.violation {
+            self.violated_property = latest_violation(cluster);
+        }
+        self.view = view;
+
+        self.requests = cluster.request_facts();
+        self.has_faults = cluster.is_broken();
+        self.beat = cluster.director().and_then(Director::beat).cloned();
+        self.tallies = cluster.tallies();
+    }
+
+    /// Caches the second cluster of the split view, or clears it if that view isn't showing one.
+    fn update_other_branch(&mut self, state: &AppState) {
+        let old_nodes = self.other_branch.take().map_or(Vec::new(), |branch| branch.nodes);
+
+        if state.main_view.view_mode == ViewMode::SplitView
+            && let Some(mut view) = state.other_view()
+        {
+            let nodes = reuse_unchanged(&old_nodes, std::mem::take(&mut view.nodes));
+            self.other_branch = Some(OtherBranch { view, nodes, requests: state.other_requests() });
+        }
+    }
+
+    pub(crate) fn has_node(&self, id: NodeId) -> bool {
+        self.nodes.iter().any(|node| node.id == id)
     }
 
     pub(crate) fn leader(&self) -> Option<NodeId> {
@@ -74,18 +99,22 @@ impl ViewCache {
     }
 }
 
+/// The property that was violated most recently, if any.
 #[inline(never)]
-fn latest_violation(playground: &dyn ViewSource) -> Option<Property> {
-    let violated = playground.verdicts().into_iter().filter(|verdict| verdict.broken.is_some());
-    let latest = violated.max_by_key(|verdict| verdict.broken.as_ref().map(|(at, _)| *at))?;
+fn latest_violation(cluster: &dyn ViewSource) -> Option<Property> {
+    let violations = cluster.verdicts().into_iter().filter(|check| check.broken.is_some());
+    let latest = violations.max_by_key(|check| check.broken.as_ref().map(|(time, _)| *time))?;
     Property::named(latest.property)
 }
 
-/// Reuses the `Rc` of each unchanged node, so that its card's properties compare by pointer.
-fn reuse_unchanged(known: &[Rc<NodeView>], nodes: Vec<NodeView>) -> Vec<Rc<NodeView>> {
-    let keep = |node: NodeView| {
-        let same = known.iter().find(|known| known.id == node.id && known.as_ref() == &node);
-        same.map_or_else(|| Rc::new(node), Rc::clone)
-    };
-    nodes.into_iter().map(keep).collect()
+/// Wraps each new node view in an `Rc`, reusing the old `Rc` if the node hasn't changed. That lets
+/// Yew compare an unchanged card's properties by pointer.
+fn reuse_unchanged(old_nodes: &[Rc<NodeView>], new_nodes: Vec<NodeView>) -> Vec<Rc<NodeView>> {
+    let reuse_or_wrap =
+        |new: NodeView| match old_nodes.iter().find(|old| old.id == new.id && old.as_ref() == &new)
+        {
+            Some(unchanged) => Rc::clone(unchanged),
+            None => Rc::new(new),
+        };
+    new_nodes.into_iter().map(reuse_or_wrap).collect()
 }

@@ -1,4 +1,4 @@
-//! The view switcher, and the frame around a view that replaces the stage.
+//! The view switcher, and the container for the views that can replace the cluster view.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, HtmlInputElement, HtmlSelectElement, KeyboardEvent};
@@ -13,32 +13,81 @@ use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
 
-/// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a
-/// drop-down list.
-const MAIN_VIEWS: [(ViewMode, &str, &str); 4] = [
-    (ViewMode::Cluster, "Cluster", "The nodes and their messages (v)"),
-    (ViewMode::Data, "Data", "Every key on every node (Shift+k)"),
-    (ViewMode::Logs, "Logs", "Every node's log, entry by entry (w)"),
-    (ViewMode::Spacetime, "Space-time", "A diagram of recent messages (d)"),
+/// A view that the user can choose in the view switcher.
+struct ViewOption {
+    mode: ViewMode,
+    name: &'static str,
+    /// What the view shows, followed by its keyboard shortcut.
+    description: &'static str,
+}
+
+/// The views that have their own button.
+const MAIN_VIEWS: [ViewOption; 4] = [
+    ViewOption {
+        mode: ViewMode::Cluster,
+        name: "Cluster",
+        description: "The nodes and their messages (v)",
+    },
+    ViewOption {
+        mode: ViewMode::Data,
+        name: "Data",
+        description: "Every key on every node (Shift+k)",
+    },
+    ViewOption {
+        mode: ViewMode::Logs,
+        name: "Logs",
+        description: "Every node's log, entry by entry (w)",
+    },
+    ViewOption {
+        mode: ViewMode::Spacetime,
+        name: "Space-time",
+        description: "A diagram of recent messages (d)",
+    },
 ];
-const MORE_VIEWS: [(ViewMode, &str, &str); 5] = [
-    (ViewMode::SplitView, "Two branches", "compare them side by side at the same moment (y)"),
-    (ViewMode::Clients, "Clients", "see their requests and check linearizability (o)"),
-    (ViewMode::Charts, "Charts", "see throughput, latency, and elections over time (Shift+c)"),
-    (ViewMode::Difference, "Two states", "compare two nodes or two moments (Shift+d)"),
-    (ViewMode::Rules, "Rules", "turn one off and find a counterexample (x)"),
+
+/// The views in the *More views* drop-down list.
+const MORE_VIEWS: [ViewOption; 5] = [
+    ViewOption {
+        mode: ViewMode::SplitView,
+        name: "Two branches",
+        description: "compare them side by side at the same moment (y)",
+    },
+    CLIENTS_VIEW,
+    CHARTS_VIEW,
+    ViewOption {
+        mode: ViewMode::Difference,
+        name: "Two states",
+        description: "compare two nodes or two moments (Shift+d)",
+    },
+    ViewOption {
+        mode: ViewMode::Rules,
+        name: "Rules",
+        description: "turn one off and find a counterexample (x)",
+    },
 ];
 
 /// Replaces `MORE_VIEWS` for an observed cluster.
-const MORE_OBSERVED_VIEWS: [(ViewMode, &str, &str); 3] = [
-    (
-        ViewMode::SplitView,
-        "Side by side",
-        "compare with a simulated cluster running the same commands (y)",
-    ),
-    MORE_VIEWS[1],
-    MORE_VIEWS[2],
+const MORE_OBSERVED_VIEWS: [ViewOption; 3] = [
+    ViewOption {
+        mode: ViewMode::SplitView,
+        name: "Side by side",
+        description: "compare with a simulated cluster running the same commands (y)",
+    },
+    CLIENTS_VIEW,
+    CHARTS_VIEW,
 ];
+
+const CLIENTS_VIEW: ViewOption = ViewOption {
+    mode: ViewMode::Clients,
+    name: "Clients",
+    description: "see their requests and check linearizability (o)",
+};
+
+const CHARTS_VIEW: ViewOption = ViewOption {
+    mode: ViewMode::Charts,
+    name: "Charts",
+    description: "see throughput, latency, and elections over time (Shift+c)",
+};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -48,113 +97,125 @@ pub(crate) struct Props {
     pub(crate) view_mode: ViewMode,
 }
 
-/// The view switcher above the stage.
+/// Lets the user choose the main view, with buttons for the common ones and a list for the rest.
 #[component]
-pub(crate) fn ViewModes(props: &Props) -> Html {
-    let radio = |(of, label, title): &(ViewMode, &'static str, &'static str)| {
-        let of = *of;
-        let onchange = props.session.sender().reform(move |_: Event| MainViewMessage::View(of));
+pub(crate) fn ViewSwitcher(props: &Props) -> Html {
+    let radio_button = |view: &ViewOption| {
+        let mode = view.mode;
+        let onchange = props.session.sender().reform(move |_: Event| MainViewMessage::View(mode));
         html! {
-            <label key={*label} class="view-mode" title={*title}>
-                <input type="radio" name="view-mode" checked={of == props.view_mode} {onchange} />
-                <span>{ *label }</span>
+            <label key={view.name} class="view-mode" title={view.description}>
+                <input type="radio" name="view-mode" checked={mode == props.view_mode} {onchange} />
+                <span>{ view.name }</span>
             </label>
         }
     };
+
     html! {
         <nav class="view-modes" aria-label="Views">
             <fieldset>
                 <legend class="hidden">{ "View" }</legend>
-                { for MAIN_VIEWS.iter().map(radio) }
-                { others(props) }
+                { for MAIN_VIEWS.iter().map(radio_button) }
+                { more_views_list(props) }
             </fieldset>
         </nav>
     }
 }
 
-/// The drop-down list of the other views. When closed, it names the current view through a hidden
-/// first option.
-fn others(props: &Props) -> Html {
-    let others: &'static [_] =
+/// Renders the *More views* drop-down list. A hidden first option always stays selected, so that
+/// the closed list shows just the name of the current view without its description.
+fn more_views_list(props: &Props) -> Html {
+    let views: &'static [ViewOption] =
         if props.observed.is_some() { &MORE_OBSERVED_VIEWS } else { &MORE_VIEWS };
-    let shown = others.iter().find(|(of, ..)| *of == props.view_mode);
+    let current = views.iter().find(|view| view.mode == props.view_mode);
+
     let session = props.session.clone();
-    let onchange = Callback::from(move |event: Event| {
-        let Some(select) = event.target_dyn_into::<HtmlSelectElement>() else { return };
-        let chosen = others.iter().find(|(_, name, _)| *name == select.value());
-        select.set_selected_index(0);
-        if let Some((of, ..)) = chosen {
-            session.send(MainViewMessage::View(*of));
-            // Move the focus away, or the list would swallow the page's shortcuts.
-            focus::set_when_rendered(".stage");
-        }
-    });
-    let onkeydown = Callback::from(|event: KeyboardEvent| {
-        // On an arrow key some browsers select the next option at once, which would make the later
-        // ones unreachable.
-        if matches!(event.key().as_str(), "ArrowDown" | "ArrowUp") && !event.alt_key() {
-            event.prevent_default();
-            if let Some(list) = event.target_dyn_into::<HtmlSelectElement>() {
-                open_list(&list);
-            }
-        }
-    });
-    let option = |(_, name, line): &(ViewMode, &'static str, &'static str)| {
-        html! { <option key={*name} value={*name}>{ format!("{name}: {line}") }</option> }
+    let onchange =
+        Callback::from(move |event: Event| switch_to_chosen_view(&event, views, &session));
+
+    let is_available = |view: &&ViewOption| match &props.observed {
+        Some(cluster) => view.mode.refuses(cluster.source, cluster.system).is_none(),
+        None => true,
     };
-    let is_offered = |(of, ..): &&(ViewMode, _, _)| {
-        props
-            .observed
-            .as_ref()
-            .is_none_or(|observed| of.refuses(observed.source, observed.system).is_none())
+    let option = |&ViewOption { name, description, .. }: &ViewOption| {
+        html! { <option key={name} value={name}>{ format!("{name}: {description}") }</option> }
     };
+
     html! {
         <select
             class="other-views"
             aria-label="More views"
-            data-chosen={shown.map(|_| "true")}
-            title={shown.map(|(.., title)| *title)}
+            data-chosen={current.is_some().then_some("true")}
+            title={current.map(|view| view.description)}
             {onchange}
-            {onkeydown}
+            onkeydown={Callback::from(open_list_on_arrow_key)}
         >
             <option key="shown" value="" selected=true hidden=true>
-                { shown.map_or("More views", |(_, name, _)| *name) }
+                { current.map_or("More views", |view| view.name) }
             </option>
-            { for others.iter().filter(is_offered).map(option) }
+            { for views.iter().filter(is_available).map(option) }
         </select>
     }
 }
 
-/// Opens a drop-down list. If the browser can't, the space bar still does.
-fn open_list(list: &HtmlSelectElement) {
-    // `web-sys` binds `showPicker` only for inputs, but the call is the same for a select.
-    drop(list.unchecked_ref::<HtmlInputElement>().show_picker());
+/// Handles a `change` event from the drop-down list by switching to the view that the user chose.
+fn switch_to_chosen_view(event: &Event, views: &[ViewOption], session: &Session) {
+    let Some(list) = event.target_dyn_into::<HtmlSelectElement>() else { return };
+    let chosen = views.iter().find(|view| view.name == list.value());
+
+    // Go back to the hidden first option, which serves as the label of the closed list.
+    list.set_selected_index(0);
+
+    if let Some(view) = chosen {
+        session.send(MainViewMessage::View(view.mode));
+        // Move the focus away, or the list would swallow the app's shortcuts.
+        focus::set_when_rendered(".stage");
+    }
 }
 
-/// Wraps a view that replaces the stage, and highlights the item under the pointer or the focus.
-pub(crate) fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
-    let pointer = &handles.pointer;
-    let on_point = callback(pointer.clone(), move |pointer, event: Event| {
+/// Opens a drop-down list when the user presses the up or down arrow. Some browsers would otherwise
+/// choose the next option immediately, which would make the later ones unreachable.
+fn open_list_on_arrow_key(event: KeyboardEvent) {
+    let is_plain_arrow =
+        matches!(event.key().as_str(), "ArrowDown" | "ArrowUp") && !event.alt_key();
+    if !is_plain_arrow {
+        return;
+    }
+
+    event.prevent_default();
+    if let Some(list) = event.target_dyn_into::<HtmlSelectElement>() {
+        // `web-sys` binds `showPicker` only for inputs, but the call is the same for a select. If
+        // the browser doesn't support it, the space bar still opens the list.
+        drop(list.unchecked_ref::<HtmlInputElement>().show_picker());
+    }
+}
+
+/// Wraps the `content` of a view that replaces the cluster view. The container labels it for screen
+/// readers and highlights any item in it that the user hovers over or focuses.
+pub(crate) fn view_container(view_mode: ViewMode, handles: &Handles, content: Html) -> Html {
+    let highlight_target = callback(handles.pointer.clone(), move |pointer, event: Event| {
         let target = event.target_dyn_into::<Element>();
-        if let Some(found) = target.as_ref().and_then(Highlight::of) {
-            pointer.point(Some(found));
+        if let Some(item) = target.as_ref().and_then(Highlight::of) {
+            pointer.point(Some(item));
         }
     });
-    let on_leave =
-        callback(pointer.clone(), move |pointer, _: yew::MouseEvent| pointer.point(None));
-    let mut all = MAIN_VIEWS.iter().chain(&MORE_VIEWS);
-    let name = all.find(|(of, ..)| *of == view_mode).map_or("", |(_, name, _)| *name);
+    let clear_highlight =
+        callback(handles.pointer.clone(), move |pointer, _: yew::MouseEvent| pointer.point(None));
+
+    let view = MAIN_VIEWS.iter().chain(&MORE_VIEWS).find(|view| view.mode == view_mode);
+    let name = view.map_or("", |view| view.name);
+
     html! {
         <main
             class="stage view"
             aria-label={name}
             tabindex="-1"
-            onmouseover={on_point.reform(Event::from)}
-            onfocusin={on_point.reform(Event::from)}
-            onmouseleave={on_leave}
+            onmouseover={highlight_target.reform(Event::from)}
+            onfocusin={highlight_target.reform(Event::from)}
+            onmouseleave={clear_highlight}
         >
             <h2 class="hidden">{ name }</h2>
-            { body }
+            { content }
         </main>
     }
 }

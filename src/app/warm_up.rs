@@ -1,10 +1,9 @@
-//! Warms up the code by playing the first event of a throwaway cluster, invisibly, before the real
-//! cluster's.
+//! Warms up the app's code by invisibly running the first event of a throwaway cluster.
 //!
-//! Chromium compiles a function when it is first called. The first event calls 60 kB of functions,
-//! and the first message on the stage needs a canvas, a font and more functions: either can block a
-//! slow phone for three frames. The warm-up does the same work layer by layer, each in a short
-//! task.
+//! Chromium compiles each function the first time it's called. The first event calls 60 kB of
+//! functions, and drawing the first message needs a canvas, a font, and more functions. Either one
+//! can block a slow phone for three frames, so the warm-up does that work in advance, one layer at
+//! a time.
 
 use std::cell::RefCell;
 use std::hint::black_box;
@@ -17,26 +16,39 @@ use kvorum_sim::cluster::{Cluster, ClusterConfig};
 use crate::app::painter::Painter;
 use crate::browser::page;
 
-/// The first event of this cluster is a timeout, at which a node sends messages.
+/// This cluster's first event is a timeout that makes a node send messages, which we can then draw.
 const WARM_UP_CLUSTER: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
 
-/// Warms up the nodes, then the judges and the history, then the texts, then the drawing. The two
-/// small clusters are leaked, because their drop code is in the deferred module.
+/// Runs each layer of the app once, so that the browser compiles it. Every layer gets its own task,
+/// which keeps the app responsive.
+///
+/// The two small clusters are leaked on purpose, because the code that drops them is in the
+/// deferred module.
 pub(super) async fn warm_up(painter: Rc<RefCell<Painter>>) {
+    // The simulator and the Raft nodes.
     page::next_task().await;
     black_box(ManuallyDrop::new(Cluster::new(WARM_UP_CLUSTER)).step());
+
+    // The checkers and the history.
     page::next_task().await;
-    let playground = first_event();
+    let playground = playground_after_first_event();
+
+    // The views and the event log's sentences.
     page::next_task().await;
     black_box((playground.view(), playground.sentences(0).next_back()));
+
+    // The drawing code.
     page::next_task().await;
     painter.borrow_mut().warm_up(playground.traffic());
 }
 
-fn first_event() -> ManuallyDrop<Playground> {
+/// Creates a throwaway playground and runs its first event. The playground must not be dropped,
+/// because the code for that is in the deferred module.
+fn playground_after_first_event() -> ManuallyDrop<Playground> {
     let mut playground =
         ManuallyDrop::new(Playground::new(WARM_UP_CLUSTER.nodes, WARM_UP_CLUSTER.seed));
-    // A new cluster always has a next event.
+
+    // This can't fail, because a new cluster always has a next event.
     let _ = playground.apply(Input::Step);
     playground
 }
@@ -45,6 +57,6 @@ fn first_event() -> ManuallyDrop<Playground> {
 mod tests {
     #[test]
     fn there_is_a_message_to_draw() {
-        assert!(!super::first_event().motion().messages.is_empty());
+        assert!(!super::playground_after_first_event().motion().messages.is_empty());
     }
 }

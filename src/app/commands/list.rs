@@ -1,4 +1,4 @@
-//! The rows of the command palette: everything that the page can do, and the words that find it.
+//! The rows of the command palette: everything that the app can do, and the search terms for it.
 
 use std::rc::Rc;
 
@@ -13,341 +13,429 @@ use crate::model::explore::{TERMINAL_COMMANDS, Topic};
 use crate::model::keys::keymap::Keymap;
 use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 
-/// A row of the list.
+/// Words that are ignored in a search, unless it consists of nothing else.
+const STOP_WORDS: [&str; 9] = ["a", "an", "the", "my", "to", "this", "please", "how", "i"];
+
+/// A row in the command palette.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Command {
-    /// The row's label, which the search matches.
+    /// The row's label.
     pub(crate) words: String,
-    /// The text beside the row: its key, or the line that does the same.
+    /// The text beside the label, such as the keyboard shortcut or the equivalent script line.
     pub(crate) hint: String,
     pub(crate) action: CommandAction,
-    /// The text below the label, in a row that answers a question.
+    /// The text below the label, if the row answers a question.
     pub(crate) answer: Option<&'static str>,
+}
+
+/// What happens when the user chooses a row.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum CommandAction {
+    Key(Shortcut),
+    JumpToNext(Landmark),
+    JumpToPrevious(Landmark),
+    /// Runs a line of the script language.
+    Line(String),
+    /// Replaces the search text with this completion.
+    Complete(String),
 }
 
 impl Command {
     pub(super) fn new(
-        words: impl Into<String>,
+        label: impl Into<String>,
         hint: impl Into<String>,
         action: CommandAction,
     ) -> Self {
-        Self { words: words.into(), hint: hint.into(), action, answer: None }
+        Self { words: label.into(), hint: hint.into(), action, answer: None }
     }
 
-    pub(super) fn key(
-        words: impl Into<String>,
+    /// Creates a row that triggers a shortcut.
+    pub(super) fn shortcut(
+        label: impl Into<String>,
         hint: impl Into<String>,
         shortcut: Shortcut,
     ) -> Self {
-        Self::new(words, hint, CommandAction::Key(shortcut))
+        Self::new(label, hint, CommandAction::Key(shortcut))
     }
 
-    /// The words under which people look for the command, apart from its label.
+    /// Creates a row that runs a script line and shows that line as its hint.
+    fn script(label: String, line: String) -> Self {
+        Self::new(label, line.clone(), CommandAction::Line(line))
+    }
+
+    /// A comma-separated list of other terms that people might use to search for this command.
     fn synonyms(&self) -> &'static str {
-        let shortcut = match &self.action {
-            CommandAction::Key(shortcut) => shortcut,
-            CommandAction::Line(line) => {
-                return match line.split(' ').next() {
-                    Some("kill") => "crash, stop, shut down, unplug, fail, node, server",
-                    Some("restart") => "revive, recover, start, bring back, node, server",
-                    Some("pause") => "freeze, hang, suspend, node, server",
-                    Some("remove") => "delete, drop, node, server",
-                    Some("partition") => "cut, split, disconnect, split brain, network",
-                    Some("timeout") => "election, elect, start election, candidate",
-                    Some("transfer") => "hand over, leadership",
-                    Some("snapshot") => "compact, log",
-                    _ => "",
-                };
-            }
-            CommandAction::Go(..) | CommandAction::Complete(_) => return "",
-        };
-        match shortcut {
-            Shortcut::StartOver => {
-                "reset, restart, clear, new, fresh, start again, begin again, new cluster, \
-                 everything"
-            }
-            Shortcut::NewCluster => "size, number of nodes, change, create",
-            Shortcut::PlayOrPause => "stop, start, run, resume, continue, freeze",
-            Shortcut::StepBack => "rewind, back, go back, backward, previous",
-            Shortcut::End => "now, end of the branch",
-            Shortcut::AutomaticSpeed => "automatic speed",
-            Shortcut::Messages => "read messages",
-            Shortcut::Checks => "verdicts, property, properties",
-            Shortcut::TakeOver => "terminals",
-            Shortcut::Undo => "revert, take back, oops",
-            Shortcut::Faster => "speed, speed up, fast, quicker, fast forward",
-            Shortcut::Slower => "speed, slow down, slow motion",
-            Shortcut::AddNode => "new node, add server, new server, join, grow, member",
-            Shortcut::Heal => "reconnect, repair, fix, connect, network, partition",
-            Shortcut::Key => "write, read, put, store, value, request",
-            Shortcut::Share => "link, save, export, download, file, qr code, embed, screenshot",
-            Shortcut::Runs => {
-                "open, load, import, history, saved, file, rename, kept in this browser"
-            }
-            Shortcut::Theme => "theme, dark mode, light mode, night",
-            Shortcut::Settings => {
-                "preferences, options, font, bigger text, sound, mute, volume, change keys"
-            }
-            Shortcut::Projector => "fullscreen, full screen, present, presentation, bigger, beamer",
-            Shortcut::Mode => "faults, lag, latency, delay, packet loss, slow network",
-            Shortcut::Help => "help, keyboard, shortcuts, legend, keys, what the shapes mean",
-            Shortcut::Lessons => "tutorial, tour, course, learn, lecture, plan",
-            Shortcut::Paper => "figure 2, basic, plain, textbook, original",
-            Shortcut::ByHand => "manual, manually, by hand, deliver",
-            Shortcut::Blackboard(None) => {
-                "board, whiteboard, edit logs, enter logs, type logs, exercise, quiz"
-            }
-            Shortcut::Practice(None) => "practice, problems, drill, exam, study, test yourself",
-            Shortcut::Code => "editor, program, edit",
-            Shortcut::Homework(HomeworkDialog::Grade) => "grade answers",
-            Shortcut::Homework(HomeworkDialog::Sheets) => "sheets to print",
-            Shortcut::Counterexample(_) => "famous, bug",
-            _ => "",
+        match &self.action {
+            CommandAction::Key(shortcut) => shortcut_synonyms(shortcut),
+            CommandAction::Line(line) => script_synonyms(line),
+            CommandAction::JumpToNext(_)
+            | CommandAction::JumpToPrevious(_)
+            | CommandAction::Complete(_) => "",
         }
     }
+}
 
-    /// A row that runs a line, and shows it as its hint.
-    fn line(words: String, line: String) -> Self {
-        Self::new(words, line.clone(), CommandAction::Line(line))
+/// Comma-separated search terms for a script line, based on its first word.
+fn script_synonyms(line: &str) -> &'static str {
+    match line.split(' ').next() {
+        Some("kill") => "crash, stop, shut down, unplug, fail, node, server",
+        Some("restart") => "revive, recover, start, bring back, node, server",
+        Some("pause") => "freeze, hang, suspend, node, server",
+        Some("remove") => "delete, drop, node, server",
+        Some("partition") => "cut, split, disconnect, split brain, network",
+        Some("timeout") => "election, elect, start election, candidate",
+        Some("transfer") => "hand over, leadership",
+        Some("snapshot") => "compact, log",
+        _ => "",
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum CommandAction {
-    Key(Shortcut),
-    Go(Landmark, bool),
-    /// A line of the script language.
-    Line(String),
-    /// Replaces the field's text with this completion.
-    Complete(String),
+/// Comma-separated search terms for a shortcut, in addition to the words in its label.
+fn shortcut_synonyms(shortcut: &Shortcut) -> &'static str {
+    match shortcut {
+        Shortcut::StartOver => {
+            "reset, restart, clear, new, fresh, start again, begin again, new cluster, \
+             everything"
+        }
+        Shortcut::NewCluster => "size, number of nodes, change, create",
+        Shortcut::PlayOrPause => "stop, start, run, resume, continue, freeze",
+        Shortcut::StepBack => "rewind, back, go back, backward, previous",
+        Shortcut::End => "now, end of the branch",
+        Shortcut::AutomaticSpeed => "automatic speed",
+        Shortcut::Messages => "read messages",
+        Shortcut::Checks => "verdicts, property, properties",
+        Shortcut::TakeOver => "terminals",
+        Shortcut::Undo => "revert, take back, oops",
+        Shortcut::Faster => "speed, speed up, fast, quicker, fast forward",
+        Shortcut::Slower => "speed, slow down, slow motion",
+        Shortcut::AddNode => "new node, add server, new server, join, grow, member",
+        Shortcut::Heal => "reconnect, repair, fix, connect, network, partition",
+        Shortcut::Key => "write, read, put, store, value, request",
+        Shortcut::Share => "link, save, export, download, file, qr code, embed, screenshot",
+        Shortcut::Runs => "open, load, import, history, saved, file, rename, kept in this browser",
+        Shortcut::Theme => "theme, dark mode, light mode, night",
+        Shortcut::Settings => {
+            "preferences, options, font, bigger text, sound, mute, volume, change keys"
+        }
+        Shortcut::Projector => "fullscreen, full screen, present, presentation, bigger, beamer",
+        Shortcut::Mode => "faults, lag, latency, delay, packet loss, slow network",
+        Shortcut::Help => "help, keyboard, shortcuts, legend, keys, what the shapes mean",
+        Shortcut::Lessons => "tutorial, tour, course, learn, lecture, plan",
+        Shortcut::Paper => "figure 2, basic, plain, textbook, original",
+        Shortcut::ByHand => "manual, manually, by hand, deliver",
+        Shortcut::Blackboard(None) => {
+            "board, whiteboard, edit logs, enter logs, type logs, exercise, quiz"
+        }
+        Shortcut::Practice(None) => "practice, problems, drill, exam, study, test yourself",
+        Shortcut::Code => "editor, program, edit",
+        Shortcut::Homework(HomeworkDialog::Grade) => "grade answers",
+        Shortcut::Homework(HomeworkDialog::Sheets) => "sheets to print",
+        Shortcut::Counterexample(_) => "famous, bug",
+        _ => "",
+    }
 }
 
-/// The commands that contain every typed word, in their label or among their other names.
+/// Returns the commands that contain every search word in their label, hint, or synonyms, with the
+/// best matches first.
 pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Command> {
-    const FILLERS: [&str; 9] = ["a", "an", "the", "my", "to", "this", "please", "how", "i"];
     let text = text.to_lowercase();
-    let mut typed: Vec<&str> = text
-        .split(|c: char| c.is_whitespace() || c == '?')
-        .filter(|word| !word.is_empty())
-        .collect();
-    if typed.iter().any(|word| !FILLERS.contains(word)) {
-        typed.retain(|word| !FILLERS.contains(word));
-    }
-    let has_all = |words: &str| typed.iter().all(|word| words.contains(word));
-    let (mut named, mut others) = (Vec::new(), Vec::new());
+    let words = search_words(&text);
+    let contains_all_words = |haystack: &str| words.iter().all(|word| haystack.contains(word));
+    let equals_search = |synonym: &str| synonym.split(' ').eq(words.iter().copied());
+
+    let mut exact_synonym_matches = Vec::new();
+    let mut label_matches = Vec::new();
+    let mut partial_synonym_matches = Vec::new();
     for command in commands {
         let label = format!("{} {}", command.words, command.hint).to_lowercase();
         let synonyms = command.synonyms();
-        // A whole other name counts more than a part of a label: "reset" means *Start over* rather
-        // than a preset.
-        let is_name = !typed.is_empty()
-            && synonyms.split(", ").any(|name| name.split(' ').eq(typed.iter().copied()));
-        if is_name {
-            named.push(command);
-        } else if has_all(&format!("{label} {synonyms}")) {
-            others.push((!has_all(&label), command));
+
+        if !words.is_empty() && synonyms.split(", ").any(equals_search) {
+            exact_synonym_matches.push(command);
+        } else if contains_all_words(&label) {
+            label_matches.push(command);
+        } else if contains_all_words(&format!("{label} {synonyms}")) {
+            partial_synonym_matches.push(command);
         }
     }
-    others.sort_by_key(|(needs_synonym, _)| *needs_synonym);
-    named.into_iter().chain(others.into_iter().map(|(_, command)| command)).collect()
+
+    // An exact synonym beats part of a label, so "reset" finds *Start over* before any "preset".
+    let mut matches = exact_synonym_matches;
+    matches.append(&mut label_matches);
+    matches.append(&mut partial_synonym_matches);
+    matches
 }
 
-/// A row that runs the typed line.
-pub(super) fn line(text: &str) -> Command {
+/// Splits a search into words. Stop words are dropped, unless that would leave nothing.
+fn search_words(text: &str) -> Vec<&str> {
+    let mut words: Vec<&str> = text
+        .split(|c: char| c.is_whitespace() || c == '?')
+        .filter(|word| !word.is_empty())
+        .collect();
+
+    if words.iter().any(|word| !STOP_WORDS.contains(word)) {
+        words.retain(|word| !STOP_WORDS.contains(word));
+    }
+    words
+}
+
+/// Creates a row that runs the user's text as a script line.
+pub(super) fn run_line_row(text: &str) -> Command {
     let line = text.trim().to_string();
     Command::new(line.clone(), "run", CommandAction::Line(line))
 }
 
-/// A row for each completion of the line's last word.
+/// Creates a row for each way to complete the last word of a script line.
 pub(crate) fn completion_rows(text: &str, completions: Vec<String>) -> Vec<Command> {
-    let head = text.trim_end_matches(|c: char| !c.is_whitespace());
-    let go_on = completions.into_iter().map(|word| {
-        let longer = format!("{head}{word}");
-        let action = CommandAction::Complete(format!("{longer} "));
-        Command::new(format!("{longer} …"), "line", action)
-    });
-    go_on.collect()
+    let before_last_word = text.trim_end_matches(|c: char| !c.is_whitespace());
+
+    let row = |word: String| {
+        let completed = format!("{before_last_word}{word}");
+        let action = CommandAction::Complete(format!("{completed} "));
+        Command::new(format!("{completed} …"), "line", action)
+    };
+    completions.into_iter().map(row).collect()
 }
 
-/// All commands that the page offers at this moment, apart from typed lines.
+/// Lists the commands for a cluster with these nodes, in the order that the palette shows them.
 pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
-    let mut all = Vec::new();
-    for (place, DefaultBinding { shortcut, description, .. }) in KEYS.into_iter().enumerate() {
+    let mut commands = keyboard_commands(keymap);
+    commands.extend(cluster_commands());
+    commands.extend(blackboard_commands());
+    commands.extend(timeline_commands());
+    commands.extend(network_commands(nodes));
+    for node in nodes {
+        commands.extend(node_commands(node, nodes));
+    }
+    commands.extend(course_commands());
+    commands.extend(explore_commands());
+    commands.extend(practice_commands());
+    commands
+}
+
+/// The commands that have a keyboard shortcut, each with its keys as the hint.
+fn keyboard_commands(keymap: &Keymap) -> Vec<Command> {
+    let mut commands = Vec::new();
+    for (index, DefaultBinding { shortcut, description, .. }) in KEYS.into_iter().enumerate() {
+        // The palette is already open, and each node gets its own "Go to" command.
         if !matches!(shortcut, Shortcut::Commands | Shortcut::Node(_)) {
-            all.push(Command::key(description, keymap.written(place), shortcut));
+            commands.push(Command::shortcut(description, keymap.written(index), shortcut));
         }
     }
-    all.push(Command::key("Start over with a new cluster", "", Shortcut::StartOver));
-    all.push(Command::key(
-        "New cluster: choose the number of nodes and the seed",
-        "",
-        Shortcut::NewCluster,
-    ));
-    all.push(Command::key(
-        "Basic Raft (as in Figure 2): turn on or off",
-        "raft paper",
-        Shortcut::Paper,
-    ));
-    all.push(Command::key(
-        "Manual mode: hold or release all timers and messages",
-        "hold all",
-        Shortcut::ByHand,
-    ));
-    all.push(Command::key("Blackboard: enter your own logs", "", Shortcut::Blackboard(None)));
-    for (place, Figure { name, about, .. }) in FIGURES.iter().enumerate() {
-        all.push(Command::key(
-            format!("{name} from the paper: {about}"),
-            "blackboard",
-            Shortcut::Blackboard(Some(place)),
-        ));
+    commands
+}
+
+/// The commands that replace the cluster or change how it runs.
+fn cluster_commands() -> Vec<Command> {
+    vec![
+        Command::shortcut("Start over with a new cluster", "", Shortcut::StartOver),
+        Command::shortcut(
+            "New cluster: choose the number of nodes and the seed",
+            "",
+            Shortcut::NewCluster,
+        ),
+        Command::shortcut(
+            "Basic Raft (as in Figure 2): turn on or off",
+            "raft paper",
+            Shortcut::Paper,
+        ),
+        Command::shortcut(
+            "Manual mode: hold or release all timers and messages",
+            "hold all",
+            Shortcut::ByHand,
+        ),
+    ]
+}
+
+/// The commands that open the blackboard, optionally with a figure from the Raft paper.
+fn blackboard_commands() -> Vec<Command> {
+    let mut commands =
+        vec![Command::shortcut("Blackboard: enter your own logs", "", Shortcut::Blackboard(None))];
+
+    for (index, Figure { name, about, .. }) in FIGURES.iter().enumerate() {
+        let label = format!("{name} from the paper: {about}");
+        commands.push(Command::shortcut(label, "blackboard", Shortcut::Blackboard(Some(index))));
     }
+    commands
+}
+
+/// The commands that jump to the next or previous event of each notable kind.
+fn timeline_commands() -> Vec<Command> {
+    let mut commands = Vec::new();
     for landmark in Landmark::ALL {
-        for (word, forth) in [("next", true), ("previous", false)] {
-            let hint = if forth { "]" } else { "[" };
-            let words = format!("Jump to the {word} {landmark}");
-            all.push(Command::new(words, hint, CommandAction::Go(landmark, forth)));
-        }
+        let label = format!("Jump to the next {landmark}");
+        commands.push(Command::new(label, "]", CommandAction::JumpToNext(landmark)));
+
+        let label = format!("Jump to the previous {landmark}");
+        commands.push(Command::new(label, "[", CommandAction::JumpToPrevious(landmark)));
     }
-    all.extend(of_network(nodes));
-    all.extend(nodes.iter().flat_map(|node| of_node(node, nodes)));
+    commands
+}
+
+/// The commands for lessons, challenges, classes, the code editor, homework, and counterexamples.
+fn course_commands() -> Vec<Command> {
+    let mut commands = Vec::new();
     for entry in LESSONS.iter().chain(CHALLENGES) {
         let kind = if entry.is_challenge() { "Challenge" } else { "Lesson" };
-        let words = format!("{kind}: {}", entry.title());
-        all.push(Command::key(words, kind.to_lowercase(), Shortcut::Course(entry.id)));
+        let label = format!("{kind}: {}", entry.title());
+        commands.push(Command::shortcut(label, kind.to_lowercase(), Shortcut::Course(entry.id)));
     }
-    let words = "Class: see who has joined, ask a question, or open a projector window";
-    all.push(Command::key(words, "class", Shortcut::Class));
-    let words = "Code: write the protocol yourself in JavaScript";
-    all.push(Command::key(words, "mode", Shortcut::Code));
-    for (homework, words, about) in HomeworkDialog::MENU {
-        let words = format!("{words}: {about}");
-        all.push(Command::key(words, "homework", Shortcut::Homework(homework)));
+
+    let label = "Class: see who has joined, ask a question, or open a projector window";
+    commands.push(Command::shortcut(label, "class", Shortcut::Class));
+    let label = "Code: write the protocol yourself in JavaScript";
+    commands.push(Command::shortcut(label, "mode", Shortcut::Code));
+
+    for (dialog, title, description) in HomeworkDialog::MENU {
+        let label = format!("{title}: {description}");
+        commands.push(Command::shortcut(label, "homework", Shortcut::Homework(dialog)));
     }
-    for (place, counterexample) in COUNTEREXAMPLES.iter().enumerate() {
-        let words = format!("Side by side: {}", counterexample.title());
-        all.push(Command::key(
-            words,
-            counterexample.rule.to_string(),
-            Shortcut::Counterexample(place),
-        ));
+
+    for (index, counterexample) in COUNTEREXAMPLES.iter().enumerate() {
+        let label = format!("Side by side: {}", counterexample.title());
+        let hint = counterexample.rule.to_string();
+        commands.push(Command::shortcut(label, hint, Shortcut::Counterexample(index)));
     }
-    all.extend(of_explore());
-    all.extend(of_practice());
-    all
+    commands
 }
 
-/// The practice menu, and a set of each kind.
-fn of_practice() -> impl Iterator<Item = Command> {
-    let menu =
-        Command::key("Practice: solve problems as a Raft node", "", Shortcut::Practice(None));
-    let sets = Kind::ALL.map(Kinds::from).into_iter().chain([Kinds::MIXED]).map(|kinds| {
-        Command::key(format!("Practice: {}", kinds.title()), "", Shortcut::Practice(Some(kinds)))
-    });
-    [menu].into_iter().chain(sets)
+/// The commands that open the practice menu or start a set of problems.
+fn practice_commands() -> Vec<Command> {
+    let label = "Practice: solve problems as a Raft node";
+    let mut commands = vec![Command::shortcut(label, "", Shortcut::Practice(None))];
+
+    // There's a set for each kind of problem, and one that mixes them.
+    for kinds in Kind::ALL.map(Kinds::from).into_iter().chain([Kinds::MIXED]) {
+        let label = format!("Practice: {}", kinds.title());
+        commands.push(Command::shortcut(label, "", Shortcut::Practice(Some(kinds))));
+    }
+    commands
 }
 
-/// The dialog *Explore*, its topics, and their items.
-fn of_explore() -> Vec<Command> {
-    let mut all = vec![Command::key("Explore", "", Shortcut::Explore)];
+/// The commands that open the *Explore* dialog, one of its topics, or an item in a topic.
+fn explore_commands() -> Vec<Command> {
+    let mut commands = vec![Command::shortcut("Explore", "", Shortcut::Explore)];
     for topic in Topic::ALL {
-        all.push(Command::key(format!("Explore: {}", topic.title()), "", Shortcut::Topic(topic)));
+        let label = format!("Explore: {}", topic.title());
+        commands.push(Command::shortcut(label, "", Shortcut::Topic(topic)));
     }
-    let kinds = [
+
+    let item_prefixes = [
         (Topic::Counterexamples, "Counterexample"),
         (Topic::Incidents, "Incident"),
         (Topic::Protocols, "Protocol"),
         (Topic::BuildIt, "Build it"),
     ];
-    for (topic, kind) in kinds {
+    for (topic, prefix) in item_prefixes {
         for item in topic.items() {
-            let words = format!("{kind}: {} ({})", item.title, item.label);
-            all.push(Command::key(words, "", item.shortcut));
+            let label = format!("{prefix}: {} ({})", item.title, item.label);
+            commands.push(Command::shortcut(label, "", item.shortcut));
         }
     }
-    for (title, _, line) in TERMINAL_COMMANDS {
-        let command = line.split(' ').take(2).collect::<Vec<_>>().join(" ");
-        let words = format!("In a terminal: {title}");
-        all.push(Command::key(words, command, Shortcut::Topic(Topic::OwnProgram)));
+
+    // The app can't run terminal commands, so these rows open the topic that describes them.
+    for (title, _, command_line) in TERMINAL_COMMANDS {
+        let label = format!("In a terminal: {title}");
+        let subcommand = command_line.split(' ').take(2).collect::<Vec<_>>().join(" ");
+        commands.push(Command::shortcut(label, subcommand, Shortcut::Topic(Topic::OwnProgram)));
     }
-    all
+    commands
 }
 
-/// The ways to split the network.
-fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
-    let (few, many) = nodes.split_at(nodes.len() / 2);
-    if few.is_empty() {
+/// The commands that partition the network, either down the middle or by isolating one node.
+fn network_commands(nodes: &[Rc<NodeView>]) -> Vec<Command> {
+    if nodes.len() < 2 {
         return Vec::new();
     }
-    let names = |side: &[Rc<NodeView>]| {
+
+    let join_ids = |side: &[Rc<NodeView>]| {
         side.iter().map(|node| node.id.to_string()).collect::<Vec<_>>().join(" ")
     };
-    let (few, many) = (names(few), names(many));
-    let mut all = vec![Command::line(
-        format!("Split network: separate {few} from {many}"),
-        format!("partition {few} | {many}"),
+    let (first_half, second_half) = nodes.split_at(nodes.len() / 2);
+    let first_half = join_ids(first_half);
+    let second_half = join_ids(second_half);
+    let mut commands = vec![Command::script(
+        format!("Split network: separate {first_half} from {second_half}"),
+        format!("partition {first_half} | {second_half}"),
     )];
-    if leads(nodes) {
-        all.push(Command::line("Isolate the leader".to_string(), "partition leader".to_string()));
+
+    if has_running_leader(nodes) {
+        let label = "Isolate the leader".to_string();
+        commands.push(Command::script(label, "partition leader".to_string()));
     }
-    let isolate = |node: &Rc<NodeView>| {
-        let id = node.id;
-        Command::line(format!("Isolate {id} from all other nodes"), format!("partition {id}"))
-    };
-    all.extend(nodes.iter().map(isolate));
-    all
+    for node in nodes {
+        let label = format!("Isolate {} from all other nodes", node.id);
+        commands.push(Command::script(label, format!("partition {}", node.id)));
+    }
+    commands
 }
 
-/// Whether a running node is the leader.
-fn leads(nodes: &[Rc<NodeView>]) -> bool {
-    let is_leader =
-        |node: &Rc<NodeView>| node.status == Status::Running && node.role == Some(RoleView::Leader);
-    nodes.iter().any(is_leader)
+fn has_running_leader(nodes: &[Rc<NodeView>]) -> bool {
+    nodes.iter().any(|node| node.status == Status::Running && node.role == Some(RoleView::Leader))
 }
 
-/// The commands for one node; `nodes` is the whole cluster.
-fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
+/// The commands that make sense for `node` in its current state.
+fn node_commands(node: &NodeView, all_nodes: &[Rc<NodeView>]) -> Vec<Command> {
     let id = node.id;
-    let line =
-        |words: &str, line: &str| Command::line(format!("{words} {id}"), format!("{line} {id}"));
-    let mut all = vec![Command::key(format!("Go to {id}"), id.0.to_string(), Shortcut::Node(id))];
-    all.push(match node.status {
-        Status::Down => line("Restart", "restart"),
-        _ => line("Kill", "kill"),
+    let for_node =
+        |label: &str, verb: &str| Command::script(format!("{label} {id}"), format!("{verb} {id}"));
+    let mut commands =
+        vec![Command::shortcut(format!("Go to {id}"), id.0.to_string(), Shortcut::Node(id))];
+
+    // Stopping and starting.
+    commands.push(match node.status {
+        Status::Down => for_node("Restart", "restart"),
+        Status::Running | Status::Paused => for_node("Kill", "kill"),
     });
     match node.status {
-        Status::Running => all.push(line("Pause", "pause")),
-        Status::Paused => all.push(line("Resume", "resume")),
+        Status::Running => commands.push(for_node("Pause", "pause")),
+        Status::Paused => commands.push(for_node("Resume", "resume")),
         Status::Down => {}
     }
-    if node.status == Status::Running && node.role != Some(RoleView::Leader) && !node.is_learner {
-        all.push(line("Time out", "timeout"));
-        if leads(nodes) {
-            all.push(Command::line(format!("Make {id} leader"), format!("transfer {id}")));
+
+    // Elections.
+    let can_become_leader =
+        node.status == Status::Running && node.role != Some(RoleView::Leader) && !node.is_learner;
+    if can_become_leader {
+        commands.push(for_node("Time out", "timeout"));
+        if has_running_leader(all_nodes) {
+            commands.push(Command::script(format!("Make {id} leader"), format!("transfer {id}")));
         }
     }
+
+    // Storage.
     if node.status != Status::Down {
-        all.push(line("Take a snapshot of", "snapshot"));
+        commands.push(for_node("Take a snapshot of", "snapshot"));
     }
-    all.push(Command::line(format!("Wipe {id}'s disk"), format!("wipe {id}")));
-    all.push(if node.is_learner { line("Promote", "add") } else { line("Demote", "demote") });
-    if nodes.len() > 1 {
-        all.push(line("Remove", "remove"));
+    commands.push(Command::script(format!("Wipe {id}'s disk"), format!("wipe {id}")));
+
+    // Membership.
+    if node.is_learner {
+        commands.push(for_node("Promote", "add"));
+    } else {
+        commands.push(for_node("Demote", "demote"));
     }
-    all.extend(of_disk(node));
-    all
+    if all_nodes.len() > 1 {
+        commands.push(for_node("Remove", "remove"));
+    }
+
+    commands.extend(disk_commands(node));
+    commands
 }
 
-/// A command for each other state of the node's disk.
-fn of_disk(node: &NodeView) -> impl Iterator<Item = Command> {
-    let (id, now) = (node.id, node.disk);
-    DiskState::ALL.into_iter().filter(move |state| *state != now).map(move |state| {
-        let words = match state {
+/// The commands that switch a node's disk to each state other than its current one.
+fn disk_commands(node: &NodeView) -> impl Iterator<Item = Command> {
+    let id = node.id;
+    let other_states = DiskState::ALL.into_iter().filter(|state| *state != node.disk);
+
+    other_states.map(move |state| {
+        let label = match state {
             DiskState::Good => format!("Restore {id}'s disk"),
             DiskState::Full => format!("Fill {id}'s disk"),
             DiskState::Failing => format!("Break {id}'s disk"),
             DiskState::Lying => format!("Give {id} a lying disk"),
         };
-        Command::line(words, format!("disk {id} {state}"))
+        Command::script(label, format!("disk {id} {state}"))
     })
 }
 

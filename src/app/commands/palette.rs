@@ -1,8 +1,8 @@
-//! The command palette, which the page calls *Search*: answers to questions, everything the page
-//! can do, and any line of the script language.
+//! The command palette, which the interface calls *Search*. It finds answers to questions, lists
+//! everything that the app can do, and runs lines of the script language.
 //!
-//! The palette is a dialog with a field and a list, in which one row is always selected. The app or
-//! the console executes that row.
+//! The palette is a dialog with a text field and a list of results. One row is always selected, and
+//! pressing Enter executes it.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,8 +12,8 @@ use kvorum_playground::view::NodeView;
 use kvorum_sim::counts::counted;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::{
-    Callback, Html, NodeRef, Properties, component, html, use_effect_with, use_force_update,
-    use_mut_ref, use_node_ref,
+    Callback, Html, NodeRef, Properties, UseForceUpdateHandle, component, html, use_effect_with,
+    use_force_update, use_mut_ref, use_node_ref,
 };
 
 use crate::app::commands::list::{Command, CommandAction};
@@ -32,45 +32,68 @@ pub(crate) struct Props {
     pub(crate) keys: Keys,
 }
 
-/// The field's text, the selected row, and the last error.
 #[derive(Clone, Default)]
 struct PaletteState {
     text: String,
-    row: usize,
-    problem: Option<String>,
+    /// The index of the selected row. It may be past the end if the results have changed.
+    selected: usize,
+    /// The reason why the last command was rejected.
+    error: Option<String>,
 }
 
-/// A `RefCell` instead of a Yew state, since fast typing outruns the rendering.
-type SharedPaletteState = Rc<RefCell<PaletteState>>;
+/// The palette's state, shared with its event handlers.
+///
+/// It's in a `RefCell` rather than a Yew state, because fast typing can outrun the rendering and
+/// the handlers would then see outdated text.
+#[derive(Clone)]
+struct PaletteHandle {
+    state: Rc<RefCell<PaletteState>>,
+    renderer: UseForceUpdateHandle,
+}
 
-/// Replaces the palette's state, and renders it.
-type SetPaletteState = Callback<PaletteState>;
+impl PaletteHandle {
+    fn get(&self) -> PaletteState {
+        self.state.borrow().clone()
+    }
 
+    /// Replaces the state and renders the palette again.
+    fn set(&self, state: PaletteState) {
+        self.state.replace(state);
+        self.renderer.force_update();
+    }
+
+    /// Starts a new search, which clears the error and selects the first row.
+    fn set_text(&self, text: String) {
+        self.set(PaletteState { text, ..PaletteState::default() });
+    }
+}
+
+/// The *Search* dialog, which lists the commands and answers that match what the user types.
 #[component]
 pub(crate) fn CommandPalette(props: &Props) -> Html {
     let field = use_node_ref();
-    let (draft, render) = (use_mut_ref(PaletteState::default), use_force_update());
-    let set: SetPaletteState = {
-        let draft = Rc::clone(&draft);
-        Callback::from(move |new: PaletteState| {
-            draft.replace(new);
-            render.force_update();
-        })
+    let palette =
+        PaletteHandle { state: use_mut_ref(PaletteState::default), renderer: use_force_update() };
+
+    let PaletteState { text, selected, error } = palette.get();
+    let (rows, error) = match find_rows(props, &text) {
+        Ok(rows) => (rows, error),
+        Err(search_error) => (Vec::new(), Some(search_error)),
     };
-    let PaletteState { text, row, problem } = draft.borrow().clone();
-    let (rows, problem) = match rows(props, &text) {
-        Ok(rows) => (rows, problem),
-        Err(why) => (Vec::new(), Some(why)),
-    };
-    let chosen = row.min(rows.len().saturating_sub(1));
-    use_effect_with((chosen, text.clone()), |(chosen, _)| show_row(*chosen));
-    let choose = choose(props, &draft, &set, &field);
-    let oninput =
-        set.reform(|event| PaletteState { text: field_value(event), ..PaletteState::default() });
-    let onkeydown = walk(props, &draft, &set);
-    let onsubmit = submit(props, &draft, &choose);
-    let list = rows.iter().enumerate();
-    let list = list.map(|(number, command)| option(number, command, number == chosen, &choose));
+    let selected = selected.min(rows.len().saturating_sub(1));
+    use_effect_with((selected, text.clone()), |(selected, _)| scroll_row_into_view(*selected));
+
+    let execute = execute_callback(props.session.clone(), palette.clone(), field.clone());
+    let onkeydown = arrow_key_handler(props.clone(), palette.clone());
+    let onsubmit = submit_handler(props.clone(), palette.clone(), execute.clone());
+    let oninput = Callback::from(move |event| palette.set_text(field_value(event)));
+
+    let active_row_id = (!rows.is_empty()).then(|| format!("command-{selected}"));
+    let items = rows
+        .iter()
+        .enumerate()
+        .map(|(index, command)| list_item(index, command, index == selected, &execute));
+
     html! {
         <Dialog class="dialog commands" title="Search" on_close={closer(&props.session)}>
             <form {onsubmit}>
@@ -82,7 +105,7 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
                     aria-controls="command-list"
                     aria-expanded="true"
                     aria-autocomplete="list"
-                    aria-activedescendant={(!rows.is_empty()).then(|| format!("command-{chosen}"))}
+                    aria-activedescendant={active_row_id}
                     aria-describedby="command-problem"
                     value={text}
                     {oninput}
@@ -94,10 +117,10 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
                     enterkeyhint="go"
                 />
                 <p class="problem" id="command-problem" role="alert">
-                    { problem_text(problem.as_deref()) }
+                    { problem_text(error.as_deref()) }
                 </p>
                 <ul id="command-list" class="command-list" role="listbox" aria-label="Results">
-                    { for list }
+                    { for items }
                 </ul>
                 <p class="hidden" role="status">
                     { counted(rows.len() as u64, "result", "results") }
@@ -107,23 +130,30 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
     }
 }
 
-fn option(number: usize, command: &Command, is_chosen: bool, choose: &Callback<Command>) -> Html {
-    let onclick = callback((choose.clone(), command.clone()), move |(choose, command), _| {
-        choose.emit(command.clone())
+/// Renders one result with its label and hint, plus its answer if it has one.
+fn list_item(
+    index: usize,
+    command: &Command,
+    is_selected: bool,
+    execute: &Callback<Command>,
+) -> Html {
+    let onclick = callback((execute.clone(), command.clone()), move |(execute, command), _| {
+        execute.emit(command.clone())
     });
-    let opens = matches!(command.action, CommandAction::Key(_));
+    let opens_something = matches!(command.action, CommandAction::Key(_));
+
     html! {
         <li
-            key={number}
-            id={format!("command-{number}")}
+            key={index}
+            id={format!("command-{index}")}
             class="command"
             role="option"
-            aria-selected={is_chosen.to_string()}
+            aria-selected={is_selected.to_string()}
             {onclick}
         >
             <span>{ &command.words }</span>
             if let Some(answer) = command.answer {
-                <small data-opens={opens.then_some("")}>{ &command.hint }</small>
+                <small data-opens={opens_something.then_some("")}>{ &command.hint }</small>
                 <p>{ text_with_marks(answer) }</p>
             } else if !command.hint.is_empty() {
                 <kbd translate="no">{ &command.hint }</kbd>
@@ -132,88 +162,88 @@ fn option(number: usize, command: &Command, is_chosen: bool, choose: &Callback<C
     }
 }
 
-/// Executes a row and closes the dialog, or shows why the row was refused.
-fn choose(
-    props: &Props,
-    draft: &SharedPaletteState,
-    set: &SetPaletteState,
-    field: &NodeRef,
-) -> Callback<Command> {
-    let (session, draft, set) = (props.session.clone(), Rc::clone(draft), set.clone());
-    let field = field.clone();
+/// Returns a callback that executes a command and closes the palette. The palette stays open if the
+/// command is rejected, or if it only completes the text in the `field`.
+fn execute_callback(session: Session, palette: PaletteHandle, field: NodeRef) -> Callback<Command> {
     Callback::from(move |command: Command| {
-        let done = match command.action {
+        let input = match command.action {
             CommandAction::Complete(text) => {
-                set.emit(PaletteState { text, ..PaletteState::default() });
+                palette.set_text(text);
                 if let Some(field) = field.cast::<HtmlInputElement>() {
                     let _ = field.focus();
                 }
                 return;
             }
-            CommandAction::Key(shortcut) => return close_then(&session).emit(shortcut),
-            CommandAction::Go(landmark, true) => session.apply(Input::Next(landmark)),
-            CommandAction::Go(landmark, false) => session.apply(Input::Previous(landmark)),
-            CommandAction::Line(line) => session.apply(Input::Console(line)),
-        };
-        match done {
-            Ok(()) => close_now(&session),
-            Err(problem) => {
-                let draft = draft.borrow().clone();
-                set.emit(PaletteState { problem: Some(problem), ..draft });
+            CommandAction::Key(shortcut) => {
+                close_then(&session).emit(shortcut);
+                return;
             }
+            CommandAction::JumpToNext(landmark) => Input::Next(landmark),
+            CommandAction::JumpToPrevious(landmark) => Input::Previous(landmark),
+            CommandAction::Line(line) => Input::Console(line),
+        };
+
+        match session.apply(input) {
+            Ok(()) => close_now(&session),
+            Err(error) => palette.set(PaletteState { error: Some(error), ..palette.get() }),
         }
     })
 }
 
-/// Moves the selection with the arrow keys.
-fn walk(
-    props: &Props,
-    draft: &SharedPaletteState,
-    set: &SetPaletteState,
-) -> Callback<KeyboardEvent> {
-    let (props, draft, set) = (props.clone(), Rc::clone(draft), set.clone());
+/// Returns a `keydown` handler that moves the selection up and down, wrapping around at both ends.
+fn arrow_key_handler(props: Props, palette: PaletteHandle) -> Callback<KeyboardEvent> {
     Callback::from(move |event: KeyboardEvent| {
-        let draft = draft.borrow().clone();
-        let last = rows(&props, &draft.text).unwrap_or_default().len().saturating_sub(1);
-        let row = match event.key().as_str() {
-            "ArrowDown" if draft.row < last => draft.row + 1,
-            "ArrowDown" => 0,
-            "ArrowUp" => draft.row.min(last).checked_sub(1).unwrap_or(last),
+        let state = palette.get();
+        let rows = find_rows(&props, &state.text).unwrap_or_default();
+        let last = rows.len().saturating_sub(1);
+        let current = state.selected.min(last);
+
+        let selected = match event.key().as_str() {
+            "ArrowDown" if current == last => 0,
+            "ArrowDown" => current + 1,
+            "ArrowUp" if current == 0 => last,
+            "ArrowUp" => current - 1,
             _ => return,
         };
+
         event.prevent_default();
-        set.emit(PaletteState { row, ..draft });
+        palette.set(PaletteState { selected, ..state });
     })
 }
 
-/// Enter executes the selected row.
-fn submit(
-    props: &Props,
-    draft: &SharedPaletteState,
-    choose: &Callback<Command>,
+/// Returns a `submit` handler that executes the selected row when the user presses Enter.
+fn submit_handler(
+    props: Props,
+    palette: PaletteHandle,
+    execute: Callback<Command>,
 ) -> Callback<SubmitEvent> {
-    let (props, draft, choose) = (props.clone(), Rc::clone(draft), choose.clone());
     Callback::from(move |event: SubmitEvent| {
         event.prevent_default();
-        let PaletteState { text, row, .. } = draft.borrow().clone();
-        let mut rows = rows(&props, &text).unwrap_or_default();
-        let row = row.min(rows.len().saturating_sub(1));
-        if !rows.is_empty() {
-            choose.emit(rows.swap_remove(row));
+
+        // Search again, because the rendered rows may lag behind what the user has typed.
+        let state = palette.get();
+        let mut rows = find_rows(&props, &state.text).unwrap_or_default();
+        if rows.is_empty() {
+            return;
         }
+
+        let selected = state.selected.min(rows.len() - 1);
+        execute.emit(rows.swap_remove(selected));
     })
 }
 
-/// Scrolls the selected row into view.
-fn show_row(row: usize) {
-    let Some(row) = page::find_html(&format!("#command-{row}")) else { return };
-    if let Some(list) = row.parent_element() {
-        let (top, bottom) = (row.offset_top(), row.offset_top() + row.offset_height());
-        let min_scroll = bottom - list.client_height();
-        list.set_scroll_top(list.scroll_top().max(min_scroll).min(top));
-    }
+/// Scrolls the list of results just far enough to show the row at `index`.
+fn scroll_row_into_view(index: usize) {
+    let Some(row) = page::find_html(&format!("#command-{index}")) else { return };
+    let Some(list) = row.parent_element() else { return };
+
+    let row_top = row.offset_top();
+    let row_bottom = row_top + row.offset_height();
+    let min_scroll_top = row_bottom - list.client_height();
+    list.set_scroll_top(list.scroll_top().max(min_scroll_top).min(row_top));
 }
 
-fn rows(props: &Props, text: &str) -> Result<Vec<Command>, String> {
+/// Returns the rows that match `text`, or a message that explains why there are none.
+fn find_rows(props: &Props, text: &str) -> Result<Vec<Command>, String> {
     search(&props.session.page(), &props.nodes, &props.keys.look(), text)
 }

@@ -1,4 +1,5 @@
-//! What the palette finds for a typed text: a line of a script, commands, and answers.
+//! Finds the palette's results for what the user has typed: commands, script lines, and answers to
+//! questions about Raft.
 
 use std::rc::Rc;
 use std::sync::OnceLock;
@@ -11,7 +12,7 @@ use kvorum_render::format::sentences::{nodes_in, sentence};
 use kvorum_script::GRAMMAR;
 
 use crate::app::commands::list::{
-    Command, CommandAction, commands, completion_rows, line, matching_commands,
+    Command, CommandAction, commands, completion_rows, matching_commands, run_line_row,
 };
 use crate::model::AppState;
 use crate::model::keys::Shortcut;
@@ -22,101 +23,154 @@ const MAX_ROWS: usize = 60;
 /// A word such as "snapshot" matches a command for each node, which must not bury the best answer.
 const MAX_COMMANDS_BEFORE_ANSWER: usize = 2;
 
+/// Text with this many words can count as a question even without a question mark.
 const MIN_QUESTION_WORDS: usize = 4;
 
 const NOT_FOUND: &str = "No results found. Try a question about Raft, such as “Why does Raft need \
     a majority?”, or a command such as `set city Rome`.";
 
-/// The rows for the typed text, or a sentence that says why there are none.
+/// Returns the palette's rows for the typed text, or a message that explains why there are none.
 pub(crate) fn search(
-    page: &AppState,
+    state: &AppState,
     nodes: &[Rc<NodeView>],
     keymap: &Keymap,
     text: &str,
 ) -> Result<Vec<Command>, String> {
-    let mut rows = matching_commands(offered(page, commands(nodes, keymap)), text);
-    if let Some(first) = text.split_whitespace().next() {
-        rows.extend(completion_rows(text, page.shown().completions(text)));
-        let mut answers = answers(text);
-        match page.playground.mistake_in(text) {
+    let mut rows = matching_commands(available_commands(state, nodes, keymap), text);
+
+    if let Some(first_word) = text.split_whitespace().next() {
+        rows.extend(completion_rows(text, state.shown().completions(text)));
+        let mut answers = answer_rows(text);
+
+        match state.playground.mistake_in(text) {
+            // The text is a valid script line. Only a single word could also be a search term.
             None => {
-                rows.insert(0, line(text));
-                if text.trim() != first {
+                rows.insert(0, run_line_row(text));
+                if text.trim() != first_word {
                     answers.clear();
                 }
             }
-            // Questions begin like lines too: with "why", or with "odd", which is almost `add`.
+            // Report the syntax error if the user was evidently trying to type a script line.
             Some(Problem::Mistake(mistake))
-                if ends_like_line(text) || answers.is_empty() && !reads_like_question(text) =>
+                if rows.is_empty() && is_meant_as_script(text, &answers) =>
             {
-                let is_command = page.shown().completions(first).iter().any(|word| word == first);
-                if rows.is_empty() && (is_command || mistake.meant.is_some()) {
+                let starts_with_command =
+                    state.shown().completions(first_word).iter().any(|word| word == first_word);
+                let has_correction = mistake.meant.is_some();
+                if starts_with_command || has_correction {
                     return Err(sentence(&Problem::Mistake(mistake).to_string()));
                 }
             }
             Some(_) => {}
         }
-        if !answers.is_empty() {
-            rows.insert(rows.len().min(MAX_COMMANDS_BEFORE_ANSWER), answers.remove(0));
-        }
-        rows.extend(answers);
+
+        add_answers(&mut rows, answers);
     }
+
     rows.truncate(MAX_ROWS);
     if rows.is_empty() { Err(NOT_FOUND.into()) } else { Ok(rows) }
 }
 
-/// Whether the last word is a node, a duration or a percentage.
-fn ends_like_line(text: &str) -> bool {
-    let last = text.split_whitespace().next_back().unwrap_or_default();
-    let is_amount = last.starts_with(|c: char| c.is_ascii_digit()) && last.ends_with(['s', '%']);
-    is_amount || !last.ends_with('?') && !nodes_in(last).is_empty()
+/// Inserts the best answer near the top of `rows`, and appends the other answers at the end.
+fn add_answers(rows: &mut Vec<Command>, mut answers: Vec<Command>) {
+    if answers.is_empty() {
+        return;
+    }
+
+    let best_answer = answers.remove(0);
+    rows.insert(rows.len().min(MAX_COMMANDS_BEFORE_ANSWER), best_answer);
+    rows.extend(answers);
 }
 
-/// Whether the text is plain English rather than a mistyped line, even if nothing answers it.
+/// Guesses whether text that doesn't parse is a mistyped script line rather than a question. The
+/// first word isn't enough to tell, because "why" is a command and "odd" is almost `add`.
+fn is_meant_as_script(text: &str, answers: &[Command]) -> bool {
+    ends_with_script_argument(text) || (answers.is_empty() && !reads_like_question(text))
+}
+
+/// Whether the last word looks like a script argument: a node, a duration, or a percentage.
+fn ends_with_script_argument(text: &str) -> bool {
+    let last_word = text.split_whitespace().next_back().unwrap_or_default();
+
+    let is_duration_or_percentage =
+        last_word.starts_with(|c: char| c.is_ascii_digit()) && last_word.ends_with(['s', '%']);
+    let is_node = !last_word.ends_with('?') && !nodes_in(last_word).is_empty();
+    is_duration_or_percentage || is_node
+}
+
+/// Whether the text looks like plain English rather than a mistyped script line.
 fn reads_like_question(text: &str) -> bool {
+    if text.trim_end().ends_with('?') {
+        return true;
+    }
+
     let words: Vec<&str> = text.split_whitespace().collect();
-    let first = words.first().copied().filter(|first| *first != "why");
-    let is_command = GRAMMAR.iter().any(|form| Some(form.name()) == first);
-    text.trim_end().ends_with('?')
-        || words.len() >= MIN_QUESTION_WORDS && !is_command && nodes_in(text).is_empty()
+    if words.len() < MIN_QUESTION_WORDS {
+        return false;
+    }
+
+    // `why` is a script command, but it's also how many questions begin.
+    let first_word = words[0];
+    let starts_with_command =
+        first_word != "why" && GRAMMAR.iter().any(|form| form.name() == first_word);
+    !starts_with_command && nodes_in(text).is_empty()
 }
 
-/// Adds the commands that depend on the page's state, and removes those that it would refuse.
-fn offered(page: &AppState, mut all: Vec<Command>) -> Vec<Command> {
-    if page.offers_way_back() || page.can_code() && page.playground.program().is_some() {
-        all.insert(0, Command::key("Back to your cluster", "", Shortcut::Back));
+/// Lists the commands that the user can run in the app's current state.
+fn available_commands(state: &AppState, nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
+    let mut available = commands(nodes, keymap);
+
+    let runs_custom_program = state.can_code() && state.playground.program().is_some();
+    if state.offers_way_back() || runs_custom_program {
+        available.insert(0, Command::shortcut("Back to your cluster", "", Shortcut::Back));
     }
-    if page.hub.is_elsewhere() {
-        let words = "Take over the cluster that HTTP clients are using";
-        all.insert(0, Command::key(words, "curl", Shortcut::TakeOver));
+    if state.hub.is_elsewhere() {
+        let label = "Take over the cluster that HTTP clients are using";
+        available.insert(0, Command::shortcut(label, "curl", Shortcut::TakeOver));
     }
-    if page.observation().is_some() {
-        all.retain(|command| match &command.action {
-            CommandAction::Key(shortcut) => shortcut.is_for_observed(),
-            CommandAction::Line(line) => {
-                page.shown().permission().is_none_or(|permission| permission.allows_line(line))
-            }
-            CommandAction::Go(..) | CommandAction::Complete(_) => true,
-        });
+
+    if state.observation().is_some() {
+        available.retain(|command| works_on_observed_cluster(state, &command.action));
     }
-    all
+    available
 }
 
-fn answers(text: &str) -> Vec<Command> {
-    static SEARCH: OnceLock<CourseSearch> = OnceLock::new();
-    let search = SEARCH.get_or_init(|| {
+/// Whether an action is possible on the real cluster or trace that the app is showing.
+fn works_on_observed_cluster(state: &AppState, action: &CommandAction) -> bool {
+    match action {
+        CommandAction::Key(shortcut) => shortcut.is_for_observed(),
+        CommandAction::Line(line) => {
+            state.shown().permission().is_none_or(|permission| permission.allows_line(line))
+        }
+        CommandAction::JumpToNext(_)
+        | CommandAction::JumpToPrevious(_)
+        | CommandAction::Complete(_) => true,
+    }
+}
+
+/// Searches the course and the glossary for passages that answer `question`, best match first.
+fn answer_rows(question: &str) -> Vec<Command> {
+    static INDEX: OnceLock<CourseSearch> = OnceLock::new();
+    let index = INDEX.get_or_init(|| {
         let glossary: Vec<_> = all_entries().map(|entry| (entry.word, entry.line)).collect();
         CourseSearch::new(&glossary)
     });
-    let row = |Passage { title, text, step }: &'static Passage| {
-        let (hint, action) = match *step {
-            Some((id, step)) => ("Show me", CommandAction::Key(Shortcut::LessonStep(id, step))),
-            None => {
-                let hint = if entry_of(title).is_some() { "glossary" } else { "" };
-                (hint, CommandAction::Complete(title.clone()))
-            }
-        };
-        Command { answer: Some(text), ..Command::new(title, hint, action) }
+
+    index.find(question).into_iter().map(answer_row).collect()
+}
+
+/// Creates the row for a passage. Choosing the row opens the lesson step that demonstrates the
+/// passage. If there isn't one, it searches for the passage's title instead.
+fn answer_row(Passage { title, text, step }: &'static Passage) -> Command {
+    let row = match *step {
+        Some((lesson, step)) => {
+            Command::shortcut(title, "Show me", Shortcut::LessonStep(lesson, step))
+        }
+        None => {
+            let hint = if entry_of(title).is_some() { "glossary" } else { "" };
+            Command::new(title, hint, CommandAction::Complete(title.clone()))
+        }
     };
-    search.find(text).into_iter().map(row).collect()
+
+    Command { answer: Some(text), ..row }
 }

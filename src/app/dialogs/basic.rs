@@ -1,4 +1,4 @@
-//! The two dialogs: help, and a new cluster.
+//! The help dialog and the *New cluster* dialog.
 
 use kvorum_playground::view::{MarkKind, Shape};
 use kvorum_render::format::words::MESSAGES;
@@ -10,8 +10,9 @@ use crate::browser::page;
 use crate::browser::release::Release;
 use crate::features::programs::module_runs;
 use crate::model::guide::request::GuideRequest;
-use crate::model::keys::keymap::key_name;
+use crate::model::keys::keymap::{Keymap, key_name};
 use crate::model::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
+use crate::model::layout::screen;
 use crate::ui::handles::Keys;
 use crate::ui::session::{Session, SessionProps};
 use crate::ui::widgets::dialog::{Dialog, close_button, close_then, closer};
@@ -33,30 +34,27 @@ const ABOUT_ENTRIES: &str = "An entry's number and color show its term. The log 
 const ABOUT_NEW_CLUSTER: &str = "This replaces your current cluster. The same seed and number of \
     nodes always produce the same run.";
 
-/// The size of a sign in the legend.
-const SIGN_SIZE: (i32, i32) = (32, 28);
+/// The width and height of an icon in the legend.
+const ICON_SIZE: (i32, i32) = (32, 28);
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct HelpProps {
     pub(crate) session: Session,
-    /// The user's own keys are listed beside the usual ones.
+    /// The user's keymap, whose custom shortcuts are listed beside the default ones.
     pub(crate) keys: Keys,
 }
 
+/// Introduces Kvorum, explains the symbols that it uses, and lists the keyboard shortcuts.
 #[component]
 pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
     let on_close = closer(&props.session);
     let on_tour = close_then(&props.session).reform(|_| GuideRequest::Tour);
     let on_settings = close_then(&props.session).reform(|_| Shortcut::Settings);
+
     let keymap = props.keys.look();
-    let key = |(place, binding): (usize, &DefaultBinding)| {
-        let DefaultBinding { label: keys, description: what, .. } = binding;
-        let own = keymap
-            .chosen(place)
-            .map(|own| html! { <>{ " " }<kbd translate="no">{ key_name(own) }</kbd></> });
-        let usual = keymap.has_defaults().then(|| html! { <kbd translate="no">{ *keys }</kbd> });
-        html! { <div key={place}><dt>{ usual }{ own }</dt><dd>{ *what }</dd></div> }
-    };
+    let shortcuts =
+        KEYS.iter().enumerate().map(|(index, binding)| shortcut_row(&keymap, index, binding));
+
     html! {
         <Dialog class="dialog" title="Legend and keyboard shortcuts" on_close={&on_close}>
             <div class="dialog-head">
@@ -72,90 +70,116 @@ pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
             <div class="legend-columns">
                 <section class="legend-keys">
                     <h3>{ "Shortcuts" }</h3>
-                    <dl class="keys">{ for KEYS.iter().enumerate().map(key) }</dl>
+                    <dl class="keys">{ for shortcuts }</dl>
                     <p class="quiet">{ LESSON_KEYS }</p>
                 </section>
                 <section>
                     <h3>{ "Messages" }</h3>
-                    { messages() }
+                    { message_legend() }
                     <h3>{ "Card shortcuts" }</h3>
-                    { pairs("keys", &NODE_KEYS) }
+                    { key_list(&NODE_KEYS) }
                 </section>
                 <section>
                     <h3>{ "Values on a card" }</h3>
-                    { values() }
+                    { value_legend() }
                     <h3>{ "Log entries" }</h3>
-                    { blocks() }
+                    { entry_legend() }
                     <h3>{ "Timeline" }</h3>
-                    { marks() }
+                    { timeline_legend() }
                     <h3>{ "URL parameters" }</h3>
-                    { pairs("keys", &crate::model::layout::screen::QUERY) }
+                    { key_list(&screen::QUERY) }
                 </section>
             </div>
-            <p class="quiet about">{ about() }</p>
+            <p class="quiet about">{ version_info() }</p>
         </Dialog>
     }
 }
 
-/// The version, the commit, and a link to the licenses.
-fn about() -> Html {
-    let Release { commit, licenses } = Release::here();
-    let version = concat!("Kvorum ", env!("CARGO_PKG_VERSION"));
-    match (licenses, commit) {
-        (None, _) => html! { { format!("{version} (development build)") } },
-        (Some(licenses), commit) => {
-            let commit = commit.map(|commit| format!(", commit {commit}")).unwrap_or_default();
-            html! {
-                <>
-                    { format!("{version}{commit}. ") }
-                    <a href={licenses} target="_blank" rel="noopener">{ "Licenses" }</a>
-                </>
-            }
-        }
+/// Renders the keys and the description for the shortcut at `index` in `KEYS`. It lists the default
+/// keys unless the user has turned them off, followed by the user's custom key if there is one.
+fn shortcut_row(keymap: &Keymap, index: usize, binding: &DefaultBinding) -> Html {
+    let default_keys =
+        keymap.has_defaults().then(|| html! { <kbd translate="no">{ binding.label }</kbd> });
+    let custom_key = keymap
+        .chosen(index)
+        .map(|key| html! { <>{ " " }<kbd translate="no">{ key_name(key) }</kbd></> });
+
+    html! {
+        <div key={index}>
+            <dt>{ default_keys }{ custom_key }</dt>
+            <dd>{ binding.description }</dd>
+        </div>
     }
 }
 
-/// A list of keys or query parameters, each with its description.
-fn pairs(class: &'static str, rows: &[(&'static str, &'static str)]) -> Html {
-    let row = |(typed, words): &(&'static str, &'static str)| {
-        html! {
-            <div key={*typed}><dt><kbd translate="no">{ *typed }</kbd></dt><dd>{ *words }</dd></div>
-        }
+/// Renders Kvorum's version. A release also shows its commit and a link to the licenses.
+fn version_info() -> Html {
+    let version = concat!("Kvorum ", env!("CARGO_PKG_VERSION"));
+    let Release { commit, licenses } = Release::here();
+    let Some(licenses_url) = licenses else {
+        return html! { { format!("{version} (development build)") } };
     };
-    html! { <dl {class}>{ for rows.iter().map(row) }</dl> }
+
+    let commit = commit.map(|commit| format!(", commit {commit}")).unwrap_or_default();
+    html! {
+        <>
+            { format!("{version}{commit}. ") }
+            <a href={licenses_url} target="_blank" rel="noopener">{ "Licenses" }</a>
+        </>
+    }
 }
 
-fn values() -> Html {
+/// Renders a list of keys or URL parameters, each with its description.
+fn key_list(rows: &[(&'static str, &'static str)]) -> Html {
+    let row = |&(name, description): &(&'static str, &'static str)| {
+        html! {
+            <div key={name}>
+                <dt><kbd translate="no">{ name }</kbd></dt>
+                <dd>{ description }</dd>
+            </div>
+        }
+    };
+
+    html! { <dl class="keys">{ for rows.iter().map(row) }</dl> }
+}
+
+/// Renders the legend for the ways that a value can appear on a node's card.
+fn value_legend() -> Html {
     let rows = [
         ("applied", "Applied: the value is in this node's store."),
         ("waiting", "Pending: the value is in this node's log but hasn't been applied yet."),
         ("stale", "Out of date: another node has applied a newer write."),
     ];
-    let row = |(state, words): (&'static str, &'static str)| {
+
+    let row = |(state, description): (&'static str, &'static str)| {
         html! {
             <div key={state}>
                 <dt><span class="pair-value" data-state={state}>{ "7" }</span></dt>
-                <dd>{ words }</dd>
+                <dd>{ description }</dd>
             </div>
         }
     };
+
     html! { <dl class="legend">{ for rows.into_iter().map(row) }</dl> }
 }
 
-fn blocks() -> Html {
-    let row = |(safety, words): (&'static str, &'static str)| {
-        html! {
-            <div key={safety}>
-                <dt><span class="block" data-hue="3" data-safety={safety}>{ "4" }</span></dt>
-                <dd>{ words }</dd>
-            </div>
-        }
-    };
+/// Renders the legend for log entries, whose style shows how safe they are from being lost.
+fn entry_legend() -> Html {
     let rows = [
         ("committed", "Filled: the entry is committed, so it can't be lost."),
         ("disk", "Hollow: the entry is on disk but isn't known to be committed."),
         ("memory", "Dashed: the entry is only in memory and would be lost in a crash."),
     ];
+
+    let row = |(safety, description): (&'static str, &'static str)| {
+        html! {
+            <div key={safety}>
+                <dt><span class="block" data-hue="3" data-safety={safety}>{ "4" }</span></dt>
+                <dd>{ description }</dd>
+            </div>
+        }
+    };
+
     html! {
         <>
             <dl class="legend">{ for rows.into_iter().map(row) }</dl>
@@ -164,7 +188,8 @@ fn blocks() -> Html {
     }
 }
 
-fn marks() -> Html {
+/// Renders the legend for the marks on the timeline.
+fn timeline_legend() -> Html {
     let rows = [
         (MarkKind::Elected, "A leader was elected"),
         (MarkKind::Commit, "An entry was committed"),
@@ -173,55 +198,66 @@ fn marks() -> Html {
         (MarkKind::Repair, "A fault ended"),
         (MarkKind::Violation, "A property was violated"),
     ];
-    let row = |(mark, words)| {
+
+    let row = |(mark, description)| {
         html! {
-            <div key={words}>
-                <dt>{ icons::picture(signs::mark(mark), SIGN_SIZE, "") }</dt>
-                <dd>{ words }</dd>
+            <div key={description}>
+                <dt>{ icons::picture(signs::mark(mark), ICON_SIZE, "") }</dt>
+                <dd>{ description }</dd>
             </div>
         }
     };
+
     html! { <dl class="legend">{ for rows.into_iter().map(row) }</dl> }
 }
 
-/// The signs of messages, as they are on the stage.
-fn messages() -> Html {
-    let row = |(shape, words)| {
-        let label = if let Shape::Append | Shape::Snapshot = shape { "#8" } else { "" };
+/// Renders the legend for the message icons in the cluster view.
+fn message_legend() -> Html {
+    let row = |(shape, description)| {
+        let has_index = matches!(shape, Shape::Append | Shape::Snapshot);
+        let label = if has_index { "#8" } else { "" };
         html! {
-            <div key={words}>
-                <dt data-hue="3">{ icons::picture(signs::message(shape), SIGN_SIZE, label) }</dt>
-                <dd>{ words }</dd>
+            <div key={description}>
+                <dt data-hue="3">{ icons::picture(signs::message(shape), ICON_SIZE, label) }</dt>
+                <dd>{ description }</dd>
             </div>
         }
     };
-    // The legend leaves out the generic sign for a program's messages.
-    let seen = MESSAGES.into_iter().filter(|(shape, _)| *shape != Shape::Message);
-    html! { <dl class="legend">{ for seen.map(row) }</dl> }
+
+    // Leave out the generic icon that's used for a custom program's messages.
+    let raft_messages = MESSAGES.into_iter().filter(|(shape, _)| *shape != Shape::Message);
+    html! { <dl class="legend">{ for raft_messages.map(row) }</dl> }
 }
 
+/// Asks for a number of nodes and a seed, and then replaces the current cluster with a new one.
 #[component]
-pub(crate) fn NewCluster(props: &SessionProps) -> Html {
+pub(crate) fn NewClusterDialog(props: &SessionProps) -> Html {
     let on_close = closer(&props.session);
-    // The texts as they were typed, also those that were refused.
+
+    // The fields are kept as text, so that invalid input stays there for the user to correct.
     let nodes = use_state_eq(|| props.session.view().nodes.len().to_string());
     let seed = use_state_eq(|| page::random_seed().to_string());
-    let problem = use_state(|| None::<String>);
+    let error = use_state(|| None::<String>);
+
     let onsubmit = {
-        let (session, on_close) = (props.session.clone(), on_close.clone());
-        let (nodes, seed, problem) = (nodes.clone(), seed.clone(), problem.setter());
+        let session = props.session.clone();
+        let on_close = on_close.clone();
+        let nodes = nodes.clone();
+        let seed = seed.clone();
+        let error = error.setter();
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let result = read(&nodes, &seed)
-                .and_then(|(nodes, seed)| module_runs::begin_cluster(&session, nodes, seed));
+
+            let result = create_cluster(&session, &nodes, &seed);
             if result.is_ok() {
                 on_close.emit(());
             }
-            problem.set(result.err());
+            error.set(result.err());
         })
     };
-    let presets = ["3", "5", "7"].iter().map(|count| preset_button(count, &nodes));
     let on_cancel = on_close.reform(|_| ());
+    let presets = ["3", "5", "7"].iter().map(|count| preset_button(count, &nodes));
+
     html! {
         <Dialog class="dialog small" title="New cluster" on_close={&on_close}>
             <form {onsubmit} novalidate=true>
@@ -237,7 +273,7 @@ pub(crate) fn NewCluster(props: &SessionProps) -> Html {
                     <label for="new-seed">{ "Seed" }</label>
                     { number_input("new-seed", &seed) }
                 </div>
-                { problem_alert(problem.as_deref()) }
+                { problem_alert(error.as_deref()) }
                 <div class="row dialog-foot">
                     <button type="button" class="button" onclick={on_cancel}>{ "Cancel" }</button>
                     <button type="submit" class="button primary">{ "Create" }</button>
@@ -247,9 +283,12 @@ pub(crate) fn NewCluster(props: &SessionProps) -> Html {
     }
 }
 
+/// Renders a button that fills in the `nodes` field with a common cluster size.
 fn preset_button(count: &'static str, nodes: &UseStateHandle<String>) -> Html {
-    let (is_chosen, nodes) = (nodes.trim() == count, nodes.setter());
+    let is_selected = nodes.trim() == count;
+    let nodes = nodes.setter();
     let onclick = Callback::from(move |_| nodes.set(count.to_string()));
+
     html! {
         <button
             key={count}
@@ -257,15 +296,17 @@ fn preset_button(count: &'static str, nodes: &UseStateHandle<String>) -> Html {
             class="button"
             {onclick}
             aria-label={format!("{count} nodes")}
-            aria-pressed={is_chosen.to_string()}
+            aria-pressed={is_selected.to_string()}
         >
             { count }
         </button>
     }
 }
 
+/// Renders a field for a number, and keeps `text` in sync with what the user types.
 fn number_input(id: &'static str, text: &UseStateHandle<String>) -> Html {
     let oninput = set_state(text).reform(field_value);
+
     html! {
         <input
             {id}
@@ -278,14 +319,17 @@ fn number_input(id: &'static str, text: &UseStateHandle<String>) -> Html {
     }
 }
 
-fn read(nodes: &str, seed: &str) -> Result<(u32, u64), String> {
-    let nodes =
-        nodes.trim().parse().ok().filter(|nodes| (1..=page::MAX_START_NODES).contains(nodes));
-    let nodes = nodes.ok_or_else(|| {
-        format!("The number of nodes must be between 1 and {}.", page::MAX_START_NODES)
-    })?;
-    let seed = seed.trim().parse();
-    let seed =
-        seed.map_err(|_| format!("The seed must be a whole number from 0 to {}.", u64::MAX))?;
-    Ok((nodes, seed))
+/// Validates the text of the form's fields and starts a new cluster. On failure, returns a message
+/// for the user.
+fn create_cluster(session: &Session, nodes: &str, seed: &str) -> Result<(), String> {
+    let max_nodes = page::MAX_START_NODES;
+    let node_count = match nodes.trim().parse() {
+        Ok(count) if (1..=max_nodes).contains(&count) => count,
+        _ => return Err(format!("The number of nodes must be between 1 and {max_nodes}.")),
+    };
+    let Ok(seed) = seed.trim().parse() else {
+        return Err(format!("The seed must be a whole number from 0 to {}.", u64::MAX));
+    };
+
+    module_runs::begin_cluster(session, node_count, seed)
 }

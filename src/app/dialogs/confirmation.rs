@@ -1,4 +1,5 @@
-//! The dialog that asks before acknowledged writes are taken back, or a store loses its majority.
+//! The dialog that asks for confirmation before discarding acknowledged writes or leaving a live
+//! store without a majority.
 
 use kvorum_sim::counts::counted;
 use yew::{Html, Properties, component, html};
@@ -14,43 +15,49 @@ pub(crate) struct Props {
     pub(crate) question: Confirmation,
 }
 
-struct Words {
+struct DialogText {
     title: String,
     paragraphs: [String; 2],
-    meanwhile: &'static str,
-    keep: String,
-    confirm: String,
+    /// What happens to clients' requests while the dialog is open.
+    footnote: &'static str,
+    cancel_label: String,
+    confirm_label: String,
 }
 
-fn of_writes(count: u64, replaces_cluster: bool) -> Words {
+/// The text that asks whether to discard `count` writes that clients were told had succeeded.
+fn discard_writes_text(count: u64, replaces_cluster: bool) -> DialogText {
     let writes = counted(count, "write", "writes");
     let them = if count == 1 { "it" } else { "them" };
-    let result = if replaces_cluster {
+    let consequence = if replaces_cluster {
         "This replaces the whole cluster"
     } else {
         "This rolls the cluster back to an earlier point"
     };
-    Words {
+
+    DialogText {
         title: format!("Discard {writes}?"),
         paragraphs: [
             format!("An external client has already been told that {writes} succeeded."),
-            format!("{result}, so reads will no longer return {them}."),
+            format!("{consequence}, so reads will no longer return {them}."),
         ],
-        meanwhile: "Requests are on hold until you decide.",
-        keep: format!("Keep {them}"),
-        confirm: format!("Discard {them}"),
+        footnote: "Requests are on hold until you decide.",
+        cancel_label: format!("Keep {them}"),
+        confirm_label: format!("Discard {them}"),
     }
 }
 
-fn of_store(is_undo: bool, has_folder: bool) -> Words {
-    let (title, result, confirm) = if is_undo {
-        let result = "All clients will see the keys that the store had when Start over last \
+/// The text that asks whether to empty a store, or to undo that if `is_undo` is set. A store that
+/// `has_folder` keeps a copy of the replaced data on disk.
+fn replace_store_text(is_undo: bool, has_folder: bool) -> DialogText {
+    let (title, consequence, confirm_label) = if is_undo {
+        let consequence = "All clients will see the keys that the store had when Start over last \
                       emptied it, whether in this tab or another.";
-        ("Restore the previous store?", result, "Restore it")
+        ("Restore the previous store?", consequence, "Restore it")
     } else {
         ("Empty the store?", "All clients will switch to a new cluster with no keys.", "Empty it")
     };
-    let kept = match (has_folder, is_undo) {
+
+    let recovery_note = match (has_folder, is_undo) {
         (true, _) => "The current data will be saved in the store's folder as replaced-N.kvorum.",
         (false, false) => {
             "You can get the current data back with Undo, until someone clicks \
@@ -58,17 +65,19 @@ fn of_store(is_undo: bool, has_folder: bool) -> Words {
         }
         (false, true) => "The current data will be lost.",
     };
-    Words {
+
+    DialogText {
         title: title.into(),
-        paragraphs: [result.into(), kept.into()],
-        meanwhile: "The store will keep serving requests while you decide.",
-        keep: "Keep the data".into(),
-        confirm: confirm.into(),
+        paragraphs: [consequence.into(), recovery_note.into()],
+        footnote: "The store will keep serving requests while you decide.",
+        cancel_label: "Keep the data".into(),
+        confirm_label: confirm_label.into(),
     }
 }
 
-fn of_majority() -> Words {
-    Words {
+/// The text that asks whether to go ahead with an action that leaves a store without a majority.
+fn lose_majority_text() -> DialogText {
+    DialogText {
         title: "Take the store offline?".into(),
         paragraphs: [
             "This would leave the live store without a majority, so its clients' reads and writes \
@@ -78,39 +87,46 @@ fn of_majority() -> Words {
              running and can reach each other again."
                 .into(),
         ],
-        meanwhile: "The store will keep serving requests while you decide.",
-        keep: "Keep it online".into(),
-        confirm: "Take it offline".into(),
+        footnote: "The store will keep serving requests while you decide.",
+        cancel_label: "Keep it online".into(),
+        confirm_label: "Take it offline".into(),
     }
 }
 
+/// Asks the user to confirm an action that would affect external clients. The safe choice is the
+/// primary button.
 #[component]
-pub(crate) fn TakeBackDialog(Props { session, question }: &Props) -> Html {
-    let Words { title, paragraphs: [first, second], meanwhile, keep, confirm } = match *question {
-        Confirmation::Writes { writes, replaces_cluster } => of_writes(writes, replaces_cluster),
-        Confirmation::Store { is_undo, has_folder } => of_store(is_undo, has_folder),
-        Confirmation::Majority => of_majority(),
+pub(crate) fn ConfirmationDialog(Props { session, question }: &Props) -> Html {
+    let text = match *question {
+        Confirmation::Writes { writes, replaces_cluster } => {
+            discard_writes_text(writes, replaces_cluster)
+        }
+        Confirmation::Store { is_undo, has_folder } => replace_store_text(is_undo, has_folder),
+        Confirmation::Majority => lose_majority_text(),
     };
+    let DialogText { title, paragraphs, footnote, cancel_label, confirm_label } = text;
+    let [first_paragraph, second_paragraph] = paragraphs;
+
     html! {
         <Dialog class="dialog small take-back" title={title.clone()} on_close={closer(session)}>
             <div class="dialog-head"><h2>{ title }</h2></div>
-            <p>{ first }</p>
-            <p>{ second }</p>
-            <p class="quiet">{ meanwhile }</p>
+            <p>{ first_paragraph }</p>
+            <p>{ second_paragraph }</p>
+            <p class="quiet">{ footnote }</p>
             <div class="row dialog-foot">
                 <button
                     type="button"
                     class="button primary"
                     onclick={closer(session).reform(|_| ())}
                 >
-                    { keep }
+                    { cancel_label }
                 </button>
                 <button
                     type="button"
                     class="button"
                     onclick={session.sender().reform(|_| Event::Confirmed)}
                 >
-                    { confirm }
+                    { confirm_label }
                 </button>
             </div>
         </Dialog>

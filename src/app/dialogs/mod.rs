@@ -1,4 +1,4 @@
-//! The page's dialogs.
+//! Renders the app's dialogs.
 
 pub(crate) mod basic;
 pub(crate) mod confirmation;
@@ -8,14 +8,14 @@ use yew::{Html, html};
 
 use crate::app::App;
 use crate::app::commands::palette::CommandPalette;
-use crate::app::dialogs::basic::{HelpDialog, NewCluster};
-use crate::app::dialogs::confirmation::TakeBackDialog;
-use crate::app::dialogs::settings::Settings;
+use crate::app::dialogs::basic::{HelpDialog, NewClusterDialog};
+use crate::app::dialogs::confirmation::ConfirmationDialog;
+use crate::app::dialogs::settings::SettingsDialog;
 use crate::features::class::panel::{ClassButton, ClassPanel, Invitation};
 use crate::features::course::comparison::ProtocolComparison;
 use crate::features::course::contents::CourseContents;
+use crate::features::course::homework;
 use crate::features::course::homework::state::HomeworkDialog;
-use crate::features::course::homework::{self};
 use crate::features::course::plan_homework::PlanHomeworkDialog;
 use crate::features::course::walkthrough::editor::WalkthroughEditor;
 use crate::features::explore::ExploreDialog;
@@ -26,18 +26,24 @@ use crate::model::layout::panels::Dialog;
 use crate::model::{AppState, LoadState};
 
 impl App {
-    /// The open dialog, and those that keep unsaved work or count the answers of a class while they
-    /// are closed.
+    /// Renders the dialog that's open. Some dialogs are rendered even while they're closed, because
+    /// they hold unsaved work or count the answers of a class.
     #[inline(never)]
-    pub(super) fn dialogs(&self, page: &AppState) -> Html {
+    pub(super) fn dialogs(&self, state: &AppState) -> Html {
         let session = || self.session().clone();
-        let opening = |dialog| (page.panels.dialog == Some(dialog)).then_some(page.panels.opening);
-        let of_homework = |homework| opening(Dialog::Homework(homework));
-        let class = page.hub.class().cloned();
-        let addresses =
-            class.iter().filter(|class| !class.has_ended).flat_map(|class| class.addresses.clone());
-        let has_engine = page.programs.engine() == LoadState::Loaded;
-        let dialog = self.open_dialog(page, has_engine);
+        let has_engine = state.programs.engine() == LoadState::Loaded;
+        let dialog = self.temporary_dialog(state, has_engine);
+
+        // A dialog's `opening` is `None` while it's closed, and a new number each time it opens.
+        let opening =
+            |dialog| (state.panels.dialog == Some(dialog)).then_some(state.panels.opening);
+
+        let class = state.hub.class().cloned();
+        let join_addresses = match &class {
+            Some(class) if !class.has_ended => class.addresses.clone(),
+            _ => Vec::new(),
+        };
+
         html! {
             <>
                 { dialog.unwrap_or_else(|| html! { <div hidden=true /> }) }
@@ -49,8 +55,8 @@ impl App {
                 />
                 <Invitation
                     session={session()}
-                    addresses={addresses.collect::<Vec<_>>()}
-                    has_lesson={page.has_or_resumes_course()}
+                    addresses={join_addresses}
+                    has_lesson={state.has_or_resumes_course()}
                 />
                 <WalkthroughEditor
                     session={session()}
@@ -59,53 +65,61 @@ impl App {
                 />
                 <homework::NewAssignmentDialog
                     session={session()}
-                    opening={of_homework(HomeworkDialog::Give)}
+                    opening={opening(Dialog::Homework(HomeworkDialog::Give))}
                 />
                 <homework::ChallengeBuilder
                     session={session()}
-                    opening={of_homework(HomeworkDialog::Build)}
+                    opening={opening(Dialog::Homework(HomeworkDialog::Build))}
                 />
                 <homework::GradingDialog
                     session={session()}
-                    opening={of_homework(HomeworkDialog::Grade)}
-                    link={page.homework.submission_link.clone()}
-                    collected={page.homework.class_submissions.clone()}
-                    assignment={page.homework.class_assignment_link.clone()}
+                    opening={opening(Dialog::Homework(HomeworkDialog::Grade))}
+                    link={state.homework.submission_link.clone()}
+                    collected={state.homework.class_submissions.clone()}
+                    assignment={state.homework.class_assignment_link.clone()}
                 />
             </>
         }
     }
 
-    fn open_dialog(&self, page: &AppState, has_engine: bool) -> Option<Html> {
-        let (key, session) = (page.panels.opening, self.session().clone());
-        let (handles, keys) = (self.handles.clone(), self.handles.keys.clone());
-        let (progress, solutions) = (self.guide.progress.clone(), self.guide.solutions.clone());
-        let responses = self.handles.practice_responses.clone();
+    /// Renders the open dialog if it's one that exists only while it's open. Returns `None` for the
+    /// dialogs that are always rendered.
+    fn temporary_dialog(&self, state: &AppState, has_engine: bool) -> Option<Html> {
+        let dialog = state.panels.dialog?;
+
+        // The key changes each time a dialog opens, so that it starts with fresh state.
+        let key = state.panels.opening;
+        let session = self.session().clone();
+        let handles = self.handles.clone();
+        let keys = self.handles.keys.clone();
         let student = homework::StudentProps {
             session: session.clone(),
-            progress: progress.clone(),
-            solutions,
-            responses,
+            progress: self.guide.progress.clone(),
+            solutions: self.guide.solutions.clone(),
+            responses: self.handles.practice_responses.clone(),
         };
-        Some(match page.panels.dialog? {
+
+        Some(match dialog {
             Dialog::Lessons => html! {
                 <CourseContents
                     {key}
                     session={session.clone()}
                     {has_engine}
-                    progress={progress.get()}
+                    progress={self.guide.progress.get()}
                 >
                     <ClassButton {session} />
                 </CourseContents>
             },
             Dialog::Explore => {
-                html! { <ExploreDialog {key} {session} topic={page.panels.topic} {has_engine} /> }
+                html! { <ExploreDialog {key} {session} topic={state.panels.topic} {has_engine} /> }
             }
             Dialog::Help => html! { <HelpDialog {key} {session} {keys} /> },
             Dialog::Settings => {
-                html! { <Settings {key} {session} {keys} on_change={&self.on_settings} /> }
+                html! {
+                    <SettingsDialog {key} {session} {keys} on_change={&self.on_settings_change} />
+                }
             }
-            Dialog::Share if page.observation().is_some() => {
+            Dialog::Share if state.observation().is_some() => {
                 html! { <ShareTrace {key} {handles} /> }
             }
             Dialog::Share => html! { <Share {key} {session} choices={handles.choices} /> },
@@ -118,13 +132,13 @@ impl App {
                 }
             }
             Dialog::Confirmation => {
-                let question = page.take_back()?;
-                html! { <TakeBackDialog {key} {session} {question} /> }
+                let question = state.take_back()?;
+                html! { <ConfirmationDialog {key} {session} {question} /> }
             }
             Dialog::PlanHomework(plan) => html! { <PlanHomeworkDialog {key} {session} {plan} /> },
-            Dialog::New => html! { <NewCluster {key} {session} /> },
+            Dialog::New => html! { <NewClusterDialog {key} {session} /> },
             Dialog::Homework(HomeworkDialog::Assignment) => {
-                let link = page.homework.assignment_link.clone();
+                let link = state.homework.assignment_link.clone();
                 html! { <homework::AssignmentDialog {key} {student} {link} /> }
             }
             Dialog::Homework(HomeworkDialog::Answer) => {

@@ -3,9 +3,9 @@
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
+use crate::app::sounds::NEW_LEADER_SOUND;
 use crate::browser::keyboard::key_press;
 use crate::browser::preferences::{ALL, Preference, SOUNDS};
-use crate::browser::tone;
 use crate::model::keys::keymap::{BindError, key_name};
 use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::ui::handles::Keys;
@@ -16,22 +16,26 @@ use crate::ui::widgets::events::{callback, is_checked};
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) keys: Keys,
-    /// Called when a setting has changed, so that the page renders again.
+    /// Called when a setting has changed, so that the app renders again.
     pub(crate) on_change: Callback<()>,
     pub(crate) session: Session,
 }
 
+/// Lets the user change their preferences and keyboard shortcuts.
 #[component]
-pub(crate) fn Settings(props: &Props) -> Html {
+pub(crate) fn SettingsDialog(props: &Props) -> Html {
     let status = use_state(String::new);
-    // Shows a status message after a choice, and renders the page.
-    let say = {
-        let (status, on_change) = (status.setter(), props.on_change.clone());
-        Callback::from(move |text: String| {
-            status.set(text);
+
+    // Every change reports a status message, which is empty if there's nothing to say.
+    let report = {
+        let status = status.setter();
+        let on_change = props.on_change.clone();
+        Callback::from(move |message: String| {
+            status.set(message);
             on_change.emit(());
         })
     };
+
     html! {
         <Dialog
             class="dialog settings"
@@ -39,29 +43,19 @@ pub(crate) fn Settings(props: &Props) -> Html {
             title="Settings"
             on_close={closer(&props.session)}
         >
-            { for ALL.map(|preference| choices(preference, &say)) }
-            { keys(&props.keys, &say) }
+            { for ALL.map(|preference| preference_field(preference, &report)) }
+            { shortcut_settings(&props.keys, &report) }
             <p role="status" class="share-said">{ (*status).clone() }</p>
             <p class="quiet">{ "Settings are saved in this browser, not in links." }</p>
         </Dialog>
     }
 }
 
-fn choices(preference: &'static Preference, say: &Callback<String>) -> Html {
-    let choice = |(value, words): &(&'static str, &'static str)| {
-        let value = *value;
-        let onchange = say.reform(move |_: yew::Event| {
-            if preference == &SOUNDS && value == "on" {
-                tone::play(660.0, 0.5, 0.2);
-            }
-            if preference.choose(value) {
-                String::new()
-            } else {
-                "Your browser isn't storing data for this page, so your settings will reset when \
-                 you close it."
-                    .to_string()
-            }
-        });
+/// Renders a group of radio buttons for a preference. Each change sends a status message to
+/// `report`.
+fn preference_field(preference: &'static Preference, report: &Callback<String>) -> Html {
+    let radio_button = |&(value, label): &(&'static str, &'static str)| {
+        let onchange = report.reform(move |_: yew::Event| change_preference(preference, value));
         html! {
             <label key={value} class="choice">
                 <input
@@ -70,51 +64,60 @@ fn choices(preference: &'static Preference, say: &Callback<String>) -> Html {
                     checked={preference.get() == value}
                     {onchange}
                 />
-                <span>{ *words }</span>
+                <span>{ label }</span>
             </label>
         }
     };
+
     html! {
         <fieldset key={preference.title} class="choices">
             <legend>{ preference.title }</legend>
-            { for preference.choices.iter().map(choice) }
+            { for preference.choices.iter().map(radio_button) }
         </fieldset>
     }
 }
 
-/// The list of shortcuts, each with a field to rebind it.
-fn keys(keys: &Keys, say: &Callback<String>) -> Html {
-    let on_usual = callback((keys.clone(), say.clone()), move |(keys, say), event: yew::Event| {
-        let theirs = keys.change(|keymap| keymap.enable_defaults(is_checked(event))).join(", ");
-        let text = format!(
-            "The default shortcuts are back on, replacing your custom shortcuts for {theirs}."
-        );
-        say.emit(if theirs.is_empty() { String::new() } else { text });
-    });
-    let row = |(place, binding): (usize, &DefaultBinding)| {
-        let DefaultBinding { label: usual, description: what, .. } = binding;
-        let chosen = keys.look().chosen(place).map_or("", key_name).to_string();
-        html! {
-            <li key={place}>
-                <span>{ *what }</span>
-                <kbd translate="no">{ *usual }</kbd>
-                <input
-                    type="text"
-                    readonly=true
-                    value={chosen}
-                    aria-label={format!("Custom shortcut: {what}")}
-                    onkeydown={take_key(keys, place, say)}
-                />
-            </li>
-        }
-    };
-    let rows =
-        KEYS.iter().enumerate().filter(|(_, row)| !matches!(row.shortcut, Shortcut::Node(_)));
+/// Changes a preference. Returns a warning if it couldn't be saved, or else an empty string.
+fn change_preference(preference: &'static Preference, value: &'static str) -> String {
+    // Let the user hear what they've just turned on.
+    if preference == &SOUNDS && value == "on" {
+        NEW_LEADER_SOUND.play();
+    }
+
+    let is_saved = preference.choose(value);
+    if is_saved {
+        String::new()
+    } else {
+        "Your browser isn't storing data for this page, so your settings will reset when you close \
+         it."
+        .to_string()
+    }
+}
+
+/// Renders the list of keyboard shortcuts, each with a field for choosing a custom key. Each change
+/// sends a status message to `report`.
+fn shortcut_settings(keys: &Keys, report: &Callback<String>) -> Html {
+    let on_toggle_defaults =
+        callback((keys.clone(), report.clone()), move |(keys, report), event: yew::Event| {
+            report.emit(set_defaults_enabled(keys, is_checked(event)));
+        });
+
+    // The digits that select a node can't be customized.
+    let rows = KEYS
+        .iter()
+        .enumerate()
+        .filter(|(_, binding)| !matches!(binding.shortcut, Shortcut::Node(_)))
+        .map(|(index, binding)| shortcut_row(keys, index, binding, report));
+
     html! {
         <details class="own-keys">
             <summary>{ "Keyboard shortcuts" }</summary>
             <label class="choice">
-                <input type="checkbox" checked={keys.look().has_defaults()} onchange={on_usual} />
+                <input
+                    type="checkbox"
+                    checked={keys.look().has_defaults()}
+                    onchange={on_toggle_defaults}
+                />
                 <span>{ "Use the default shortcuts" }</span>
             </label>
             <p class="quiet">
@@ -123,35 +126,73 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
                    even though buttons still show the default ones. Ctrl+K always lists every \
                    command." }
             </p>
-            <ul role="list">{ for rows.map(row) }</ul>
+            <ul role="list">{ for rows }</ul>
         </details>
     }
 }
 
-/// Binds the key that is pressed in a field to the command at this index of `KEYS`.
-fn take_key(keys: &Keys, place: usize, say: &Callback<String>) -> Callback<KeyboardEvent> {
-    let (keys, say) = (keys.clone(), say.clone());
+/// Turns the default shortcuts on or off. Turning them on removes any conflicting custom shortcuts,
+/// in which case this returns a message that names them. Otherwise, it returns an empty string.
+fn set_defaults_enabled(keys: &Keys, is_enabled: bool) -> String {
+    let replaced = keys.change(|keymap| keymap.enable_defaults(is_enabled)).join(", ");
+    if replaced.is_empty() {
+        return String::new();
+    }
+
+    format!("The default shortcuts are back on, replacing your custom shortcuts for {replaced}.")
+}
+
+/// Renders the shortcut at `index` in `KEYS`, with a field for choosing a custom key.
+fn shortcut_row(
+    keys: &Keys,
+    index: usize,
+    binding: &DefaultBinding,
+    report: &Callback<String>,
+) -> Html {
+    let custom_key = keys.look().chosen(index).map_or("", key_name).to_string();
+
+    html! {
+        <li key={index}>
+            <span>{ binding.description }</span>
+            <kbd translate="no">{ binding.label }</kbd>
+            <input
+                type="text"
+                readonly=true
+                value={custom_key}
+                aria-label={format!("Custom shortcut: {}", binding.description)}
+                onkeydown={rebind_handler(keys.clone(), index, report.clone())}
+            />
+        </li>
+    }
+}
+
+/// Returns a `keydown` handler that binds the pressed key to the command at `index` in `KEYS`.
+/// Backspace and Delete clear the binding instead.
+fn rebind_handler(keys: Keys, index: usize, report: Callback<String>) -> Callback<KeyboardEvent> {
     Callback::from(move |event: KeyboardEvent| {
         let press = key_press(&event);
-        let key = press.typed();
         if press.is_modified() {
             return;
         }
-        let done = match key.as_str() {
+
+        let key = press.typed();
+        let result = match key.as_str() {
             "Backspace" | "Delete" => {
-                keys.change(|keymap| keymap.forget(place));
+                keys.change(|keymap| keymap.forget(index));
                 Ok(())
             }
-            _ => keys.change(|keymap| keymap.choose(place, &key)),
+            _ => keys.change(|keymap| keymap.choose(index, &key)),
         };
-        match done {
-            // The key is needed to move the focus or to close the dialog.
-            Err(BindError::Needed) => return,
-            Err(BindError::Taken(taken)) => {
-                say.emit(format!("{} is already assigned to “{taken}”.", key_name(&key)))
+
+        let status = match result {
+            Ok(()) => String::new(),
+            Err(BindError::Taken(command)) => {
+                format!("{} is already assigned to “{command}”.", key_name(&key))
             }
-            Ok(()) => say.emit(String::new()),
-        }
+            // Let the browser handle keys that move the focus or close the dialog.
+            Err(BindError::Needed) => return,
+        };
+        report.emit(status);
         event.prevent_default();
     })
 }
