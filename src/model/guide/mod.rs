@@ -167,6 +167,7 @@ impl AppState {
                 self.focus("#guide-next");
             }
             // A presenter's remote can't pick an answer, so its Next button reveals the right one.
+            // By the time the teacher presses it, the class has already answered.
             GuideRequest::Next if caption.asks() && (is_walkthrough || has_audience) => {
                 self.steer_lesson(&GuideRequest::Answer(None));
             }

@@ -196,7 +196,8 @@ impl AppState {
     }
 
     /// Connects to the server at startup and offers to host the live run. `is_resuming` means that
-    /// the tab is resuming a lesson or challenge after a reload.
+    /// the tab is resuming a lesson or challenge after a reload, so its run should become the one
+    /// that the class sees.
     pub(super) fn join_hub(&mut self, is_resuming: bool) {
         let Role::Host { is_back, is_early, .. } = self.visit.role else { return };
         if !self.saving.is_on() {
@@ -361,8 +362,9 @@ impl AppState {
     }
 
     /// Picks the live run when this tab has its own run and the server has one with acknowledged
-    /// writes. The server's run wins unless the user explicitly opened this one. The other run is
-    /// saved if the winner doesn't include its actions.
+    /// writes. The server's run wins unless this one already includes it, the user explicitly
+    /// opened this one, or a lesson, challenge, or recording is using it. If the losing run has
+    /// actions that the winner lacks, it's saved.
     fn resolve_conflict(&mut self, live: LiveRun) {
         let prefers_own_run = self.hub.is_run_from_url || self.activity.owns_run();
         if !prefers_own_run && self.is_placeholder_run() {

@@ -50,6 +50,7 @@ impl ViewMode {
         }
     }
 
+    /// Whether this is the ordinary cluster view, as opposed to the split view or any other.
     pub(crate) fn is_stage(self) -> bool {
         self == Self::Cluster
     }

@@ -141,8 +141,8 @@ impl Mode {
         }
     }
 
-    /// The closest mode that followers support. They have no editor, and the server's messages
-    /// can't describe a single open drawer.
+    /// The closest of Watch, Play, Study, and Lesson, which are the only modes that a host sends to
+    /// its followers. Followers have no editor, and they open either both drawers or neither.
     pub(crate) fn for_followers(self) -> Self {
         match self {
             Self::Faults => Self::Play,
