@@ -1,8 +1,10 @@
-//! The mode *Code*. Opening it changes no run, and a program that the user has only looked at
-//! leaves with it.
+//! The state of *Code* mode, in which the user edits the program that the nodes run.
 //!
-//! *Code* is no activity, because a talk can be recorded in it. The editor keeps the text that is
-//! being typed, and `Effect::SyncEditor` tells it when to follow the run.
+//! Opening the editor doesn't change the run. If the user only previews a program, their earlier
+//! run comes back when the editor closes.
+//!
+//! *Code* is a mode rather than an activity so that a walkthrough can be recorded in it. The editor
+//! component owns the text, and `Effect::SyncEditor` tells it when to catch up with the run.
 
 use kvorum_course::{Exercise, Weakness};
 use kvorum_playground::{Input, Program, RunId};
@@ -13,115 +15,147 @@ use kvorum_sim::program::Source;
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::screen::Mode;
 use crate::model::notice::Notice;
-use crate::model::run::previous::LeftRun;
+use crate::model::run::previous::RunCopy;
 use crate::model::startup::{StartupContext, StorageKey};
 use crate::model::{AppState, Effect, LoadState};
 
 pub(crate) enum EditorEvent {
-    /// Runs a program that the user has not edited. An exercise has its own cluster, which begins
-    /// paused.
+    /// Runs a program that the user hasn't edited. An exercise also specifies its own cluster,
+    /// which starts paused.
     Preview(Program, Option<ClusterConfig>),
-    /// The user has changed the program or its nodes.
+    /// The user changed the program or the nodes that run it.
     Edited,
-    /// A file with a program was opened.
+    /// The user opened a file that contains a program.
     File(String),
-    /// The editor shows that file.
+    /// The editor is now displaying that file.
     FileTaken,
-    /// Shows the source of the run's Go module.
+    /// Shows the source code of the run's Go module.
     ShowModule,
 }
 
 #[derive(Default)]
 pub(crate) struct Editor {
-    /// The id or the number of the exercise of *Build it*.
+    /// The ID or number of the current *Build it* exercise.
     pub(crate) exercise: Option<String>,
-    /// The text of a file that the editor has yet to take.
+    /// The text of an opened file that the editor isn't displaying yet.
     pub(crate) file: Option<String>,
-    /// The run that the user had when the editor opened. Only an edit or a click replaces it.
-    kept_run: Option<RunId>,
-    /// The run of an unedited program, and the run that it has replaced.
-    preview: Option<(RunId, Box<LeftRun>)>,
-    /// Whether the user has changed the program since the editor was opened.
+    /// The run that the user had when the editor opened. Only an edit or a click may replace it.
+    protected_run: Option<RunId>,
+    preview: Option<Preview>,
+    /// Whether the user has changed the program since the editor opened.
     pub(crate) is_edited: bool,
-    /// The state at the last [`Effect::SyncEditor`]; `None` while the editor is closed.
-    synced: Option<Box<Synced>>,
+    /// The editor's inputs at the last [`Effect::SyncEditor`], or `None` while it's closed.
+    synced_inputs: Option<Box<EditorInputs>>,
 }
 
-/// Everything that the editor reacts to.
+/// A temporary run of a program that the user hasn't edited.
+struct Preview {
+    run: RunId,
+    /// The run to restore when the preview ends.
+    replaced_run: Box<RunCopy>,
+}
+
+/// Everything that the editor component reacts to.
 #[derive(PartialEq)]
-struct Synced {
+struct EditorInputs {
     is_ready: bool,
     run: RunId,
     program: Option<Program>,
     exercise: Option<String>,
     has_file: bool,
-    /// The revision of a run that neither plays nor works, in which a broken property can be
-    /// explained.
-    at_rest: Option<u64>,
+    /// The run's revision, if it's paused and no job is running. That's when the editor can explain
+    /// a violation.
+    idle_revision: Option<u64>,
 }
 
 impl Editor {
-    /// The exercise is the one that the address names, or else the last one worked on, which also
-    /// wins after a reload.
-    pub(super) fn of(visit: &StartupContext) -> Self {
-        let asked = visit.parameter("stage");
-        let stored =
-            visit.stored(StorageKey::Exercise).filter(|_| asked.is_none() || visit.is_reload);
-        let exercise = stored.map(String::from).or(asked);
-        let exercise = exercise.filter(|name| !name.is_empty() && visit.link.is_none());
-        Self { exercise, ..Self::default() }
+    /// Creates the editor's state at startup. It selects the exercise in the URL, or else the one
+    /// that the user worked on last. A link to a run takes priority over any exercise.
+    pub(super) fn new(startup: &StartupContext) -> Self {
+        if startup.link.is_some() {
+            return Self::default();
+        }
+
+        let from_url = startup.parameter("stage");
+        let last_worked_on = startup.stored(StorageKey::Exercise).map(String::from);
+
+        // After a reload, the URL may name an exercise that the user has since moved on from.
+        let exercise = if startup.is_reload {
+            last_worked_on.or(from_url)
+        } else {
+            from_url.or(last_worked_on)
+        };
+        Self { exercise: exercise.filter(|name| !name.is_empty()), ..Self::default() }
     }
 
+    /// Whether the editor was open the last time that the state was reconciled.
     pub(super) fn is_synced(&self) -> bool {
-        self.synced.is_some()
+        self.synced_inputs.is_some()
     }
 
+    /// Keeps the editor from replacing `run` until the user edits the program or asks to run it.
     pub(super) fn keep_run(&mut self, run: RunId) {
-        self.kept_run = Some(run);
+        self.protected_run = Some(run);
     }
 
+    /// Makes the preview permanent, so closing the editor won't restore the run that it replaced.
     pub(super) fn forget_preview(&mut self) {
         self.preview = None;
+    }
+
+    /// The exercise that the editor component has already been told to open, if any.
+    fn synced_exercise(&self) -> Option<&String> {
+        let inputs = self.synced_inputs.as_ref()?;
+        if inputs.is_ready { inputs.exercise.as_ref() } else { None }
     }
 }
 
 impl AppState {
-    /// Whether the page shows the user's own simulated cluster, outside of a lesson and not
-    /// embedded.
+    /// Whether the editor is available. Programs can only run on the user's own simulated cluster,
+    /// and not in a lesson, a class, or an embedded view.
     pub(crate) fn can_code(&self) -> bool {
         let is_guided = self.activity.is_course() || self.follows();
         !is_guided && self.appearance.screen.embed.is_none() && self.observation().is_none()
     }
 
+    /// Whether the editor is on screen.
     pub(crate) fn shows_code(&self) -> bool {
         self.appearance.screen.mode == Mode::Code && self.can_code()
     }
 
-    /// Whether the editor is shown, and has the engine and the run that it is to follow.
+    /// Whether the editor is on screen, and both the run and the JavaScript engine have loaded.
     pub(crate) fn is_editor_ready(&self) -> bool {
-        let is_settled = self.run_ids().1.is_none() && !self.is_loading() && !self.is_waiting();
-        is_settled && self.shows_code() && self.programs.engine() == LoadState::Loaded
+        let is_run_ready =
+            self.playground.opening_id().is_none() && !self.is_loading() && !self.is_waiting();
+        is_run_ready && self.shows_code() && self.programs.engine() == LoadState::Loaded
     }
 
-    /// Whether the editor may run its program without a click. An untouched cluster gives way to an
-    /// edit, and to any program if it has begun in the mode *Code*.
+    /// Whether the editor may run its program automatically, which replaces the run on screen.
     pub(crate) fn may_run_program(&self) -> bool {
-        let is_for_code = self.editor.kept_run != Some(self.playground.run_id());
-        self.playground.program().is_some()
-            || !self.has_actions() && (self.editor.is_edited || is_for_code)
+        if self.playground.program().is_some() {
+            return true;
+        }
+
+        // Don't discard work that the user has done on the built-in Raft.
+        if self.has_actions() {
+            return false;
+        }
+
+        // Just opening the editor shouldn't replace the cluster that the user was watching.
+        let is_protected = self.editor.protected_run == Some(self.playground.run_id());
+        self.editor.is_edited || !is_protected
     }
 
     #[inline(never)]
     pub(super) fn on_editor_event(&mut self, event: EditorEvent) {
         match event {
-            EditorEvent::Preview(program, cluster) => self.preview(program, cluster),
+            EditorEvent::Preview(program, cluster) => self.start_preview(program, cluster),
             EditorEvent::Edited => {
                 self.editor.is_edited = true;
                 self.editor.forget_preview();
             }
             EditorEvent::File(text) => {
-                self.editor.file =
-                    self.can_code().then(|| text.replace("\r\n", "\n").replace('\r', "\n"));
+                self.editor.file = self.can_code().then(|| normalize_line_endings(&text));
                 self.open_code();
             }
             EditorEvent::FileTaken => self.editor.file = None,
@@ -129,106 +163,127 @@ impl AppState {
         }
     }
 
-    /// Tells the editor of the changes that concern it.
+    /// Notifies the editor component if anything that it depends on has changed.
     #[inline(never)]
     pub(super) fn reconcile_editor(&mut self) {
         if !self.shows_code() {
             self.editor.is_edited = false;
-            self.editor.synced = None;
+            self.editor.synced_inputs = None;
             return;
         }
+
         let is_ready = self.is_editor_ready();
-        let known = self
-            .editor
-            .synced
-            .as_ref()
-            .filter(|synced| synced.is_ready)
-            .and_then(|synced| synced.exercise.as_ref());
-        if is_ready
-            && let Some(name) = self.editor.exercise.clone()
-            && Some(&name) != known
-        {
-            // The address may name an exercise by its number.
-            self.build(Exercise::named(&name).map(|exercise| exercise.id));
-            if self.editor.exercise.is_none() {
-                self.show_problem(format!(
-                    "There's no exercise called “{name}”. Choose a number from 1 to 8."
-                ));
-            }
+        if is_ready {
+            self.resolve_new_exercise();
         }
+
         let playground = &self.playground;
-        let is_at_rest = !playground.is_playing() && playground.progress().is_none();
-        let now = Some(Box::new(Synced {
+        let is_idle = !playground.is_playing() && playground.progress().is_none();
+        let inputs = Some(Box::new(EditorInputs {
             is_ready,
             run: playground.run_id(),
             program: playground.program(),
             exercise: self.editor.exercise.clone(),
             has_file: self.editor.file.is_some(),
-            at_rest: is_at_rest.then(|| playground.revision()),
+            idle_revision: is_idle.then(|| playground.revision()),
         }));
-        if self.editor.synced != now {
-            self.editor.synced = now;
+        if self.editor.synced_inputs != inputs {
+            self.editor.synced_inputs = inputs;
             self.emit(Effect::SyncEditor);
         }
     }
 
-    fn preview(&mut self, program: Program, cluster: Option<ClusterConfig>) {
-        if !self.shows_code() {
-            // The editor was closed while it loaded.
+    /// Looks up and opens the selected exercise, unless the editor already has it. The name may
+    /// have come from the URL, so it could be a number rather than an ID, or it might not exist.
+    fn resolve_new_exercise(&mut self) {
+        let Some(name) = self.editor.exercise.clone() else { return };
+        if self.editor.synced_exercise() == Some(&name) {
             return;
         }
+
+        self.build(Exercise::named(&name).map(|exercise| exercise.id));
+        if self.editor.exercise.is_none() {
+            self.show_problem(format!(
+                "There's no exercise called “{name}”. Choose a number from 1 to 8."
+            ));
+        }
+    }
+
+    /// Runs `program`, on a new cluster if one is given, and keeps a copy of the user's run so that
+    /// it can be restored when the editor closes.
+    fn start_preview(&mut self, program: Program, cluster: Option<ClusterConfig>) {
+        // The user may have closed the editor while it was loading.
+        if !self.shows_code() {
+            return;
+        }
+
+        // When one preview replaces another, the run to restore is the one from before both.
         self.save_run();
-        let before = self.playground.run_id();
-        let left = self.take_preview().unwrap_or_else(|| Box::new(self.copy_run()));
+        let run_before = self.playground.run_id();
+        let replaced_run =
+            self.take_run_before_preview().unwrap_or_else(|| Box::new(self.copy_run()));
+
         if let Some(ClusterConfig { nodes, seed }) = cluster {
             self.apply_or_notify(Input::Restart { nodes, seed });
             self.apply_or_notify(Input::Pause);
         }
         self.apply_or_notify(Input::Program(program));
+
         let run = self.playground.run_id();
-        self.editor.preview = (run != before).then_some((run, left));
+        self.editor.preview = (run != run_before).then_some(Preview { run, replaced_run });
     }
 
-    /// The run that the preview has replaced, unless the user has made something of the preview.
-    fn take_preview(&mut self) -> Option<Box<LeftRun>> {
-        let (run, left) = self.editor.preview.take()?;
+    /// Forgets the preview and returns the run that it replaced. Returns `None` if that run
+    /// shouldn't be restored, because the user has acted on the preview or opened something else.
+    fn take_run_before_preview(&mut self) -> Option<Box<RunCopy>> {
+        let preview = self.editor.preview.take()?;
         let playground = &self.playground;
+        let is_on_screen = playground.run_id() == preview.run && playground.opening_id().is_none();
+
+        // A new preview has one branch and one action, which installs the program.
         let is_untouched =
             playground.recording().actions.len() == 1 && playground.ends().len() == 1;
-        (self.run_ids() == (run, None) && is_untouched).then_some(left)
+        (is_on_screen && is_untouched).then_some(preview.replaced_run)
     }
 
-    /// Follows a change of the mode, which was *Code* before or is now.
+    /// Reacts to the user entering or leaving *Code* mode. Entering protects the current run from
+    /// being replaced, and leaving ends any preview.
     pub(super) fn follow_code(&mut self) {
-        let (shown, opening) = self.run_ids();
         if self.appearance.screen.mode == Mode::Code {
-            self.editor.keep_run(opening.unwrap_or(shown));
+            let (shown_run, opening_run) = self.run_ids();
+            self.editor.keep_run(opening_run.unwrap_or(shown_run));
         } else if self.editor.preview.is_some() {
             self.end_preview();
         }
     }
 
+    /// Restores the run that an untouched preview replaced.
     #[inline(never)]
     fn end_preview(&mut self) {
-        if let Some(left) = self.take_preview() {
-            self.return_to(*left);
+        if let Some(run) = self.take_run_before_preview() {
+            self.restore_run(*run);
         }
     }
 
+    /// Opens the editor, or explains why it isn't available.
     pub(super) fn open_code(&mut self) {
         if self.can_code() {
-            return self.set_mode(Mode::Code);
+            self.set_mode(Mode::Code);
+        } else {
+            self.show_notice(Notice::refusal(
+                "You can only run programs on your own simulated cluster, outside of lessons.",
+            ));
         }
-        let why = "You can only run programs on your own simulated cluster, outside of lessons.";
-        self.show_notice(Notice::refusal(why));
     }
 
+    /// Closes the editor and returns to the mode that was active before it.
     pub(super) fn close_code(&mut self) {
         if self.appearance.screen.mode == Mode::Code {
             self.set_mode(self.appearance.before_code);
         }
     }
 
+    /// Leaves any exercise and, if the editor is available, shows the run's Go module in it.
     pub(super) fn open_module_code(&mut self) {
         self.build(None);
         if self.can_code() {
@@ -236,11 +291,12 @@ impl AppState {
         }
     }
 
-    /// Opens an exercise of *Build it*, leaving any lesson. `None` leaves the exercise.
-    pub(super) fn build(&mut self, id: Option<&'static str>) {
-        self.editor.exercise = id.map(String::from);
-        self.store(StorageKey::Exercise, Some(id.unwrap_or_default().to_string()));
-        if id.is_some() {
+    /// Opens a *Build it* exercise, which ends any lesson. Pass `None` to leave the exercise.
+    pub(super) fn build(&mut self, exercise_id: Option<&'static str>) {
+        self.editor.exercise = exercise_id.map(String::from);
+        self.store(StorageKey::Exercise, Some(exercise_id.unwrap_or_default().to_string()));
+
+        if exercise_id.is_some() {
             self.ask_guide(GuideRequest::Leave);
             self.open_code();
         }
@@ -250,18 +306,27 @@ impl AppState {
     /// for a counterexample.
     #[inline(never)]
     pub(super) fn start_counterexample_search(&mut self, weakness: &'static Weakness) {
+        // Leave any exercise or lesson.
         self.build(None);
         self.ask_guide(GuideRequest::Leave);
+
         let source = Source::new(Example::program(weakness.example).unwrap_or_default());
         let program = Program { nodes: Vec::new(), source };
-        let restart = self.apply(Input::Restart { nodes: weakness.nodes, seed: 1 });
-        if let Err(why) = restart.and_then(|()| self.apply(Input::Program(program.clone()))) {
-            return self.show_problem(why);
+        let result = self
+            .apply(Input::Restart { nodes: weakness.nodes, seed: 1 })
+            .and_then(|()| self.apply(Input::Program(program.clone())));
+        if let Err(error) = result {
+            return self.show_problem(error);
         }
+
         self.open_code();
         if self.can_code() {
             self.emit(Effect::Search(program, weakness));
             self.focus(".workbench-search > button");
         }
     }
+}
+
+fn normalize_line_endings(text: &str) -> String {
+    text.replace("\r\n", "\n").replace('\r', "\n")
 }

@@ -39,56 +39,57 @@ use crate::model::run::saving::{StorageEvent, StoredRun, TabRun};
 use crate::model::startup::StorageKey;
 
 pub(crate) enum Event {
-    /// The first event: opens what the address or the tab asks for.
+    /// The first event. It opens whatever the URL asks for, or restores this tab's run.
     Start,
-    /// An input of the user. A refusal becomes a notice.
+    /// An input from the user. If it's rejected, a notice explains why.
     Input(Input),
-    /// An input of the user from a form, which shows a refusal itself: see [`Effect::Refused`].
+    /// An input from a form that displays its own errors. See [`Effect::Refused`].
     Try(Input),
-    /// An input that the user has not asked for, such as an update of a mirror.
+    /// An input that the user didn't ask for, such as an update to a mirrored run.
     Background(Input),
     Key(Shortcut),
-    /// Closes the topmost popup, sheet or notice. Only the styles know whether a sheet is shown.
+    /// Closes the topmost popup, sheet, or notice. The event has to say whether a sheet is visible,
+    /// because that depends on the CSS.
     Escape {
         has_sheet: bool,
     },
     Guide(GuideRequest),
-    /// Shows what led to a part of this node's state.
+    /// Shows what caused a part of this node's state.
     Why(NodeId, Question),
-    /// Explains the caption in a few sentences, or closes them. If it has none, this is
+    /// Toggles a short explanation of the caption. If the caption doesn't have one, this acts like
     /// [`Event::Why`].
     ShortWhy(NodeId, Question),
     Demonstrate(Demonstration),
-    /// Returns from a copy to the live store and gives the store its majority back.
+    /// Returns from a private copy to the live store, and restores the store's majority.
     RepairStore,
     Appearance(AppearanceMessage),
     Panels(PanelMessage),
     MainView(MainViewMessage),
     Timeline(TimelineMessage),
-    /// Shows a notice, or takes the last one away.
+    /// Shows a notice, or removes the current one.
     Notice(Option<Notice>),
-    /// The user has read the notice.
+    /// The user dismissed the notice.
     Dismiss,
-    /// The user agrees to take acknowledged writes back.
+    /// The user agreed to go ahead in the confirmation dialog.
     Confirmed,
     Open(Box<Opening>),
-    /// Opens the run or the trace in a link.
+    /// Opens the run or trace that's encoded in a link.
     Link(String),
-    /// Keeps a component's text in the browser's storage.
+    /// Saves a component's text in the browser's storage.
     Store(StorageKey, String),
     Board(BoardEvent),
     Editor(EditorEvent),
     Homework(HomeworkEvent),
     Practice(PracticeEvent),
-    /// This much real time has passed on a visible page.
+    /// This much real time has passed while the tab was visible.
     Tick(RealTime),
-    /// There is time for another piece of [work](super::Page::has_work).
+    /// There's time for another slice of [background work](super::AppState::has_work).
     Work,
-    /// Time to save the run and to inform peers. Comes ten times a second, and less often to a
-    /// hidden page, with the milliseconds since the page was opened.
+    /// It's time to save the run and update peers. This arrives ten times a second, or less often
+    /// in a hidden tab, and carries the milliseconds since the app was opened.
     Upkeep(f64),
     Visibility(Visibility),
-    /// The deferred module has loaded, or has failed to.
+    /// The deferred module has either loaded or failed to load.
     Deferred {
         is_loaded: bool,
     },
@@ -104,19 +105,20 @@ pub(crate) enum Event {
 pub(crate) enum Visibility {
     #[default]
     Visible,
-    /// The browser may end a hidden page without another event.
+    /// The tab is in the background, where the browser may discard it without another event.
     Hidden,
-    /// The page is unloaded, or is put into the browser's cache for *Back*.
+    /// The page is being unloaded or moved to the browser's back/forward cache.
     Gone,
-    /// The page has come back from that cache.
+    /// The page was restored from the back/forward cache.
     Restored,
 }
 
+/// Implements `From` for each listed payload, so that callers don't have to wrap it in an event.
 macro_rules! events_from {
-    ($($variant:ident($content:ty)),*) => {$(
-        impl From<$content> for Event {
-            fn from(content: $content) -> Self {
-                Self::$variant(content.into())
+    ($($variant:ident($payload:ty)),*) => {$(
+        impl From<$payload> for Event {
+            fn from(payload: $payload) -> Self {
+                Self::$variant(payload.into())
             }
         }
     )*};
@@ -146,8 +148,8 @@ events_from!(
 );
 
 impl Event {
-    /// The event to handle later in place of this one. A form then no longer waits for an answer,
-    /// so a notice shows a refusal.
+    /// Converts an event so that it can be handled later. By then, a form is no longer waiting for
+    /// the result of its input, so any error has to appear in a notice.
     pub(crate) fn postponed(self) -> Self {
         match self {
             Self::Try(input) => Self::Input(input),
@@ -155,98 +157,103 @@ impl Event {
         }
     }
 
-    /// Whether the event always changes what is shown. The others come too often, and ask for a
-    /// render themselves.
+    /// Whether this event always needs a render. The other events arrive too often for that, so
+    /// their handlers request a render when they need one.
     pub(super) fn is_visible(&self) -> bool {
         use Event::{Background, Deferred, Start, Storage, Tick, Upkeep, Visibility, Work};
         use Event::{Hub, Observed, Participant, Window};
-        let is_of_time = matches!(self, Start | Tick(_) | Work | Upkeep(_) | Visibility(_));
-        let is_of_peer = matches!(self, Hub(_) | Participant(_) | Window(_) | Observed(_));
-        let is_of_storage = matches!(self, Storage(_) | Self::Store(..));
+
+        let is_from_runtime = matches!(self, Start | Tick(_) | Work | Upkeep(_) | Visibility(_));
+        let is_from_peer = matches!(self, Hub(_) | Participant(_) | Window(_) | Observed(_));
+        let is_about_storage = matches!(self, Storage(_) | Self::Store(..));
         let is_background = matches!(self, Background(_) | Deferred { .. });
-        !(is_of_time || is_of_peer || is_of_storage || is_background)
+        !(is_from_runtime || is_from_peer || is_about_storage || is_background)
     }
 }
 
 pub(crate) enum Effect {
-    /// Renders now. Without this effect, the frame loop notices a change of the cluster within a
-    /// few frames.
+    /// Renders immediately. Without this effect, it can take a few frames for a change in the
+    /// cluster to appear.
     Render,
-    /// Why the input of an [`Event::Try`] was refused.
+    /// Tells a form why the input in its [`Event::Try`] was rejected.
     Refused(String),
-    /// Another run is shown, so what was said about the last one no longer holds.
+    /// A different run is on screen, so any messages about the previous one are out of date.
     NewRun,
-    /// Focuses the element with this selector, once it is rendered.
+    /// Focuses the element that matches this selector, once it has been rendered.
     Focus(String),
-    /// The user has opened the guide, which the browser's *Back* should close.
+    /// The user opened the guide, so the browser's *Back* button should close it.
     EnterGuide,
-    /// The guide has closed: if it had the focus, the button *Lessons* gets it.
+    /// The guide closed. If it had the focus, the focus moves to the *Lessons* button.
     LeaveGuide,
     Popup(PopupChange),
-    /// Marks this item in all views, as if the pointer were over it.
+    /// Highlights this item in every view, as if the pointer were over it.
     Point(Option<Highlight>),
-    /// The editor has to follow the run, or another exercise or file.
+    /// Tells the editor that the run, exercise, or file has changed.
     SyncEditor,
     NextTheme,
-    /// Writes or removes a value of the browser's storage.
+    /// Writes a value to the browser's storage, or removes it.
     Store(StorageKey, Option<String>),
-    /// Removes a trace from the address, so that a reload does not bring it back.
+    /// Removes a trace from the URL, so that reloading doesn't bring it back.
     UnlinkTrace,
 
-    /// Loads the deferred module. After a failure, only an event that waits for it tries again.
+    /// Loads the deferred module. A failed download is only retried if `is_awaited` is true, which
+    /// means that an event is waiting for it.
     LoadDeferred {
         is_awaited: bool,
     },
-    /// Loads the JavaScript engine. Answered by [`ProgramEvent::Engine`]: at once, and at the end.
+    /// Loads the JavaScript engine. The runtime sends a [`ProgramEvent::Engine`] when loading
+    /// starts and another when it ends.
     LoadEngine,
-    /// Fetches the Go modules that the run needs, and then those of its other branches.
+    /// Fetches the Go modules that the current branch needs, and then those for the other branches.
     FetchModules {
         needed: Vec<Digest>,
         of_branches: Vec<Digest>,
     },
-    /// Searches for a counterexample to this weakness of a program.
+    /// Searches for a counterexample that exposes this weakness in a program.
     Search(Program, &'static Weakness),
 
-    /// Opens the database, and looks this run up. Answered by [`StorageEvent::Opened`] and
-    /// [`StorageEvent::Found`].
+    /// Opens the database and looks up this run. The runtime responds with [`StorageEvent::Opened`]
+    /// and [`StorageEvent::Found`].
     OpenStorage(Option<TabRun>),
-    /// Answered by [`StorageEvent::Written`].
+    /// Writes a run to the database. The runtime responds with [`StorageEvent::Written`].
     Save(Rc<StoredRun>),
-    /// Deletes the idle and the oldest runs, but not the one with this id.
+    /// Deletes idle runs and the oldest runs, except for the one with this ID.
     Tidy(String),
-    /// Replaces the backup, which the next start moves into the database.
+    /// Replaces the backup, which is moved into the database the next time the app starts.
     Backup(Vec<Rc<StoredRun>>),
 
-    /// Reconnects to the hub, or to the page that this one follows. Answered by [`HubEvent`]s or
-    /// [`ParticipantEvent`]s.
+    /// Connects to the server, or to the window that this one follows. The runtime responds with
+    /// [`HubEvent`]s or [`ParticipantEvent`]s.
     Connect,
     Disconnect,
     ToHub(PageMessage),
-    /// Sends the host's view to its followers, if it has changed or they have none yet.
+    /// Sends the host's view to its followers if it has changed or if they don't have it yet.
     ShareFocus {
         with: Followers,
         is_first: bool,
     },
-    /// The hub has made this page the player of the live run.
+    /// The server chose this tab to run or display its live cluster.
     Joined,
-    /// The player has lost its hub, so a new tab should continue with its run.
+    /// This tab lost the server while running its cluster, so a new tab should resume the run.
     NoteLostTab,
-    /// A command for the real cluster.
+    /// Sends a command to the real cluster.
     ToCluster(HubCommand),
     ToHost(FromParticipant),
-    /// Listens on the broadcast channel with this id. Answered by [`WindowEvent::Heartbeat`]s.
+    /// Listens on the broadcast channel with this ID. The runtime responds with
+    /// [`WindowEvent::Heartbeat`]s.
     ListenToWindows(String),
     OpenWindow(String),
     ToWindows(ToParticipant),
 
-    /// Finds the talk that this tab was in before the reload or, without a position, the one in the
-    /// address.
+    /// Finds the walkthrough that this tab was in before a reload. Without a position, it finds the
+    /// one in the URL.
     FindTalk(Option<GuidePosition>),
-    /// A lesson begins; `None` for a recording. Removes any other talk from the address.
+    /// A lesson is starting, so any other walkthrough has to be removed from the URL. This is
+    /// `None` if what's starting isn't a lesson, such as a recording.
     BeginsLesson(Option<Lesson>),
     KeepTalk(Rc<Talk>),
-    /// Puts the talk with this text into the address.
+    /// Puts the walkthrough with this text in the URL.
     LinkTalk(String),
-    /// Saves the response to the problem at this position of an assigned set.
+    /// Saves the response to the problem at this index in an assigned set.
     SavePracticeResponse(ProblemSet, usize, Response),
 }

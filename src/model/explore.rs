@@ -1,4 +1,4 @@
-//! The contents of the dialog *Explore*, which the command palette offers too.
+//! The contents of the *Explore* dialog. The command palette offers the same items.
 
 use kvorum_course::{COUNTEREXAMPLES, EXERCISES, Entry, INCIDENTS, PROTOCOLS, Scene};
 
@@ -15,21 +15,21 @@ pub(crate) enum Topic {
     OwnProgram,
 }
 
-/// A run, a lesson or an exercise to open.
+/// A run, lesson, or exercise that the user can open.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Item {
     pub(crate) title: &'static str,
-    /// A few words beside the title: a rule, or a system and a year.
+    /// A few words beside the title, such as a rule's name or a system and year.
     pub(crate) label: String,
-    /// A sentence or two.
+    /// A description in a sentence or two.
     pub(crate) about: String,
-    /// The address of the report that it retells.
+    /// The URL of the report that an incident is based on.
     pub(crate) source: Option<String>,
     pub(crate) scene: Scene,
     pub(crate) shortcut: Shortcut,
 }
 
-/// The commands that take the user's own system: title, description and command line.
+/// Commands that work with the user's own system, each as `(title, description, command line)`.
 pub(crate) const TERMINAL_COMMANDS: [(&str, &str, &str); 5] = [
     (
         "Watch your program",
@@ -77,6 +77,7 @@ impl Topic {
         }
     }
 
+    /// The introduction at the top of this topic's page.
     pub(crate) fn about(self) -> &'static str {
         match self {
             Self::Counterexamples => {
@@ -104,7 +105,8 @@ impl Topic {
         }
     }
 
-    /// Its items. [`Topic::OwnProgram`] has [`TERMINAL_COMMANDS`] instead.
+    /// The items on this topic's page. [`Topic::OwnProgram`] doesn't have any, because it shows
+    /// [`TERMINAL_COMMANDS`] instead.
     pub(crate) fn items(self) -> Vec<Item> {
         match self {
             Self::Counterexamples => counterexamples(),
@@ -117,39 +119,48 @@ impl Topic {
 }
 
 fn counterexamples() -> Vec<Item> {
-    let all = COUNTEREXAMPLES.iter();
-    all.map(|counterexample| {
-        let rule = counterexample.rule;
-        // The counterexample's own description would give away the answer to the story's question.
-        let summary = Entry::named(rule.about().name).map_or("", Entry::about);
-        Item {
-            title: counterexample.title(),
-            label: format!("{} {rule}", if rule.on_by_default() { "without" } else { "with" }),
-            about: summary.to_string(),
-            source: None,
-            scene: Scene::Counterexample(rule),
-            shortcut: Shortcut::Course(rule.about().name),
-        }
-    })
-    .collect()
+    COUNTEREXAMPLES
+        .iter()
+        .map(|counterexample| {
+            let rule = counterexample.rule;
+            let lesson_id = rule.about().name;
+            let with_or_without = if rule.on_by_default() { "without" } else { "with" };
+
+            // Use the lesson's summary, because the counterexample's own description would give
+            // away the outcome that the lesson asks the user to predict.
+            let summary = Entry::named(lesson_id).map_or("", Entry::about);
+            Item {
+                title: counterexample.title(),
+                label: format!("{with_or_without} {rule}"),
+                about: summary.to_string(),
+                source: None,
+                scene: Scene::Counterexample(rule),
+                shortcut: Shortcut::Course(lesson_id),
+            }
+        })
+        .collect()
 }
 
 fn incidents() -> Vec<Item> {
-    let all = INCIDENTS.iter();
-    all.map(|incident| Item {
-        title: incident.title(),
-        label: incident.system(),
-        about: incident.report(),
-        source: Some(incident.source()),
-        scene: Scene::Incident(incident),
-        shortcut: Shortcut::Course(incident.id),
-    })
-    .collect()
+    INCIDENTS
+        .iter()
+        .map(|incident| Item {
+            title: incident.title(),
+            label: incident.system(),
+            about: incident.report(),
+            source: Some(incident.source()),
+            scene: Scene::Incident(incident),
+            shortcut: Shortcut::Course(incident.id),
+        })
+        .collect()
 }
 
+/// Lists each protocol that has both a lesson and a known weakness, followed by the table that
+/// compares them with Raft.
 fn protocols() -> Vec<Item> {
     let lessons = PROTOCOLS.iter().filter_map(|protocol| {
-        let (lesson, weakness) = (Entry::named(protocol.name)?, protocol.weakness.as_ref()?);
+        let lesson = Entry::named(protocol.name)?;
+        let weakness = protocol.weakness.as_ref()?;
         Some(Item {
             title: protocol.title,
             label: format!("weakness: {}", weakness.words),
@@ -159,6 +170,7 @@ fn protocols() -> Vec<Item> {
             shortcut: Shortcut::Course(lesson.id),
         })
     });
+
     let comparison = Item {
         title: "Compare them with Raft",
         label: "table".to_string(),
@@ -173,14 +185,15 @@ fn protocols() -> Vec<Item> {
 }
 
 fn exercises() -> Vec<Item> {
-    let all = EXERCISES.iter();
-    all.map(|exercise| Item {
-        title: exercise.title,
-        label: format!("exercise {}", exercise.number),
-        about: exercise.missing.to_string(),
-        source: None,
-        scene: Scene::Exercise(exercise),
-        shortcut: Shortcut::Exercise(exercise.id),
-    })
-    .collect()
+    EXERCISES
+        .iter()
+        .map(|exercise| Item {
+            title: exercise.title,
+            label: format!("exercise {}", exercise.number),
+            about: exercise.missing.to_string(),
+            source: None,
+            scene: Scene::Exercise(exercise),
+            shortcut: Shortcut::Exercise(exercise.id),
+        })
+        .collect()
 }

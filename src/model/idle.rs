@@ -7,33 +7,38 @@ use crate::model::run::origin::Origin;
 use crate::model::{AppState, Effect, Event};
 
 impl AppState {
-    /// Like [`AppState::update`], but also returns whether the timers have to run again. That is the
-    /// case after every event except a timer's own event that changed nothing.
+    /// Like [`AppState::update`], but also returns whether the timers have to run again. They do
+    /// after every event, except for a timer event that changed nothing.
     pub(crate) fn update_and_detect_activity(&mut self, event: Event) -> (Vec<Effect>, bool) {
         let is_from_timer = matches!(event, Event::Tick(_) | Event::Upkeep(_));
-        let revision = self.shown().revision();
+        let revision_before = self.shown().revision();
         let effects = self.update(event);
+
         let is_active =
-            !is_from_timer || !effects.is_empty() || self.shown().revision() != revision;
+            !is_from_timer || !effects.is_empty() || self.shown().revision() != revision_before;
         (effects, is_active)
     }
 
-    /// Whether an [`Event::Tick`] or a frame could change anything before the next other event.
+    /// Whether the passage of time could change anything. If not, the app can stop sending
+    /// [`Event::Tick`]s and drawing frames until some other event arrives.
     pub(crate) fn needs_ticks(&self) -> bool {
         let is_running = self.playground.is_playing() || self.playground.is_busy();
-        let is_pending = self.has_work()
+        let has_pending_work = self.has_work()
             || self.upcoming.next.is_some()
             || !self.waiting.is_empty()
             || self.awaits_program()
             || self.is_loading();
-        let is_remote = !matches!(self.origin, Origin::Own | Origin::Shared(_))
+
+        // Stopping the timers by mistake would hang the app, so don't risk it in these modes.
+        let is_unusual_mode = !matches!(self.origin, Origin::Own | Origin::Shared(_))
             || self.participant.is_some()
             || self.hub.is_store()
             || self.hub.class().is_some()
             || self.windows.is_open();
+
         is_running
-            || is_pending
-            || is_remote
+            || has_pending_work
+            || is_unusual_mode
             || self.caption().is_some_and(|caption| caption.goes_on_by_itself)
     }
 

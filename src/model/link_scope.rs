@@ -1,9 +1,10 @@
-//! Who can open a link, judging by its address.
+//! Works out who can open a link, based on its URL.
 
-/// The address of links from a handout. Its real one has a path of the user's computer, or a
-/// course platform's key.
+/// The address that links use in the standalone HTML file. The real address is private, because it
+/// contains a path on the user's computer or a course platform's access key.
 const FILE_ADDRESS: &str = "kvorum.html";
 
+/// Who can open a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LinkScope {
     Nobody,
@@ -13,22 +14,39 @@ pub(crate) enum LinkScope {
 }
 
 impl LinkScope {
+    /// Classifies a link by its host. Only HTTP and HTTPS links can be opened at all.
     pub(crate) fn of(link: &str) -> Self {
         let link = link.to_ascii_lowercase();
-        let Some(rest) = link.strip_prefix("http://").or(link.strip_prefix("https://")) else {
+        let Some(after_scheme) = link.strip_prefix("http://").or(link.strip_prefix("https://"))
+        else {
             return Self::Nobody;
         };
-        let host = rest.split(['/', '?', '#', ':']).next().unwrap_or_default();
-        let ipv4: Option<Vec<u8>> = host.split('.').map(|number| number.parse().ok()).collect();
-        match (ipv4.as_deref(), host.rsplit('.').next()) {
-            _ if rest.starts_with("[::1]") || rest.starts_with("[::]") => Self::ThisComputer,
-            (Some([0 | 127, ..]), _) | (_, Some("localhost")) => Self::ThisComputer,
-            (Some([10, ..] | [172, 16..=31, ..] | [192, 168, ..] | [169, 254, ..]), _)
-            | (_, Some("local")) => Self::ThisNetwork,
+
+        // IPv6 addresses contain colons, so check for them before cutting off the port.
+        if after_scheme.starts_with("[::1]") || after_scheme.starts_with("[::]") {
+            return Self::ThisComputer;
+        }
+
+        let host = after_scheme.split(['/', '?', '#', ':']).next().unwrap_or_default();
+        match host.rsplit('.').next() {
+            Some("localhost") => return Self::ThisComputer,
+            Some("local") => return Self::ThisNetwork,
+            _ => {}
+        }
+
+        let ipv4: Option<Vec<u8>> = host.split('.').map(|octet| octet.parse().ok()).collect();
+        match ipv4.as_deref() {
+            // Unspecified and loopback addresses.
+            Some([0 | 127, ..]) => Self::ThisComputer,
+            // Private and link-local addresses.
+            Some([10, ..] | [172, 16..=31, ..] | [192, 168, ..] | [169, 254, ..]) => {
+                Self::ThisNetwork
+            }
             _ => Self::Everybody,
         }
     }
 
+    /// The warning to show beside a link that not everyone can open.
     pub(crate) fn warning(self) -> Option<&'static str> {
         match self {
             Self::Nobody => Some(
@@ -43,51 +61,63 @@ impl LinkScope {
     }
 }
 
-/// The beginning of all links that the page makes.
+/// The base URL for the links that the app creates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkBase {
     pub(crate) address: String,
     pub(crate) reach: LinkScope,
-    /// The public address as the user has typed it; `None` on a public host, which needs none.
+    /// The public address exactly as the user typed it. This is `None` if the app is already on a
+    /// public host, where the user doesn't need to provide one.
     pub(crate) typed: Option<String>,
 }
 
 impl LinkBase {
-    /// `own` is the page's address, unless it is a handout. The address of a hub does not last.
-    pub(crate) fn new(own: Option<&str>, has_hub: bool, typed: String) -> Self {
-        let address = own.unwrap_or(FILE_ADDRESS).to_string();
+    /// Chooses the base URL. The app's own address is best if it's public. Otherwise, a valid
+    /// address that the user `typed` replaces it. `app_address` is `None` in the standalone file.
+    pub(crate) fn new(app_address: Option<&str>, has_server: bool, typed: String) -> Self {
+        let address = app_address.unwrap_or(FILE_ADDRESS).to_string();
         let reach = match LinkScope::of(&address) {
-            LinkScope::Everybody if has_hub => LinkScope::ThisNetwork,
+            // A Kvorum server is temporary, so its address doesn't count as public.
+            LinkScope::Everybody if has_server => LinkScope::ThisNetwork,
             reach => reach,
         };
-        match web_address(&typed) {
-            _ if reach == LinkScope::Everybody => Self { address, reach, typed: None },
+        if reach == LinkScope::Everybody {
+            return Self { address, reach, typed: None };
+        }
+
+        match parse_web_address(&typed) {
             Some(address) => Self { reach: LinkScope::of(&address), address, typed: Some(typed) },
             None => Self { address, reach, typed: Some(typed) },
         }
     }
 
-    /// Whether frames would point at a Kvorum server on this computer, which rejects them.
-    pub(crate) fn blocks_frames(&self, has_hub: bool) -> bool {
-        has_hub && self.reach == LinkScope::ThisComputer
+    /// Whether an iframe would point at a Kvorum server on this computer, which rejects embedding.
+    pub(crate) fn blocks_frames(&self, has_server: bool) -> bool {
+        has_server && self.reach == LinkScope::ThisComputer
     }
 
-    /// Whether the user has typed something that is no address of a website.
+    /// Whether the user typed something that isn't a valid web address.
     pub(crate) fn has_mistake(&self) -> bool {
-        self.typed
-            .as_ref()
-            .is_some_and(|typed| !typed.trim().is_empty() && web_address(typed).is_none())
+        let Some(typed) = &self.typed else { return false };
+        !typed.trim().is_empty() && parse_web_address(typed).is_none()
     }
 }
 
-/// Adds a missing `https://`, and drops the query and the fragment of a pasted link.
-fn web_address(typed: &str) -> Option<String> {
-    let typed = typed.trim().split(['?', '#']).next()?;
-    let (scheme, rest) = typed.split_once("://").unwrap_or(("https", typed));
-    let address = format!("{scheme}://{rest}");
-    let has_host = rest.starts_with(|letter: char| letter.is_alphanumeric() || letter == '[');
-    (has_host && !rest.contains([' ', '\\']) && LinkScope::of(&address) != LinkScope::Nobody)
-        .then_some(address)
+/// Turns what the user typed into a base URL, or returns `None` if it isn't a web address. This
+/// adds `https://` if the scheme is missing, and drops the query and fragment of a pasted link.
+fn parse_web_address(typed: &str) -> Option<String> {
+    let base = typed.trim().split(['?', '#']).next()?;
+    let (scheme, after_scheme) = base.split_once("://").unwrap_or(("https", base));
+
+    // An IPv6 host starts with a bracket.
+    let has_host = after_scheme.starts_with(|first: char| first.is_alphanumeric() || first == '[');
+    if !has_host || after_scheme.contains([' ', '\\']) {
+        return None;
+    }
+
+    let address = format!("{scheme}://{after_scheme}");
+    let is_http = LinkScope::of(&address) != LinkScope::Nobody;
+    is_http.then_some(address)
 }
 
 #[cfg(test)]

@@ -6,16 +6,16 @@
 //! event sequences.
 //!
 //! Components manage their own local state, such as the text in a field, whether a menu is open, or
-//! the progress of an export. The `AppState` saves its state through effects, but some data is written
-//! to storage directly. This applies to course progress and walkthroughs (see
+//! the progress of an export. `AppState` is saved through effects, but some data is written to
+//! storage directly. This applies to course progress and walkthroughs (see
 //! `src/ui/stored_value.rs`), as well as drafts, exercises, keys, and settings.
 //!
 //! Mutually exclusive states are represented by four enums:
 //!
 //! | Enum | Defined in | What it tracks |
 //! |---|---|---|
-//! | `Origin` | `origin.rs` | Where the run on screen came from |
-//! | `Activity` | `activity.rs` | What the user is doing with that run |
+//! | `Origin` | `run/origin.rs` | Where the run on screen came from |
+//! | `Activity` | `guide/activity.rs` | What the user is doing with that run |
 //! | `Connection` | `class/` | Whether a participant is still following the class |
 //! | `Player` | `hub/` | Who is running the server's cluster |
 //!
@@ -52,6 +52,7 @@ use crate::features::practice::state::{Practice, PracticeView};
 use crate::features::timeline::state::Timeline;
 use class::participant::Participant;
 use editor::Editor;
+use event::Visibility;
 use guide::activity::{Activity, Upcoming};
 use guide::lecture::PlanPosition;
 use hub::ServerSession;
@@ -69,17 +70,23 @@ use startup::{StartupContext, StorageKey};
 pub(crate) use event::{Effect, Event};
 pub(crate) use run::programs::LoadState;
 
-/// Only [`AppState::update`] gets it as `&mut`, so everybody else can just read its fields.
+/// Random seeds have at most six digits, so that they're easy to say aloud.
+const MAX_RANDOM_SEED: u64 = 999_999;
+
+/// The state of the whole app. Only [`AppState::update`] has mutable access to it, so it's safe for
+/// other code to read its fields directly.
 pub(crate) struct AppState {
+    /// The URL, server, and stored values that the app started with.
     pub(crate) visit: StartupContext,
     pub(crate) playground: Playground,
-    /// Where the shown run comes from.
+    /// Where the run on screen came from.
     origin: Origin,
-    /// What the user does with it.
+    /// What the user is doing with that run.
     pub(crate) activity: Activity,
     upcoming: Upcoming,
-    /// The part of a lecture's plan that was begun last.
+    /// The part of a lecture plan that was started most recently.
     pub(crate) plan: Option<PlanPosition>,
+    /// The run that the one on screen replaced, kept so that the user can go back to it.
     previous: Option<PreviousRun>,
     pub(crate) appearance: Appearance,
     pub(crate) panels: Panels,
@@ -92,51 +99,57 @@ pub(crate) struct AppState {
     pub(crate) homework: HomeworkState,
     pub(crate) practice: Practice,
     notice: Option<Notice>,
-    /// The events that can't be handled yet, in their order (`waiting.rs`).
+    /// The events that can't be handled yet, in order. See [`run::pending_events`].
     waiting: Vec<Event>,
-    /// The event that the user was last asked about (`take_back.rs`).
-    unconfirmed: Option<Event>,
-    /// Whether the part of the page's code that loads later is there.
+    /// The event that the user was last asked to confirm. See [`run::confirmation`].
+    unconfirmed_event: Option<Event>,
+    /// Whether the deferred module has loaded. It contains the code that isn't needed for the app's
+    /// first screen.
     pub(crate) has_deferred: bool,
     pub(crate) programs: Programs,
     saving: Saving,
     pub(crate) hub: ServerSession,
-    /// Present if the page follows another one.
+    /// Present if this tab follows a class's host or another window.
     participant: Option<Participant>,
     pub(crate) windows: Windows,
-    /// For new seeds and ids.
+    /// Generates new seeds and IDs.
     rng: Rng,
     /// The time of the last [`Event::Upkeep`].
     now_ms: f64,
-    settled: RunStamp,
-    /// The effects of the event that is being handled.
+    last_stamp: RunStamp,
+    /// The effects that the current event has produced so far.
     effects: Vec<Effect>,
 }
 
-/// The state of the run after an event, by which [`AppState::reconcile`] notices the next one's changes.
+/// A summary of the run after an event. [`AppState::reconcile`] compares consecutive stamps to see
+/// what changed.
 #[derive(Clone, Copy)]
 struct RunStamp {
     run: RunId,
     revision: u64,
-    /// The number of the last remark, or 0.
-    remark: u64,
+    /// The number of the playground's latest remark, or 0 if there isn't one.
+    remark_number: u64,
 }
 
 impl AppState {
+    /// Applies an event to the state and returns the effects for the runtime to carry out.
     pub(crate) fn update(&mut self, event: Event) -> Vec<Effect> {
         self.handle_or_queue(event);
         self.reconcile();
         std::mem::take(&mut self.effects)
     }
 
+    /// Handles an event without queuing it. If HTTP clients use this run and the event could harm
+    /// them, the user has to confirm it first.
     fn handle(&mut self, event: Event) {
-        let event =
-            if self.hub.is_served_here() { self.require_confirmation(event) } else { Some(event) };
-        if let Some(event) = event {
+        if !self.hub.is_served_here() {
             self.dispatch(event);
+        } else if let Some(harmless_event) = self.require_confirmation(event) {
+            self.dispatch(harmless_event);
         }
     }
 
+    /// Passes an event to the part of the model that's responsible for it.
     fn dispatch(&mut self, event: Event) {
         if event.is_visible() {
             self.emit(Effect::Render);
@@ -144,16 +157,17 @@ impl AppState {
         if self.practice.is_open() && event.leaves_practice() {
             self.close_practice();
         }
+
         match event {
             Event::Start => self.start(),
             Event::Input(input) => self.apply_or_notify(input),
             Event::Try(input) => {
-                if let Err(why) = self.apply_for_user(input) {
-                    self.emit(Effect::Refused(why));
+                if let Err(reason) = self.apply_for_user(input) {
+                    self.emit(Effect::Refused(reason));
                 }
             }
-            // Nobody waits for an answer.
             Event::Background(input) => {
+                // The user didn't ask for this input, so an error would only confuse them.
                 let _ = self.apply(input);
             }
             Event::Key(shortcut) => self.run_shortcut(shortcut),
@@ -167,7 +181,8 @@ impl AppState {
             Event::Panels(message) => self.change_panels(message),
             Event::MainView(message) => self.change_main_view(message),
             Event::Timeline(message) => {
-                let (now, end) = (self.shown().now(), self.shown().end());
+                let now = self.shown().now();
+                let end = self.shown().end();
                 self.timeline.update(message, self.timeline.span(now, end), end);
             }
             Event::Notice(notice) => self.notice = notice,
@@ -180,25 +195,10 @@ impl AppState {
             Event::Editor(event) => self.on_editor_event(event),
             Event::Homework(event) => self.on_homework_event(event),
             Event::Practice(event) => self.on_practice_event(event),
-            Event::Tick(real) => self.advance(real),
+            Event::Tick(elapsed) => self.advance(elapsed),
             Event::Work => self.work(),
-            Event::Upkeep(now_ms) => {
-                self.now_ms = now_ms;
-                self.save_if_due();
-                self.keep_hub_informed();
-                if self.participant.is_some() {
-                    self.keep_following();
-                } else if self.windows.is_open() {
-                    self.update_windows();
-                }
-            }
-            Event::Visibility(visibility) if self.participant.is_some() => {
-                self.follow_for(visibility)
-            }
-            Event::Visibility(visibility) => {
-                self.save_for(visibility);
-                self.hand_over_for(visibility);
-            }
+            Event::Upkeep(now_ms) => self.on_upkeep(now_ms),
+            Event::Visibility(visibility) => self.on_visibility_change(visibility),
             Event::Deferred { is_loaded } => self.on_deferred(is_loaded),
             Event::Programs(event) => self.on_program_event(event),
             Event::Storage(event) => self.on_storage_event(event),
@@ -209,86 +209,147 @@ impl AppState {
         }
     }
 
-    /// Restores what must hold between any two events, whichever part of the state the last one has
-    /// changed.
-    fn reconcile(&mut self) {
-        let was_loading = self.is_placeholder_run();
-        loop {
-            self.reconcile_origin();
-            if self.hub.exists() {
-                self.reconcile_hub();
-            }
-            if !self.release_next() {
-                break;
-            }
+    /// Does the periodic work: saving the run, and updating the server and other windows.
+    fn on_upkeep(&mut self, now_ms: f64) {
+        self.now_ms = now_ms;
+        self.save_if_due();
+        self.keep_hub_informed();
+
+        if self.participant.is_some() {
+            self.keep_following();
+        } else if self.windows.is_open() {
+            self.update_windows();
         }
-        let remark = self.shown().remark().map_or(0, |remark| remark.number);
-        let run = self.playground.run_id();
-        let revision = self.shown().revision();
-        let before = self.settled;
-        self.settled = RunStamp { run, revision, remark };
-        if run != before.run {
-            if !was_loading {
-                self.panels.selected = None;
-            }
+    }
+
+    /// Reacts to the tab being hidden, closed, or shown again. A participant has its own handler,
+    /// because it neither saves the run nor serves it to HTTP clients.
+    fn on_visibility_change(&mut self, visibility: Visibility) {
+        if self.participant.is_some() {
+            self.follow_for(visibility);
+        } else {
+            self.save_on_visibility_change(visibility);
+            self.hand_over_for(visibility);
+        }
+    }
+
+    /// Makes the parts of the state consistent with each other again. This runs after every event,
+    /// so a handler doesn't need to know what else depends on the part that it changes.
+    fn reconcile(&mut self) {
+        let was_placeholder = self.is_placeholder_run();
+        self.drain_ready_events();
+
+        let before = self.last_stamp;
+        self.last_stamp = self.run_stamp();
+        let run_changed = self.last_stamp.run != before.run;
+        let revision_changed = self.last_stamp.revision != before.revision;
+        let has_new_remark = self.last_stamp.remark_number != before.remark_number;
+
+        // When a placeholder gives way to the run that was loading, the user hasn't switched runs.
+        let switched_runs = run_changed && !was_placeholder;
+        if switched_runs {
+            self.panels.selected = None;
+        }
+        if run_changed {
             self.main_view.forget_opened();
             self.emit(Effect::NewRun);
         }
-        if revision != before.revision {
+        if revision_changed {
             self.close_what_is_gone();
         }
-        self.reconcile_activity(revision != before.revision);
-        if self.activity.is_course() || run != before.run && !was_loading {
-            self.set_away(self.activity.is_course());
+
+        self.reconcile_activity(revision_changed);
+        if self.activity.is_course() {
+            self.set_away(true);
+        } else if switched_runs {
+            self.set_away(false);
         }
         self.follow_lesson();
+
+        // These checks look redundant, but both functions are in the deferred module, and startup
+        // must not wait for it.
         if self.shows_code() || self.editor.is_synced() {
             self.reconcile_editor();
         }
         if self.practice.view != PracticeView::Closed {
             self.reconcile_practice();
         }
-        if remark != before.remark {
+
+        if has_new_remark {
             self.show_remark();
         }
     }
 
-    /// Shows the playground's remark on the user's last action in the caption. A remark that offers
-    /// a branch to compare with, or that has no caption to go to, is a note over the stage.
+    /// Handles queued events until the queue is empty or its first event has to keep waiting. Any
+    /// event can start or finish loading a run, so the loading state is updated before each one.
+    fn drain_ready_events(&mut self) {
+        loop {
+            self.reconcile_origin();
+            if self.hub.exists() {
+                self.reconcile_hub();
+            }
+
+            let handled_event = self.handle_next_pending();
+            if !handled_event {
+                break;
+            }
+        }
+    }
+
+    fn run_stamp(&self) -> RunStamp {
+        RunStamp {
+            run: self.playground.run_id(),
+            revision: self.shown().revision(),
+            remark_number: self.shown().remark().map_or(0, |remark| remark.number),
+        }
+    }
+
+    /// Shows the playground's feedback on the user's last action. It normally goes in the caption,
+    /// but it appears as a note over the cluster if it offers a branch to compare with or if the
+    /// caption is hidden.
     fn show_remark(&mut self) {
         let Some(Remark { text, .. }) = self.shown().remark().cloned() else { return };
-        let compare = branch_to_compare(&self.playground);
+        let other_branch = branch_to_compare(&self.playground);
+
         self.emit(Effect::Render);
-        if compare.is_none() && self.appearance.has_caption() {
+        if other_branch.is_none() && self.appearance.has_caption() {
             self.playground.say(text);
         } else {
-            self.main_view.note = Note { text, compare };
+            self.main_view.note = Note { text, compare: other_branch };
         }
     }
 
+    /// Adds an effect to the result of the current update. One render per update is enough, so any
+    /// further ones are dropped.
     fn emit(&mut self, effect: Effect) {
         let is_render = |effect: &Effect| matches!(effect, Effect::Render);
-        if !is_render(&effect) || !self.effects.iter().any(is_render) {
-            self.effects.push(effect);
+        if is_render(&effect) && self.effects.iter().any(is_render) {
+            return;
         }
+        self.effects.push(effect);
     }
 
+    /// Moves the keyboard focus to the element that matches a CSS selector.
     fn focus(&mut self, selector: &str) {
         self.emit(Effect::Focus(selector.into()));
     }
 
+    /// Writes a value to the browser's storage, or removes the key if `value` is `None`.
     fn store(&mut self, key: StorageKey, value: Option<String>) {
         self.emit(Effect::Store(key, value));
     }
 
-    /// The last notice until the user has read it, or else the standing one of a page that
-    /// terminals don't reach.
+    /// The notice to display. The latest one takes priority until it's dismissed. After that, the
+    /// server connection may have its own, such as when HTTP clients are using another cluster.
     pub(crate) fn notice(&self) -> Option<Notice> {
         self.notice.clone().or_else(|| self.hub.notice())
     }
 
+    /// Dismisses whichever notice [`AppState::notice`] is displaying.
     fn dismiss(&mut self) {
-        if self.notice.take().is_none() {
+        if self.notice.is_some() {
+            self.notice = None;
+        } else {
             self.hub.dismiss_notice();
         }
     }
@@ -302,15 +363,17 @@ impl AppState {
         self.show_notice(Notice::problem(text));
     }
 
+    /// Shows an error as a notice, formatted as a complete sentence.
     fn show_error(&mut self, error: &dyn Display) {
         self.show_problem(sentence(&error.to_string()));
     }
 
-    /// A seed that is short enough to say aloud.
+    /// Draws a seed that's short enough to say aloud.
     fn random_seed(&mut self) -> u64 {
-        self.rng.range(0..=999_999)
+        self.rng.range(0..=MAX_RANDOM_SEED)
     }
 
+    /// Draws an ID of 16 hexadecimal digits.
     fn random_id(&mut self) -> String {
         format!("{:016x}", self.rng.range(0..=u64::MAX))
     }

@@ -2,7 +2,7 @@
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Notice {
-    /// The heading above the text; may be empty.
+    /// The heading above the text. It can be empty.
     pub(crate) title: String,
     pub(crate) text: String,
     /// Whether something went wrong.
@@ -13,11 +13,12 @@ pub(crate) struct Notice {
     pub(crate) offers: Vec<Offer>,
 }
 
-/// An event that outdates a notice.
+/// An event that makes a notice obsolete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Expiry {
+    /// The cluster accepts an input from the user.
     AcceptedAction,
-    /// The JavaScript engine arrives, or fails to.
+    /// The JavaScript engine finishes loading or fails to load.
     EndOfLoading,
 }
 
@@ -28,19 +29,19 @@ pub(crate) enum Offer {
     Save,
     /// Plays the run from its beginning.
     FromTheStart,
-    /// Goes to just before the last action.
+    /// Seeks to just before the last action.
     AtTheLastAction,
-    /// Opens the verdicts, where a property is broken.
+    /// Opens the *Checks* tab, which shows the violated property.
     Checks,
-    /// Reloads the page into its next version.
+    /// Reloads the app to get its new version.
     NewVersion,
-    /// Begins the talk in the address, although it has a program.
+    /// Starts the walkthrough in the URL, even though it contains a program.
     BeginTalk,
-    /// Makes this page the one that terminals use.
+    /// Makes HTTP clients use this tab's cluster.
     TakeOver,
-    /// Leaves a copy for the store.
+    /// Returns from a private copy to the live store.
     Store,
-    /// Leaves a copy for the store, and gives the store its majority back.
+    /// Returns from a private copy to the live store, and restores the store's majority.
     RepairStore,
     /// Turns on projector mode at the start of a lecture.
     Projector,
@@ -49,32 +50,41 @@ pub(crate) enum Offer {
 }
 
 impl Notice {
+    /// Creates a notice that reports that something went wrong.
     pub(crate) fn problem(text: impl Into<String>) -> Self {
-        let (title, text, offers) = (String::new(), text.into(), Vec::new());
-        Self { title, text, is_problem: true, expiry: None, offers }
+        Self {
+            title: String::new(),
+            text: text.into(),
+            is_problem: true,
+            expiry: None,
+            offers: Vec::new(),
+        }
     }
 
-    /// Explains why a user's action was refused.
+    /// Creates a notice that explains why the user's action was rejected. It disappears once an
+    /// action succeeds.
     pub(crate) fn refusal(text: impl Into<String>) -> Self {
         Self::problem(text).until(Expiry::AcceptedAction)
     }
 
+    /// Creates an informational notice.
     pub(crate) fn news(text: impl Into<String>) -> Self {
         Self { is_problem: false, ..Self::problem(text) }
     }
 
+    /// Makes the notice disappear automatically when `expiry` occurs.
     pub(crate) fn until(mut self, expiry: Expiry) -> Self {
         self.expiry = Some(expiry);
         self
     }
 
-    /// The same notice with a title.
+    /// Adds a heading above the text.
     pub(crate) fn titled(mut self, title: impl Into<String>) -> Self {
         self.title = title.into();
         self
     }
 
-    /// The same notice with another offer.
+    /// Adds a button for `offer`.
     pub(crate) fn offering(mut self, offer: Offer) -> Self {
         self.offers.push(offer);
         self

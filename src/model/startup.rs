@@ -1,4 +1,4 @@
-//! What a page starts from: its address, its server, and what the tab and the browser remember.
+//! Builds the initial state from the URL, the kind of server, and the values in browser storage.
 
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::director::seed_with_one_candidate;
@@ -13,55 +13,60 @@ use crate::model::layout::appearance::Appearance;
 use crate::model::layout::screen::{Mode, Screen};
 use crate::model::run::origin::Origin;
 use crate::model::run::saving::{Saving, TabRun};
-use crate::model::{AppState, RunStamp};
+use crate::model::{AppState, MAX_RANDOM_SEED, RunStamp};
 
-/// The values that the page keeps in the browser's storage.
+/// The keys of the values that the app keeps in the browser's storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum StorageKey {
     /// The saved run that belongs to this tab.
     Run,
-    /// The last such run that was the user's own, under a plain address.
+    /// The user's own latest run, which a URL that doesn't ask for specific content returns to.
     OwnRun,
-    /// Present while a run of the course replaces the user's own.
+    /// Present while a lesson's or challenge's run has replaced the user's own.
     Away,
-    /// The link that this tab has opened last.
+    /// The link that this tab opened most recently.
     Link,
-    /// The actions that no saved run contains.
+    /// The actions that aren't in any saved run yet.
     Unsaved,
-    /// This tab's position in a lesson, a challenge or a recording.
+    /// This tab's position in a lesson, challenge, or recording.
     Guide,
     /// The student's results in this tab's latest lesson.
     Quiz,
-    /// This tab's position in the plan of a lecture.
+    /// This tab's position in a lecture plan.
     Plan,
+    /// This tab's mode.
     TabMode,
-    /// The view in the middle, the tab beside it, and the inspected node.
+    /// The main view, the tab beside it, and the inspected node.
     View,
-    /// The run that the page offers to go back to.
+    /// The run that the user can go back to.
     Previous,
-    /// A participant's random id, client number, last answer and private copy of the cluster.
+    /// A participant's random ID.
     Participant,
+    /// A participant's client number.
     Client,
+    /// A participant's latest answer to a question.
     Answer,
+    /// A participant's private copy of the cluster.
     Copy,
-    /// The id of the channel to this tab's second window.
+    /// The ID of the channel to this tab's second window.
     Windows,
-    /// The blackboard: whether it is open and each answer hidden, then its text.
+    /// The blackboard's text, whether it's open, and which answers are hidden.
     Board,
-    /// The board that was put on the stage last.
+    /// The board that was most recently loaded into a cluster.
     StagedBoard,
-    /// The key and the value in the request bar, a line each.
+    /// The key and value in the request bar, on separate lines.
     Typed,
     /// Present once the host has closed the invitation to the class.
     Invited,
     /// The practice set that this tab is working on.
     Practice,
+    /// The mode for new tabs.
     Mode,
     /// The user's name in a class and on homework.
     Name,
-    /// The exercise of *Build it* that was worked on last.
+    /// The *Build it* exercise that the user worked on most recently.
     Exercise,
-    /// The link of the assignment that was opened last.
+    /// The link to the most recently opened assignment.
     Assignment,
     /// Present while the user keeps the log table hidden.
     HidesLogTable,
@@ -70,7 +75,8 @@ pub(crate) enum StorageKey {
 }
 
 impl StorageKey {
-    /// Each key with its name in the storage, in the order of the variants.
+    /// Every key and its name in storage. The order must match the variants, which are used as
+    /// indexes.
     pub(crate) const ALL: [(Self, &str); 27] = [
         (Self::Run, "kvorum-run"),
         (Self::OwnRun, "kvorum-own-run"),
@@ -105,7 +111,8 @@ impl StorageKey {
         Self::ALL[self as usize].1
     }
 
-    /// Whether the value is in session storage, which belongs to one tab, and not in local storage.
+    /// Whether the value belongs to a single tab. If so, it's kept in session storage rather than
+    /// local storage.
     pub(crate) fn is_of_tab(self) -> bool {
         match self {
             Self::Run
@@ -139,111 +146,130 @@ impl StorageKey {
     }
 }
 
-/// The server or class that shares the page's cluster, if any.
+/// How this tab relates to a server or class.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Role {
-    /// Nobody: the page comes from a static host.
+    /// The app was loaded from a static host, so nobody else uses its cluster.
     #[default]
     Alone,
-    /// The page offers to play the hub's live run.
+    /// This tab offers to run the cluster for a Kvorum server.
     Host {
-        /// Proves that the page leads the class; empty where there is no class.
+        /// Proves that this tab is the class's host. It's empty if there's no class.
         token: String,
-        /// Whether the page led the class before a reload.
+        /// Whether this tab was already the class's host before a reload.
         is_back: bool,
-        /// Whether the page was served before its hub was ready.
+        /// Whether a development server delivered the app before the Kvorum server was ready.
         is_early: bool,
     },
-    /// The page mirrors the host of a class, or the window with this id.
+    /// This tab mirrors the host of a class, or the window with this ID.
     Participant { window: Option<String> },
-    /// The page shows the hub's real cluster.
+    /// This tab shows a real cluster that the server is running.
     Observer,
 }
 
+/// Everything that the model needs to know about the browser when the app starts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StartupContext {
-    /// The query of the address, with its `?`.
+    /// The URL's query string, including the `?`.
     pub(crate) query: String,
-    /// The link to a run or a trace in the address.
+    /// The link to a run or trace, if the URL contains one.
     pub(crate) link: Option<String>,
-    /// Whether the address asks for more than any new cluster.
+    /// Whether the URL asks for something specific, such as a seed, lesson, or shared run.
     pub(crate) asks_for_content: bool,
-    /// Whether the page was opened by a reload, *Back* or *Forward*.
+    /// Whether the user got here by reloading or by clicking *Back* or *Forward*.
     pub(crate) is_reload: bool,
+    /// Whether this is the user's first visit.
     pub(crate) is_first: bool,
     pub(crate) role: Role,
-    /// Whether runs are saved in the browser, and links in the address are opened.
+    /// Whether the app saves runs in the browser and opens links in the URL.
     pub(crate) saves_runs: bool,
+    /// Whether the deferred module has already loaded.
     pub(crate) has_deferred: bool,
     pub(crate) preferred_speed: Speed,
     /// The stored values, in the order of [`StorageKey::ALL`].
     pub(crate) stored: [Option<String>; StorageKey::ALL.len()],
+    /// The source of the app's random seeds and IDs.
     pub(crate) random: u64,
     pub(crate) now_ms: f64,
 }
 
 impl StartupContext {
+    /// The value that was in the browser's storage when the app started.
     pub(crate) fn stored(&self, key: StorageKey) -> Option<&str> {
         self.stored[key as usize].as_deref()
     }
 
+    /// Whether this tab is the host of a class.
     pub(super) fn leads_class(&self) -> bool {
         matches!(&self.role, Role::Host { token, .. } if !token.is_empty())
     }
 
+    /// The value of a query parameter in the URL.
     pub(crate) fn parameter(&self, name: &str) -> Option<String> {
         parameter(&self.query, name)
     }
 
-    /// The cluster that the address asks for; without a seed, it gets one near `seed`.
-    pub(super) fn start_options(&self, seed: u64) -> StartOptions {
-        let nodes = StartOptions::asked_for(&self.query, || seed).nodes;
-        StartOptions::asked_for(&self.query, || seed_with_one_candidate(nodes, seed))
+    /// The cluster that the URL asks for. If the URL has no seed, this picks one near
+    /// `fallback_seed` whose first election has a single candidate.
+    pub(super) fn start_options(&self, fallback_seed: u64) -> StartOptions {
+        // Choosing the seed requires the cluster's size, so the query is parsed twice.
+        let nodes = StartOptions::asked_for(&self.query, || fallback_seed).nodes;
+        StartOptions::asked_for(&self.query, || seed_with_one_candidate(nodes, fallback_seed))
     }
 
-    /// Whether the page starts by only showing a new cluster, which does not need the deferred
-    /// module.
+    /// Whether the app only has to show a new cluster, which it can do without waiting for the
+    /// deferred module.
     pub(crate) fn is_plain(&self) -> bool {
         let Screen { mode, projector, .. } = Appearance::of(self).screen;
+        let has_default_layout = mode == Mode::Watch && !projector;
+        let has_work_to_restore = self.tab_run().is_some()
+            || self.stored(StorageKey::Board).is_some()
+            || self.stored(StorageKey::Practice).is_some();
+
         self.role == Role::Alone
             && !self.asks_for_content
-            && self.tab_run().is_none()
-            && self.stored(StorageKey::Board).is_none()
-            && self.stored(StorageKey::Practice).is_none()
-            && mode == Mode::Watch
-            && !projector
+            && !has_work_to_restore
+            && has_default_layout
     }
 
-    /// The run that this tab has saved under the same query.
+    /// The saved run that this tab should restore, provided that the URL's query hasn't changed.
     pub(crate) fn tab_run(&self) -> Option<TabRun> {
         let key = if self.returns_home() { StorageKey::OwnRun } else { StorageKey::Run };
         TabRun::parse(self.stored(key)?, &self.query)
     }
-}
 
-impl AppState {
-    /// A page that shows a new cluster. Its first event must be
-    /// [`Event::Start`](super::Event::Start).
-    pub(crate) fn new(visit: StartupContext) -> Self {
-        let start = visit.start_options(visit.random % 1_000_000);
-        let mut playground = Playground::new(start.nodes, start.seed);
-        let mut inputs = vec![Input::Speed(start.speed.unwrap_or(visit.preferred_speed))];
-        if visit.parameter("raft").as_deref() == Some("paper") {
+    /// Creates a playground with the cluster, speed, and rules that the URL asks for.
+    fn new_playground(&self) -> Playground {
+        let options = self.start_options(self.random % (MAX_RANDOM_SEED + 1));
+
+        let mut inputs = vec![Input::Speed(options.speed.unwrap_or(self.preferred_speed))];
+        if self.parameter("raft").as_deref() == Some("paper") {
             inputs.push(Input::Together(Action::choose_raft(true)));
         }
-        if start.paused {
+        if options.paused {
             inputs.push(Input::Pause);
         }
 
+        let mut playground = Playground::new(options.nodes, options.seed);
         for input in inputs {
-            // A new cluster refuses none of these.
+            // A new cluster never rejects any of these inputs.
             let _ = playground.apply(input);
         }
-        let appearance = Appearance::of(&visit);
-        let saving = Saving::of(&visit, &appearance.screen);
-        let offers_tour = saving.is_on() && visit.is_first && !visit.asks_for_content;
+        playground
+    }
+}
+
+impl AppState {
+    /// Creates the state for an app that shows a new cluster. The first event must be
+    /// [`Event::Start`](super::Event::Start).
+    pub(crate) fn new(startup: StartupContext) -> Self {
+        let playground = startup.new_playground();
+        let appearance = Appearance::of(&startup);
+        let saving = Saving::new(&startup, &appearance.screen);
+        let offers_tour = saving.is_on() && startup.is_first && !startup.asks_for_content;
+
         Self {
-            settled: RunStamp { run: playground.run_id(), revision: 0, remark: 0 },
+            last_stamp: RunStamp { run: playground.run_id(), revision: 0, remark_number: 0 },
             playground,
             origin: Origin::Own,
             activity: Activity::Free { offers_tour },
@@ -256,79 +282,98 @@ impl AppState {
             timeline: Default::default(),
             blackboard: Default::default(),
             loaded_board: None,
-            editor: Editor::of(&visit),
-            homework: HomeworkState::new(visit.stored(StorageKey::Assignment)),
+            editor: Editor::new(&startup),
+            homework: HomeworkState::new(startup.stored(StorageKey::Assignment)),
             practice: Default::default(),
             notice: None,
             waiting: Vec::new(),
-            unconfirmed: None,
-            has_deferred: visit.has_deferred,
+            unconfirmed_event: None,
+            has_deferred: startup.has_deferred,
             programs: Default::default(),
             saving,
             hub: Default::default(),
             participant: None,
             windows: Default::default(),
-            rng: Rng::new(visit.random, 0),
-            now_ms: visit.now_ms,
+            rng: Rng::new(startup.random, 0),
+            now_ms: startup.now_ms,
             effects: Vec::new(),
-            visit,
+            visit: startup,
         }
     }
 
-    /// Opens the link in the address, or else this tab's run from before the reload, and resumes
-    /// its lesson.
+    /// Opens the link in the URL. If there isn't one, restores this tab's saved run and resumes its
+    /// lesson.
     pub(super) fn start(&mut self) {
         if self.visit.returns_home() {
             self.return_home();
         }
-        let visit = &self.visit;
-        let is_back = visit.is_reload && visit.stored(StorageKey::Link) == visit.link.as_deref();
-        let link = visit.link.clone().filter(|_| !is_back || !self.saving.is_on());
-        let saved = visit.tab_run().filter(|_| link.is_none() && self.saving.is_on());
-        let has_saved = saved.is_some();
-        if !visit.is_reload && visit.role != Role::Observer {
-            self.store(StorageKey::TabMode, None);
-        }
+
+        let link = self.link_to_open();
+        let saved_run =
+            if link.is_none() && self.saving.is_on() { self.visit.tab_run() } else { None };
+        let has_saved_run = saved_run.is_some();
+
         if !self.visit.is_reload {
-            self.store(StorageKey::Typed, None);
-            self.store(StorageKey::Plan, None);
-        }
-        if has_saved && self.visit.is_reload {
+            self.clear_reload_state();
+        } else if has_saved_run {
             self.recall_view();
         }
-        if !has_saved {
+        if !has_saved_run {
             self.set_away(false);
         }
-        self.begin_loading(saved);
+
+        self.begin_loading(saved_run);
         if self.has_deferred {
-            self.start_with_deferred(link, has_saved);
+            self.start_with_deferred(link, has_saved_run);
         }
-        self.recall_unsaved();
+        self.recover_unsaved_actions();
     }
 
-    /// Whatever is more than a new cluster to watch starts with the deferred module.
+    /// The link in the URL, unless this tab opened and saved it before a reload. In that case, the
+    /// saved run is better, because it includes what the user has done since.
+    fn link_to_open(&self) -> Option<String> {
+        let startup = &self.visit;
+        let was_already_opened =
+            startup.is_reload && startup.stored(StorageKey::Link) == startup.link.as_deref();
+        if was_already_opened && self.saving.is_on() { None } else { startup.link.clone() }
+    }
+
+    /// Removes the stored values that should survive a reload but not a new visit.
+    fn clear_reload_state(&mut self) {
+        // A tab that shows a real cluster keeps its mode on every visit.
+        if self.visit.role != Role::Observer {
+            self.store(StorageKey::TabMode, None);
+        }
+        self.store(StorageKey::Typed, None);
+        self.store(StorageKey::Plan, None);
+    }
+
+    /// Does the part of startup that needs the deferred module, which is everything beyond showing
+    /// a new cluster.
     #[inline(never)]
-    fn start_with_deferred(&mut self, link: Option<String>, has_saved: bool) {
+    fn start_with_deferred(&mut self, link: Option<String>, has_saved_run: bool) {
         if self.visit.role == Role::Observer {
             self.observe_live();
         } else if matches!(self.visit.role, Role::Participant { .. }) {
             self.join_class();
-        } else if has_saved && self.visit.is_reload {
-            self.recall_way_back();
+        } else if has_saved_run && self.visit.is_reload {
+            self.load_previous_run();
         } else if let Some(link) = link
             && self.opens_links()
         {
             self.open_link(link);
         }
+
         self.start_blackboard();
         self.resume_plan();
-        let resumes = self.start_guide(has_saved);
-        self.join_hub(resumes);
+        let resumes_lesson = self.start_guide(has_saved_run);
+        self.join_hub(resumes_lesson);
         self.resume_windows();
         self.start_practice();
     }
 
-    /// A page that follows a class or a real cluster opens no runs.
+    /// Whether this tab can open links to runs. It can't while it follows a class or a real
+    /// cluster.
     pub(super) fn opens_links(&self) -> bool {
         self.visit.saves_runs && matches!(self.visit.role, Role::Alone | Role::Host { .. })
     }

@@ -1,5 +1,5 @@
-//! Asks before an event takes back writes that a terminal was told had succeeded, or leaves a
-//! live store without a majority.
+//! Asks the user to confirm an event that could harm HTTP clients, either by rolling back writes
+//! that were already acknowledged or by leaving a live store without a majority.
 
 use kvorum_playground::{Input, ServedStore, demonstrations};
 
@@ -7,103 +7,139 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::panels::Dialog;
 use crate::model::{AppState, Effect, Event};
 
-/// The question of [`Dialog::Confirmation`].
+/// What [`Dialog::Confirmation`] asks the user to agree to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Confirmation {
-    /// With `replaces_cluster`, another cluster takes the place of this one, and not just another
-    /// branch.
+    /// Rolling back this many acknowledged writes. `replaces_cluster` is true if the whole cluster
+    /// would be replaced, rather than just the current branch.
     Writes { writes: u64, replaces_cluster: bool },
-    /// *Start over* of a store, or its *Undo*. Clients go on writing meanwhile.
+    /// Replacing a live store's cluster with *Start over*, or undoing that. There's no count,
+    /// because clients keep writing while the dialog is open.
     Store { is_undo: bool, has_folder: bool },
     /// An action that would leave a live store without a majority.
     Majority,
 }
 
 impl AppState {
-    /// The open question. Requests to this page wait for its answer, so that its number stays true.
+    /// What the confirmation dialog is asking, if it's open. HTTP requests to this tab wait until
+    /// the user decides, so the number of writes in the dialog stays accurate.
     pub(crate) fn take_back(&self) -> Option<Confirmation> {
         if !self.asks_to_take_back() {
             return None;
         }
-        match self.unconfirmed.as_ref()? {
-            // The store may change while the question is open, but it still needs an answer.
+
+        match self.unconfirmed_event.as_ref()? {
+            // A live store keeps running, so the input may have become harmless since the dialog
+            // opened. The user still has to answer the original question.
             Event::Input(_) | Event::Try(_) if self.hub.is_store() => Some(Confirmation::Majority),
-            event => self.taken_back_by(event),
+            event => self.risk_of(event),
         }
     }
 
+    /// Whether the confirmation dialog is open.
     pub(crate) fn asks_to_take_back(&self) -> bool {
         self.panels.dialog == Some(Dialog::Confirmation)
     }
 
+    /// Closes the confirmation dialog if it's open, and returns the event that it was asking about.
     pub(in crate::model) fn close_take_back(&mut self) -> Option<Event> {
         if !self.asks_to_take_back() {
             return None;
         }
+
         self.panels.dialog = None;
-        self.unconfirmed.take()
+        self.unconfirmed_event.take()
     }
 
-    /// Returns the event, unless it has to wait for [`Event::Confirmed`].
+    /// Returns the event if it's harmless. Otherwise, opens the confirmation dialog and holds the
+    /// event until [`Event::Confirmed`] arrives.
     #[inline(never)]
     pub(in crate::model) fn require_confirmation(&mut self, event: Event) -> Option<Event> {
-        if matches!(self.taken_back_by(&event), None | Some(Confirmation::Writes { writes: 0, .. }))
-        {
+        let is_harmless =
+            matches!(self.risk_of(&event), None | Some(Confirmation::Writes { writes: 0, .. }));
+        if is_harmless {
             return Some(event);
         }
+
+        // If the cluster is free to run, finish the requests in progress so that the dialog counts
+        // their writes too.
         if self.can_be_left() {
             self.finish_requests();
         }
-        self.unconfirmed = Some(event);
+
+        self.unconfirmed_event = Some(event);
         self.panels.open(Dialog::Confirmation);
         self.emit(Effect::Render);
         None
     }
 
+    /// Closes the confirmation dialog and does what the user agreed to.
     #[inline(never)]
     pub(in crate::model) fn confirm(&mut self) {
-        match (self.take_back(), self.close_take_back()) {
-            (Some(Confirmation::Store { is_undo, .. }), _) => self.replace_store(is_undo),
-            (_, Some(event)) => self.dispatch(event.postponed()),
-            (_, None) => {}
+        let confirmation = self.take_back();
+        let held_event = self.close_take_back();
+
+        if let Some(Confirmation::Store { is_undo, .. }) = confirmation {
+            self.replace_store(is_undo);
+        } else if let Some(event) = held_event {
+            self.dispatch(event.postponed());
         }
     }
 
-    fn taken_back_by(&self, event: &Event) -> Option<Confirmation> {
+    /// Works out how `event` could harm HTTP clients, if it could at all.
+    fn risk_of(&self, event: &Event) -> Option<Confirmation> {
         if self.hub.shows_store() {
-            let is_undo = match event {
-                Event::Key(Shortcut::StartOver) => false,
-                Event::Key(Shortcut::Undo) if self.hub.has_previous_cluster() => true,
-                Event::Input(input) | Event::Try(input) => {
-                    return self.costs_store_majority(input).then_some(Confirmation::Majority);
-                }
-                _ => return None,
-            };
-            return Some(Confirmation::Store { is_undo, has_folder: self.hub.has_folder() });
+            return self.risk_to_store(event);
         }
-        // Lessons and links have named clients of their own.
+
+        // In lessons and shared runs, the clients are part of the recording, so no real client
+        // depends on their writes.
         if self.activity.is_course() || self.is_only_visiting() || self.observation().is_some() {
             return None;
         }
-        let input = match event {
-            Event::Input(input) | Event::Try(input) => input,
-            Event::Key(Shortcut::AddNode | Shortcut::ByHand) => &Input::Fork,
-            Event::Key(Shortcut::Undo) if !self.has_started_over() => &Input::Undo,
-            Event::Key(Shortcut::Undo | Shortcut::StartOver | Shortcut::Back) => {
-                return Some(Confirmation::Writes {
-                    writes: self.playground.writes(),
-                    replaces_cluster: true,
-                });
+        self.risk_to_writes(event)
+    }
+
+    /// Checks whether `event` would replace the live store's cluster or cost it its majority.
+    fn risk_to_store(&self, event: &Event) -> Option<Confirmation> {
+        let has_folder = self.hub.has_folder();
+        match event {
+            Event::Key(Shortcut::StartOver) => {
+                Some(Confirmation::Store { is_undo: false, has_folder })
+            }
+            Event::Key(Shortcut::Undo) if self.hub.has_previous_cluster() => {
+                Some(Confirmation::Store { is_undo: true, has_folder })
+            }
+            Event::Input(input) | Event::Try(input) if self.costs_store_majority(input) => {
+                Some(Confirmation::Majority)
+            }
+            _ => None,
+        }
+    }
+
+    /// Counts the acknowledged writes that `event` would roll back in this tab's cluster. Returns
+    /// `None` for the kinds of event that never roll anything back.
+    fn risk_to_writes(&self, event: &Event) -> Option<Confirmation> {
+        let playground = &self.playground;
+        let writes = match event {
+            Event::Input(input) | Event::Try(input) => playground.writes_taken_back(input),
+            // Like any action, these start a new branch if the user has rewound.
+            Event::Key(Shortcut::AddNode | Shortcut::ByHand) => {
+                playground.writes_taken_back(&Input::Fork)
+            }
+            Event::Key(Shortcut::Undo) if !self.has_started_over() => {
+                playground.writes_taken_back(&Input::Undo)
             }
             Event::Demonstrate(demonstration) => {
-                let writes = demonstrations::writes_taken_back(&self.playground, *demonstration);
-                return Some(Confirmation::Writes { writes, replaces_cluster: false });
+                demonstrations::writes_taken_back(playground, *demonstration)
+            }
+            // Switching to another cluster loses every write.
+            Event::Key(Shortcut::Undo | Shortcut::StartOver | Shortcut::Back) => {
+                let writes = playground.writes();
+                return Some(Confirmation::Writes { writes, replaces_cluster: true });
             }
             _ => return None,
         };
-        Some(Confirmation::Writes {
-            writes: self.playground.writes_taken_back(input),
-            replaces_cluster: false,
-        })
+        Some(Confirmation::Writes { writes, replaces_cluster: false })
     }
 }

@@ -19,6 +19,8 @@ impl AppState {
             && !self.hub.is_store()
     }
 
+    /// Sets up a demonstration on the current cluster and plays it, or explains why that isn't
+    /// possible.
     #[inline(never)]
     pub(in crate::model) fn start_demonstration(&mut self, demonstration: Demonstration) {
         if !self.offers_demonstrations() {

@@ -1,13 +1,15 @@
-//! Leads a plain address, such as `/`, back to the user's own cluster after a lesson, a story or a
-//! challenge. Only a reload stays in those.
+//! Brings the user back to their own cluster when they open a plain URL, such as `/`, after a
+//! lesson or challenge. Only a reload stays in the lesson.
 //!
-//! The tab stores the user's last own run, and whether the course has replaced it since.
+//! The user is *away* while a run from the course has replaced their own. The tab stores that flag
+//! along with the user's own latest run.
 
 use crate::model::AppState;
 use crate::model::startup::{Role, StartupContext, StorageKey};
 
 impl StartupContext {
-    /// The host of a class stays with the class.
+    /// Whether the app should restore the user's own run instead of the lesson or challenge that
+    /// this tab was last in. A host that's returning to its class stays with the class's run.
     pub(in crate::model) fn returns_home(&self) -> bool {
         self.stored(StorageKey::Away).is_some()
             && !self.is_reload
@@ -17,7 +19,8 @@ impl StartupContext {
 }
 
 impl AppState {
-    /// Records whether the shown run is one of the course that the user has not made their own.
+    /// Records whether the run on screen comes from a lesson or challenge, rather than being the
+    /// user's own. This decides which run the next visit restores.
     pub(in crate::model) fn set_away(&mut self, is_away: bool) {
         if self.saving.is_on() && self.saving.is_away != is_away {
             self.saving.is_away = is_away;
@@ -25,11 +28,16 @@ impl AppState {
         }
     }
 
-    /// Forgets the course's run and the position in it, so that a reload stays at home too.
+    /// Makes the user's own run the tab's current run again, and forgets the position in the
+    /// lesson. Otherwise, the next reload would return to the lesson.
     pub(in crate::model) fn return_home(&mut self) {
         self.set_away(false);
+
+        // The rest of startup reads the copy in `visit`, so that has to be cleared too.
         self.visit.stored[StorageKey::Guide as usize] = None;
         self.store(StorageKey::Guide, None);
-        self.store(StorageKey::Run, self.visit.stored(StorageKey::OwnRun).map(String::from));
+
+        let own_run = self.visit.stored(StorageKey::OwnRun).map(String::from);
+        self.store(StorageKey::Run, own_run);
     }
 }

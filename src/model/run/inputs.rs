@@ -1,4 +1,4 @@
-//! Passes inputs and time on to the cluster that is shown.
+//! Routes inputs and elapsed time to the cluster on screen.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::ClientRequest;
@@ -12,124 +12,187 @@ use crate::model::notice::{Expiry, Notice};
 use crate::model::run::origin::Origin;
 use crate::model::{AppState, Effect};
 
-/// Whether an input may do something to the cluster, and not just to its playback.
+/// Whether an input can affect the cluster itself, as opposed to just its playback.
 pub(in crate::model) fn is_action(input: &Input) -> bool {
     matches!(input, Input::Act(_) | Input::Together(_) | Input::Console(_))
 }
 
+fn may_replace_run(input: &Input) -> bool {
+    matches!(input, Input::Open(_) | Input::Restart { .. } | Input::Console(_) | Input::Program(_))
+}
+
+/// Formats the playground's error as a sentence for the user.
+fn error_message(problem: Problem) -> String {
+    sentence(&problem.to_string())
+}
+
 impl AppState {
-    /// The ids of the run that is shown and of the run that is being opened.
+    /// Returns the ID of the run on screen and the ID of the run that's being opened, if any.
     pub(crate) fn run_ids(&self) -> (RunId, Option<RunId>) {
         (self.playground.run_id(), self.playground.opening_id())
     }
 
+    /// Applies an input from the user, and shows a notice if it's rejected. If it's accepted, any
+    /// notice about an earlier rejection is removed.
     pub(in crate::model) fn apply_or_notify(&mut self, input: Input) {
         match self.apply_for_user(input) {
             Ok(()) => {
                 self.notice.take_if(|notice| notice.expiry == Some(Expiry::AcceptedAction));
             }
-            Err(why) => self.show_notice(Notice::refusal(why)),
+            Err(reason) => self.show_notice(Notice::refusal(reason)),
         }
     }
 
+    /// Applies an input from the user. Unlike [`AppState::apply`], this also schedules a save and
+    /// treats the run as the user's own once they've acted on it.
     pub(in crate::model) fn apply_for_user(&mut self, input: Input) -> Result<(), String> {
         self.main_view.note = Note::default();
         self.saving.is_due = true;
-        if !matches!(input, Input::Why(_) | Input::Speed(_)) {
-            // The user has taken the playback over.
-            self.appearance.before_why = None;
-            if !is_action(&input) {
-                self.main_view.resumes_on_close = false;
-            }
-        }
-        let playground = &self.playground;
-        let is_stuck = playground.is_by_hand() && !playground.is_past() && !playground.has_plans();
-        if matches!(input, Input::Play) && is_stuck && self.observation().is_none() {
-            // Otherwise nothing would play.
+        self.cancel_auto_resume(&input);
+
+        if matches!(input, Input::Play) && self.needs_manual_steps() {
+            // Release the held timers and messages, or else nothing would play.
             self.apply(Input::Act(Hold::Off.action()))?;
         }
-        let (run, is_action) = (self.playground.run_id(), is_action(&input));
+
+        let run_before = self.playground.run_id();
+        let affects_cluster = is_action(&input);
         self.apply(input)?;
-        if is_action && run == self.playground.run_id() {
+        if affects_cluster && self.playground.run_id() == run_before {
             self.adopt_run();
         }
         Ok(())
     }
 
-    /// A refused input changes nothing, and fails with a sentence for the user.
+    /// Closing an explanation normally restores the playback that it interrupted. This cancels that
+    /// if `input` shows that the user has taken control in the meantime.
+    fn cancel_auto_resume(&mut self, input: &Input) {
+        if matches!(input, Input::Why(_) | Input::Speed(_)) {
+            return;
+        }
+
+        self.appearance.before_why = None;
+        let controls_playback = !is_action(input);
+        if controls_playback {
+            self.main_view.resumes_on_close = false;
+        }
+    }
+
+    /// Whether the cluster can only advance by hand. That's the case if its timers and messages are
+    /// held, and there's no recorded future, lesson, or script to move it forward.
+    fn needs_manual_steps(&self) -> bool {
+        let playground = &self.playground;
+        playground.is_by_hand()
+            && !playground.is_past()
+            && !playground.has_plans()
+            && self.observation().is_none()
+    }
+
+    /// Sends an input to the cluster on screen, which may be a real cluster, a live store, a mirror
+    /// of another tab, or the local playground. A rejected input changes nothing, and the error is
+    /// a sentence for the user.
     pub(in crate::model) fn apply(&mut self, input: Input) -> Result<(), String> {
         if self.has_deferred {
             self.require_modules(&input);
         } else if is_action(&input) {
-            // The deferred module saves the changed run.
+            // The changed run will have to be saved, and that code is in the deferred module.
             self.emit(Effect::LoadDeferred { is_awaited: false });
         }
+
         if let Some(result) = self.apply_to_observed(&input) {
             return result;
         }
+
         if self.hub.is_store()
             && let Some(result) = self.apply_to_store(&input)
         {
             return result;
         }
-        let refuse = |problem: Problem| sentence(&problem.to_string());
+
+        // A mirror is read-only, so it forwards client requests to the host.
         if let Input::Act(Action::Request { operation, via, .. }) = &input
             && self.playground.is_mirror()
         {
-            let request = ClientRequest::new(operation, *via);
-            return self.ask_host(&request.ok_or_else(|| refuse(Problem::IsMirror))?);
+            let request = ClientRequest::new(operation, *via)
+                .ok_or_else(|| error_message(Problem::IsMirror))?;
+            return self.ask_host(&request);
         }
-        use Input::{Console, Open, Program, Restart};
-        if !matches!(input, Open(_) | Restart { .. } | Console(_) | Program(_)) {
-            return self.playground.apply(input).map_err(refuse);
-        }
-        if matches!((&input, &self.activity), (Open(_), Activity::Tour(_))) {
-            self.activity = Activity::FREE;
-        }
-        let left = self.leave_run();
-        let result = self.playground.apply(input);
-        self.offer_way_back(left);
-        result.map_err(refuse)
+
+        self.apply_to_playground(input).map_err(error_message)
     }
 
-    /// Like [`Input::Open`], which has no room for a base.
+    /// Applies an input to the local playground. If the input replaces the run, the old one is kept
+    /// so that the user can go back to it.
+    fn apply_to_playground(&mut self, input: Input) -> Result<(), Problem> {
+        if !may_replace_run(&input) {
+            return self.playground.apply(input);
+        }
+
+        if matches!(input, Input::Open(_)) {
+            self.stop_tour_if_active();
+        }
+
+        let departure = self.leave_run();
+        let result = self.playground.apply(input);
+        self.offer_way_back(departure);
+        result
+    }
+
+    /// Starts opening a saved run. This is like applying [`Input::Open`], but it also supports runs
+    /// that start from a checkpoint (their `base`), which that input can't carry.
     pub(in crate::model) fn begin_opening(&mut self, run: SavedRun) -> Result<(), String> {
+        // A live real cluster can't be replaced, and `apply` produces the error for that.
         if run.base.is_none() || self.is_live() {
             return self.apply(Input::Open(Box::new(run.archive)));
         }
+
         self.close_recording();
+        self.stop_tour_if_active();
+
+        let departure = self.leave_run();
+        let result = self.playground.open(run);
+        self.offer_way_back(departure);
+        result.map_err(error_message)
+    }
+
+    fn stop_tour_if_active(&mut self) {
         if matches!(self.activity, Activity::Tour(_)) {
             self.activity = Activity::FREE;
         }
-        let left = self.leave_run();
-        let result = self.playground.open(run);
-        self.offer_way_back(left);
-        result.map_err(|problem| sentence(&problem.to_string()))
     }
 
-    /// Lets real time pass for the cluster, and then for the lesson or the challenge.
-    pub(in crate::model) fn advance(&mut self, real: RealTime) {
-        let mut plays = !self.awaits_program();
+    /// Advances the cluster, and then any lesson or challenge, by `elapsed` real time.
+    pub(in crate::model) fn advance(&mut self, elapsed: RealTime) {
+        let mut should_simulate = !self.awaits_program();
         if let Origin::Observed(observed) = &mut self.origin {
-            observed.observation.advance(real);
-            plays &= observed.has_twin && observed.observation.is_playing();
+            observed.observation.advance(elapsed);
+
+            // The playground only runs alongside a real cluster when it's that cluster's twin.
+            if !observed.has_twin || !observed.observation.is_playing() {
+                should_simulate = false;
+            }
         }
-        let played = match plays {
-            true if self.hub.is_store() => self.advance_store(real),
-            true => self.playground.apply(Input::Advance(real)),
-            false => Ok(()),
-        };
-        // A long job may fail meanwhile.
-        if let Err(problem) = played {
-            self.show_error(&problem);
+
+        if should_simulate {
+            let result = if self.hub.is_store() {
+                self.advance_store(elapsed)
+            } else {
+                self.playground.apply(Input::Advance(elapsed))
+            };
+            // Advancing also continues long jobs, such as opening a run, and those can fail.
+            if let Err(problem) = result {
+                self.show_error(&problem);
+            }
         }
+
         if self.hub.exists() {
             self.hurry_stream();
         }
-        self.advance_activity(real);
+        self.advance_activity(elapsed);
     }
 
-    /// Whether the next tick can follow at once, since its work depends on no clock.
+    /// Whether the playground has work that doesn't depend on the clock, so the next tick should
+    /// follow immediately.
     pub(crate) fn is_busy(&self) -> bool {
         self.observation().is_none() && self.playground.is_busy() && !self.awaits_program()
     }

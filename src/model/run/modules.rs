@@ -1,5 +1,5 @@
-//! The Go modules that a run waits for. A run only names its module, so the page fetches the file,
-//! or the user drops it.
+//! Tracks the Go modules that a run is waiting for. A run only contains its module's digest, so
+//! either the app fetches the file or the user drops it onto the page.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::{Archive, Input, MirrorUpdate};
@@ -13,111 +13,160 @@ use crate::model::run::observed::ObservedEvent;
 use crate::model::run::origin::{Opening, Origin, RunSource};
 use crate::model::{AppState, Effect};
 
-const MISSING: &str = "This run needs its Go module, which isn't included in links or saved runs. \
-    Drop the module file onto this page to open the run. To create that file, click “Save module” \
-    in Code.";
-const ANOTHER: &str = "This run was made with a different module. Drop the original module \
+const MODULE_MISSING: &str = "This run needs its Go module, which isn't included in links or saved \
+    runs. Drop the module file onto this page to open the run. To create that file, click “Save \
+    module” in Code.";
+const WRONG_MODULE: &str = "This run was made with a different module. Drop the original module \
     instead, or click Stop and then drop this one again.";
-const TRACED: &str = "You're seeing a trace of this run because its Go module isn't loaded. Drop \
-    the module file onto this page to open the run itself.";
+const SHOWING_TRACE: &str = "You're seeing a trace of this run because its Go module isn't loaded. \
+    Drop the module file onto this page to open the run itself.";
 
 #[derive(Default)]
 pub(in crate::model) struct MissingModules {
-    /// The modules that the last opened or mirrored run waits for.
+    /// The modules that the most recently opened or mirrored run is waiting for.
     missing: Vec<Digest>,
-    /// The last opened run, if it came with a trace, and that trace until it is shown.
-    traced: Option<(Box<Archive>, Option<String>)>,
+    /// Present if the most recently opened run came with a trace.
+    fallback: Option<TraceFallback>,
+}
+
+/// A trace that can be shown in place of a run whose module is missing.
+pub(in crate::model) struct TraceFallback {
+    /// The run to open once the user supplies its module.
+    archive: Box<Archive>,
+    /// The trace's text, which is taken when the trace is shown.
+    unshown_trace: Option<String>,
+}
+
+impl TraceFallback {
+    pub(in crate::model) fn new(archive: &Archive, trace: &str) -> Self {
+        Self { archive: Box::new(archive.clone()), unshown_trace: Some(trace.to_string()) }
+    }
 }
 
 impl MissingModules {
-    pub(in crate::model) fn remove(&mut self, open: &[Digest]) {
-        self.missing.retain(|digest| !open.contains(digest));
+    pub(in crate::model) fn mark_loaded(&mut self, loaded: &[Digest]) {
+        self.missing.retain(|digest| !loaded.contains(digest));
     }
 
-    pub(in crate::model) fn lacks_any(&self, modules: &[Digest]) -> bool {
+    /// Whether any of `modules` is still missing.
+    pub(in crate::model) fn contains_any(&self, modules: &[Digest]) -> bool {
         self.missing.iter().any(|digest| modules.contains(digest))
     }
 
-    /// Keeps a run with the trace that can be shown in its place.
-    pub(in crate::model) fn set_fallback(&mut self, traced: Option<(Box<Archive>, String)>) {
-        self.traced = traced.map(|(archive, trace)| (archive, Some(trace)));
+    pub(in crate::model) fn set_fallback(&mut self, fallback: Option<TraceFallback>) {
+        self.fallback = fallback;
+    }
+
+    /// Takes and parses the fallback trace. Returns `None` if there isn't one, if it has already
+    /// been shown, or if it's invalid.
+    fn take_trace(&mut self) -> Option<Observation> {
+        let trace = self.fallback.as_mut()?.unshown_trace.take()?;
+        Observation::of_file(&trace).ok()
     }
 }
 
 impl AppState {
-    /// Whether the run that is being opened or mirrored lacks a module.
+    /// Whether the run that's being opened or mirrored is waiting for a Go module.
     pub(crate) fn awaits_module(&self) -> bool {
-        let is_coming = self.playground.opening_id().is_some() || self.playground.is_mirror();
-        !self.programs.modules.missing.is_empty() && is_coming
+        let has_incoming_run =
+            self.playground.opening_id().is_some() || self.playground.is_mirror();
+        has_incoming_run && !self.programs.modules.missing.is_empty()
     }
 
-    /// Whether a module that the user opens is meant for a run that is waiting, or that is shown as
-    /// a trace.
+    /// Whether a module that the user opened should go to an existing run instead of starting a new
+    /// one. That's the case if a run is waiting for a module, or if a trace is standing in for a
+    /// run that needs this one.
     pub(crate) fn wants_module(&self, module: Digest) -> bool {
-        let is_traced = matches!(&self.programs.modules.traced, Some((archive, None))
-            if self.observation().is_some() && digests(&archive.programs()).contains(&module));
-        self.awaits_module() || is_traced
+        if self.awaits_module() {
+            return true;
+        }
+
+        let Some(fallback) = &self.programs.modules.fallback else { return false };
+        let shows_trace = fallback.unshown_trace.is_none() && self.observation().is_some();
+        shows_trace && digests(&fallback.archive.programs()).contains(&module)
     }
 
-    /// Holds the run that an input brings until its modules are open, and fetches them.
+    /// If `input` opens or mirrors a run that uses Go modules, marks them as missing and fetches
+    /// them. The run doesn't advance until they've loaded.
     #[inline(never)]
     pub(in crate::model) fn require_modules(&mut self, input: &Input) {
         let modules = &mut self.programs.modules;
-        let mut of_branches = Vec::new();
+        let mut all_branch_modules = Vec::new();
         match input {
             Input::Open(archive) => {
-                of_branches = digests(&archive.programs());
+                all_branch_modules = digests(&archive.programs());
+                // The run only has to wait for the modules that its current branch uses.
                 let missing = digests(&archive.shown_alone().programs());
-                *modules = MissingModules { missing, traced: None };
+                *modules = MissingModules { missing, fallback: None };
             }
-            Input::Mirror(MirrorUpdate::Run(run, _)) => modules.missing = named_by(&run.actions),
-            Input::Mirror(MirrorUpdate::Actions(actions)) if !named_by(actions).is_empty() => {
-                modules.missing.extend(named_by(actions));
+            Input::Mirror(MirrorUpdate::Run(run, _)) => {
+                modules.missing = modules_used_by(&run.actions)
+            }
+            Input::Mirror(MirrorUpdate::Actions(actions)) => {
+                let new_modules = modules_used_by(actions);
+                if new_modules.is_empty() {
+                    return;
+                }
+                modules.missing.extend(new_modules);
             }
             Input::Mirror(MirrorUpdate::End) => modules.missing.clear(),
             _ => return,
         }
+
         let needed = modules.missing.clone();
-        if !needed.is_empty() || !of_branches.is_empty() {
-            self.emit(Effect::FetchModules { needed, of_branches });
+        if !needed.is_empty() || !all_branch_modules.is_empty() {
+            self.emit(Effect::FetchModules { needed, of_branches: all_branch_modules });
         }
     }
 
-    /// If the run still lacks a module, shows its trace, or else says why or asks for the module.
-    pub(in crate::model) fn explain_missing(&mut self, problem: Option<String>) {
+    /// Tells the user if the run is still waiting for a module. This reports `load_error` if there
+    /// is one. Otherwise, it shows the run's trace if possible, and asks for the module file.
+    pub(in crate::model) fn explain_missing_module(&mut self, load_error: Option<String>) {
         if !self.awaits_module() {
             return;
         }
-        if matches!(self.origin, Origin::Loading(..)) {
-            // The run may never open, so nothing must wait for it.
+
+        // The run may never open, so stop making events wait for it.
+        if matches!(self.origin, Origin::Loading { .. }) {
             self.origin = Origin::Own;
         }
-        let trace = match &mut self.programs.modules.traced {
-            Some((_, trace)) if problem.is_none() => trace.take(),
-            _ => None,
-        };
-        let Some(recording) = trace.and_then(|trace| Observation::of_file(&trace).ok()) else {
-            return self.show_problem(problem.as_deref().unwrap_or(MISSING));
-        };
-        // The playground never refuses to give up.
+
+        if let Some(error) = load_error {
+            self.show_problem(error);
+        } else if let Some(trace) = self.programs.modules.take_trace() {
+            self.show_trace_instead_of_run(trace);
+        } else {
+            self.show_problem(MODULE_MISSING);
+        }
+    }
+
+    /// Stops opening a run whose module is missing, and shows its trace instead.
+    fn show_trace_instead_of_run(&mut self, trace: Observation) {
+        // Canceling can't fail.
         let _ = self.playground.apply(Input::GiveUp);
-        self.on_observed_event(ObservedEvent::Recording(Box::new(recording)));
+        self.on_observed_event(ObservedEvent::Recording(Box::new(trace)));
+
+        // The trace may have produced its own notice, so add to that one instead of replacing it.
         let notice = self.notice.take().unwrap_or_else(|| Notice::news(""));
-        let text = format!("{} {TRACED}", notice.text).trim_start().to_owned();
+        let text = format!("{} {SHOWING_TRACE}", notice.text).trim_start().to_owned();
         self.show_notice(Notice { text, ..notice });
     }
 
+    /// Gives a module that the user opened to the run that's waiting for it. If a trace is standing
+    /// in for that run, the run itself is opened.
     pub(in crate::model) fn supply_module(&mut self, module: Digest) {
-        if self.awaits_module() && !self.programs.modules.lacks_any(&[module]) {
-            return self.show_problem(ANOTHER);
+        if self.awaits_module() && !self.programs.modules.contains_any(&[module]) {
+            return self.show_problem(WRONG_MODULE);
         }
+
         self.notice = None;
         if self.awaits_module() {
-            self.programs.modules.remove(&[module]);
-            self.explain_missing(None);
-        } else if let Some((archive, _)) = self.programs.modules.traced.take() {
+            self.programs.modules.mark_loaded(&[module]);
+            // The run may need more than one module.
+            self.explain_missing_module(None);
+        } else if let Some(fallback) = self.programs.modules.fallback.take() {
             self.open_run(Opening {
-                run: (*archive).into(),
+                run: (*fallback.archive).into(),
                 is_live: false,
                 source: RunSource::File(None),
             });
@@ -125,14 +174,16 @@ impl AppState {
     }
 }
 
+/// The digests of the Go modules among `sources`. JavaScript programs are skipped.
 pub(crate) fn digests(sources: &[Source]) -> Vec<Digest> {
     sources.iter().filter_map(Source::module).map(|module| module.digest).collect()
 }
 
-fn named_by(actions: &[TimedAction]) -> Vec<Digest> {
-    let digest = |timed: &TimedAction| match &timed.action {
+/// The digests of the Go modules that `actions` install on nodes.
+fn modules_used_by(actions: &[TimedAction]) -> Vec<Digest> {
+    let module_digest = |timed: &TimedAction| match &timed.action {
         Action::Program { source, .. } => Some(source.module()?.digest),
         _ => None,
     };
-    actions.iter().filter_map(digest).collect()
+    actions.iter().filter_map(module_digest).collect()
 }

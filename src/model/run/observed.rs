@@ -1,4 +1,5 @@
-//! An observed cluster, shown instead of the playground: a real one, or a recording of one.
+//! Shows an *observed* cluster in place of the playground. It's either a real cluster that's
+//! running now or a recording of one.
 
 use std::rc::Rc;
 
@@ -19,65 +20,67 @@ use crate::model::{AppState, Effect};
 
 pub(in crate::model) struct Observed {
     pub(in crate::model) observation: Observation,
-    /// Whether the playground is shown beside the real cluster as its twin, and gets the same
-    /// requests.
+    /// Whether the playground runs beside the real cluster as a simulated twin that receives the
+    /// same requests.
     pub(in crate::model) has_twin: bool,
 }
 
-/// The name of the observed engine, and where its events come from.
+/// What kind of system is being observed, and where its events come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ObservedCluster {
-    /// For example `etcd 3.5.1`.
+    /// The system's name and version, such as `etcd 3.5.1`.
     pub(crate) engine: String,
     pub(crate) source: Source,
     pub(crate) system: System,
 }
 
 pub(crate) enum ObservedEvent {
-    /// Shows a recording from a file. If a property breaks in it, it opens there.
+    /// Shows a recording from a file. If it violates a property, it opens at the violation.
     Recording(Box<Observation>),
     /// Returns from a recording to the playground.
     Close,
-    /// A message of the hub about the real cluster.
+    /// The server sent an update about the real cluster.
     Heard(FromObserver),
-    /// The connection to that hub is lost, for this reason, or is back.
+    /// The connection to the server was lost for this reason. `None` means that it's back.
     Lost(Option<String>),
-    /// Holds a message of the real cluster while the user looks at it, or releases it. It may have
-    /// been delivered already.
+    /// Holds one of the real cluster's messages while the user looks at it, or releases it. The
+    /// message may already have been delivered.
     Hold(u64, HoldRequest),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HoldRequest {
-    /// Held while its card is open.
+    /// Holds the message while its card is open.
     WhileOpen,
-    /// Held while it is listed, so briefly that the cluster keeps working.
+    /// Holds the message while it's in a list, but briefly enough that the cluster keeps working.
     WhileListed,
     Release,
 }
 
 impl AppState {
+    /// The real cluster or recording that's on screen in place of the playground, if any.
     pub(crate) fn observation(&self) -> Option<&Observation> {
         let Origin::Observed(observed) = &self.origin else { return None };
         Some(&observed.observation)
     }
 
-    /// The cluster that the page shows: the observed one, or else the playground.
+    /// The cluster on screen, which is the playground unless another cluster is being observed.
     pub(crate) fn shown(&self) -> &(dyn ViewSource + 'static) {
         self.observation().map_or(&self.playground, |observation| observation)
     }
 
-    /// The shown cluster, for exports as files and pictures.
+    /// The cluster on screen, as a source for exported files and pictures.
     pub(crate) fn exported(&self) -> &(dyn Exportable + 'static) {
         self.observation().map_or(&self.playground, |observation| observation)
     }
 
-    /// The latest explanation of what the page shows.
+    /// The latest explanation for the cluster on screen.
     pub(crate) fn explanation(&self) -> Option<Rc<Explanation>> {
         self.observation().map_or_else(|| self.playground.explanation(), Observation::explanation)
     }
 
-    /// The second stage: a simulated cluster beside a real one, or another branch.
+    /// The second cluster in a split view. It's either a real cluster's simulated twin or another
+    /// branch of the playground.
     pub(crate) fn other_view(&self) -> Option<View> {
         match &self.origin {
             Origin::Observed(observed) => observed.has_twin.then(|| self.playground.view()),
@@ -85,7 +88,7 @@ impl AppState {
         }
     }
 
-    /// The moving parts on the second stage.
+    /// The messages and timers to animate for the second cluster in a split view.
     pub(crate) fn other_traffic(&self) -> Option<Traffic> {
         match &self.origin {
             Origin::Observed(observed) => observed.has_twin.then(|| self.playground.traffic()),
@@ -93,7 +96,7 @@ impl AppState {
         }
     }
 
-    /// The latest manual requests on the second stage.
+    /// The latest manual requests to the second cluster in a split view.
     pub(crate) fn other_requests(&self) -> Vec<RequestFacts> {
         match &self.origin {
             Origin::Observed(_) => self.playground.request_facts(),
@@ -101,18 +104,20 @@ impl AppState {
         }
     }
 
+    /// Describes the observed cluster for display, if there is one.
     pub(crate) fn observed(&self) -> Option<ObservedCluster> {
         let observation = self.observation()?;
-        let gone = if observation.is_lost() { ", disconnected" } else { "" };
-        let engine = format!("{}{gone}", observation.engine());
+        let status = if observation.is_lost() { ", disconnected" } else { "" };
+        let engine = format!("{}{status}", observation.engine());
         Some(ObservedCluster { engine, source: observation.source(), system: observation.system() })
     }
 
-    /// Whether the page shows a live cluster, which keeps running while the page is paused.
+    /// Whether a live, real cluster is on screen. It keeps running even while playback is paused.
     pub(crate) fn is_live(&self) -> bool {
         self.observation().is_some_and(|observation| observation.source() == Source::Live)
     }
 
+    /// Starts showing the real cluster that the server is running.
     pub(in crate::model) fn observe_live(&mut self) {
         self.observe(Observation::new(Source::Live));
     }
@@ -121,6 +126,8 @@ impl AppState {
         self.origin = Origin::Observed(Box::new(Observed { observation, has_twin: false }));
     }
 
+    /// Shows a recording in place of the playground, along with a notice that introduces it. This
+    /// isn't allowed in a tab that's connected to a real cluster.
     pub(in crate::model) fn show_recording(
         &mut self,
         recording: Observation,
@@ -132,49 +139,65 @@ impl AppState {
                  simulated cluster, or open its link in a new tab.",
             );
         }
+
         self.notice = notice;
         self.observe(recording);
     }
 
     #[inline(never)]
     pub(in crate::model) fn on_observed_event(&mut self, event: ObservedEvent) {
-        // A fast message would be delivered before the next frame could list it.
-        let is_listing = self.main_view.opened == Some(Popup::Messages);
-        match &event {
-            ObservedEvent::Hold(..) => {}
-            ObservedEvent::Heard(_) if !is_listing => {}
-            _ => self.emit(Effect::Render),
+        // Updates from the cluster are too frequent to render each one, unless the list of messages
+        // is open. There, a fast message could be delivered before the next frame had listed it.
+        let needs_render = match &event {
+            ObservedEvent::Heard(_) => self.main_view.opened == Some(Popup::Messages),
+            ObservedEvent::Hold(..) => false,
+            ObservedEvent::Recording(_) | ObservedEvent::Close | ObservedEvent::Lost(_) => true,
+        };
+        if needs_render {
+            self.emit(Effect::Render);
         }
-        match (event, &mut self.origin) {
-            (ObservedEvent::Recording(mut recording), _) => {
-                let notice = introductions::of_recording(&mut recording);
+
+        match event {
+            ObservedEvent::Recording(mut recording) => {
+                let notice = introductions::for_recording_file(&mut recording);
                 self.emit(Effect::UnlinkTrace);
                 self.show_recording(*recording, notice);
             }
-            (ObservedEvent::Close, _) => self.close_recording(),
-            (event, Origin::Observed(observed)) => {
-                let observation = &mut observed.observation;
-                match event {
-                    ObservedEvent::Heard(message) => {
-                        if let Err(why) = hear(observation, message) {
-                            self.show_error(&why);
-                        }
-                    }
-                    ObservedEvent::Lost(why) if why.is_some() != observation.is_lost() => {
-                        observation.set_lost(why.is_some());
-                        self.notice = why.map(Notice::problem);
-                    }
-                    ObservedEvent::Hold(message, hold) => {
-                        let command = hold_command(observation, message, hold);
-                        self.emit(Effect::ToCluster(command));
-                    }
-                    _ => {}
+            ObservedEvent::Close => self.close_recording(),
+            ObservedEvent::Heard(update) => {
+                if let Some(observation) = self.observation_mut()
+                    && let Err(error) = apply_update(observation, update)
+                {
+                    self.show_error(&error);
                 }
             }
-            _ => {}
+            ObservedEvent::Lost(reason) => self.on_observed_connection_change(reason),
+            ObservedEvent::Hold(message_id, request) => {
+                if let Some(observation) = self.observation() {
+                    let command = hold_command(observation, message_id, request);
+                    self.emit(Effect::ToCluster(command));
+                }
+            }
         }
     }
 
+    fn observation_mut(&mut self) -> Option<&mut Observation> {
+        let Origin::Observed(observed) = &mut self.origin else { return None };
+        Some(&mut observed.observation)
+    }
+
+    /// Shows `error` when the connection to the real cluster is lost, and clears it when the
+    /// connection is back. Repeated reports are ignored, so a dismissed notice doesn't reappear.
+    fn on_observed_connection_change(&mut self, error: Option<String>) {
+        let Some(observation) = self.observation_mut() else { return };
+        let is_lost = error.is_some();
+        if is_lost != observation.is_lost() {
+            observation.set_lost(is_lost);
+            self.notice = error.map(Notice::problem);
+        }
+    }
+
+    /// Returns to the playground if a recording is on screen.
     pub(in crate::model) fn close_recording(&mut self) {
         if self.observation().is_some() {
             self.origin = Origin::Own;
@@ -182,7 +205,7 @@ impl AppState {
         }
     }
 
-    /// Starts a simulated twin beside the real cluster, if there is none yet.
+    /// Starts a simulated twin beside the real cluster, unless there already is one.
     pub(in crate::model) fn begin_twin(&mut self) {
         if self.is_live()
             && let Origin::Observed(observed) = &mut self.origin
@@ -193,51 +216,64 @@ impl AppState {
         }
     }
 
-    /// Applies an input to the observed cluster. Returns `None` if the input is for the playground
-    /// instead.
+    /// Applies an input to the observed cluster. Returns `None` if the input should go to the
+    /// playground instead.
     pub(in crate::model) fn apply_to_observed(
         &mut self,
         input: &Input,
     ) -> Option<Result<(), String>> {
+        // Opening or starting another run replaces a recording, but never a live cluster.
         if !self.is_live() && matches!(input, Input::Open(_) | Input::Restart { .. }) {
             self.close_recording();
         }
+
         let Origin::Observed(observed) = &mut self.origin else { return None };
         let command = match observed.observation.apply(input.clone()) {
             Ok(command) => command,
-            Err(why) => return Some(Err(sentence(&why))),
+            Err(error) => return Some(Err(sentence(&error))),
         };
-        if command.is_some() && observed.has_twin {
-            // If the twin refuses the input, that is no error of the real cluster.
-            let _ = self.playground.apply(input.clone());
-        }
+
+        // Inputs that only affect playback don't produce a command.
         if let Some(command) = command {
+            if observed.has_twin {
+                // The real cluster should get the input even if its twin rejects it.
+                let _ = self.playground.apply(input.clone());
+            }
             self.emit(Effect::ToCluster(command));
         }
         Some(Ok(()))
     }
 }
 
-fn hear(observation: &mut Observation, message: FromObserver) -> Result<(), String> {
-    match message {
+/// Adds the server's latest trace events or console output to an observation. Fails if the trace
+/// is malformed or the server rejected a command.
+fn apply_update(observation: &mut Observation, update: FromObserver) -> Result<(), String> {
+    match update {
         FromObserver::Trace(text) => {
-            observation.hear(trace::read(&text).map_err(|why| why.to_string())?);
+            let events = trace::read(&text).map_err(|error| error.to_string())?;
+            observation.hear(events);
         }
         FromObserver::Printed { text, is_problem } => {
             let kind = if is_problem { ConsoleKind::Error } else { ConsoleKind::Output };
             observation.prints(kind, text);
         }
-        FromObserver::Refused(why) => return Err(why),
+        FromObserver::Refused(reason) => return Err(reason),
     }
     Ok(())
 }
 
-fn hold_command(observation: &Observation, message: u64, hold: HoldRequest) -> HubCommand {
-    let handling = MessageAction::Delay(match hold {
+/// Builds the command that holds or releases a real cluster's message by changing its delay.
+fn hold_command(observation: &Observation, message_id: u64, request: HoldRequest) -> HubCommand {
+    let delay = match request {
         HoldRequest::WhileOpen => HELD,
         HoldRequest::WhileListed => observation.glance(),
         HoldRequest::Release => RELEASE_DELAY,
-    });
-    let which = MessageRef::Numbered(MessageId(message));
-    HubCommand::Try(Action::Mail { which, handling }.to_string())
+    };
+    let action = Action::Mail {
+        which: MessageRef::Numbered(MessageId(message_id)),
+        handling: MessageAction::Delay(delay),
+    };
+
+    // The message may already have been delivered, which `Try` doesn't treat as an error.
+    HubCommand::Try(action.to_string())
 }

@@ -1,4 +1,5 @@
-//! The user's cluster after something has replaced it, and the way back to it.
+//! Keeps the user's run when a lesson, a link, or *Start over* replaces it, so that they can go
+//! back.
 
 use kvorum_hub_protocol::StorageEntry;
 use kvorum_playground::{Chain, Input, RunId, SavedRun, ServedStore};
@@ -13,116 +14,201 @@ use crate::model::run::programs::is_javascript;
 use crate::model::run::saving::may_fit_storage;
 use crate::model::startup::StorageKey;
 
-/// A run that is no longer shown.
-pub(in crate::model) struct LeftRun {
-    /// `None` if it was left before a reload, or before it was open.
+/// A copy of a run that can be reopened after it has been replaced.
+pub(in crate::model) struct RunCopy {
+    /// The run's ID, or `None` if it was copied before a reload or before it had finished opening.
     id: Option<RunId>,
     saved: SavedRun,
-    /// Whether terminals used it, if there were any.
+    /// Whether this was the run that HTTP clients would use, as opposed to a private copy.
     was_live: bool,
     entry: Option<StorageEntry>,
 }
 
-impl LeftRun {
-    /// `None` if *Start over* needs the opened run: to ask about the writes of terminals, or to
-    /// keep its module or its rules.
-    pub(in crate::model) fn unopened(
+impl RunCopy {
+    /// Copies a run that's about to be opened, so that *Start over* doesn't have to wait for it.
+    ///
+    /// Returns `None` if *Start over* does need the opened run, either to count the writes from
+    /// HTTP clients or to carry over the run's Go module or rules. Runs that start from a
+    /// checkpoint aren't copied either.
+    pub(in crate::model) fn of_unopened(
         run: &SavedRun,
         entry: Option<StorageEntry>,
-        has_terminals: bool,
+        has_server: bool,
     ) -> Option<Box<Self>> {
+        let affects_start_over = |action: &Action| match action {
+            // Requests from HTTP clients have a client name.
+            Action::Request { client, .. } => has_server && client.name().is_some(),
+            _ => paper_rule_actions().contains(action),
+        };
         let mut actions = run.archive.branches.iter().flat_map(|branch| &branch.recording.actions);
-        let is_needed = actions.any(|timed| match &timed.action {
-            Action::Request { client, .. } => has_terminals && client.name().is_some(),
-            action => Action::choose_raft(true).contains(action),
-        });
-        let has_module = run.archive.programs().iter().any(|program| !is_javascript(program));
-        if is_needed || has_module || run.base.is_some() {
+        if actions.any(|timed| affects_start_over(&timed.action)) {
             return None;
         }
+
+        let has_go_module = run.archive.programs().iter().any(|program| !is_javascript(program));
+        if has_go_module || run.base.is_some() {
+            return None;
+        }
+
         Some(Box::new(Self { id: None, saved: run.clone(), was_live: true, entry }))
     }
 }
 
+/// The actions that switch a cluster to Raft exactly as the paper describes it.
+fn paper_rule_actions() -> Vec<Action> {
+    let is_paper = true;
+    Action::choose_raft(is_paper)
+}
+
+/// The run that the one on screen replaced.
 pub(in crate::model) struct PreviousRun {
-    run: LeftRun,
+    run: RunCopy,
     way_back: WayBack,
 }
 
 impl PreviousRun {
-    /// Whether the way back stays when the tab's run arrives: after a reload, or from the hub for a
-    /// page that was hidden.
+    /// Whether to keep this run when the tab's own run is reopened. `is_live` says whether the
+    /// reopened run is the server's.
     pub(in crate::model) fn outlives_loading(&self, is_live: bool) -> bool {
-        self.run.id.is_none() || is_live && self.way_back == WayBack::Undo
+        let is_from_before_loading = self.run.id.is_none();
+
+        // The server sends its run back to a tab that was hidden, which shouldn't disable *Undo*.
+        let keeps_undo = is_live && self.way_back == WayBack::Undo;
+        is_from_before_loading || keeps_undo
+    }
+
+    /// Whether the run is more than an untouched new cluster.
+    fn has_actions(&self) -> bool {
+        let SavedRun { base, archive } = &self.run.saved;
+        base.is_some() || archive.branches.iter().any(|branch| !branch.recording.actions.is_empty())
+    }
+
+    fn has_program(&self) -> bool {
+        !self.run.saved.archive.programs().is_empty()
+    }
+
+    /// Serializes the run for the tab's storage. The first line says how the user can get back to
+    /// it, the next three hold its storage entry (or are empty), and the rest is the run itself.
+    fn to_stored(&self) -> String {
+        let way_back = if self.way_back == WayBack::Undo { "undo" } else { "back" };
+        let entry = match &self.run.entry {
+            Some(entry) => format!("{}\n{}\n{}", entry.id, entry.line, entry.name),
+            None => "\n\n".to_string(),
+        };
+        format!("{way_back}\n{entry}\n{}", self.run.saved)
+    }
+
+    /// Parses the output of [`Self::to_stored`].
+    fn from_stored(text: &str) -> Option<Self> {
+        let fields: Vec<&str> = text.splitn(5, '\n').collect();
+        let [way_back, id, lineage, name, run_text] = fields[..] else { return None };
+        let saved = SavedRun::parse(run_text).ok()?;
+
+        let has_entry = !id.is_empty();
+        let entry = has_entry.then(|| StorageEntry {
+            id: id.into(),
+            line: lineage.into(),
+            name: name.into(),
+        });
+
+        let is_undo = way_back == "undo";
+        Some(Self {
+            run: RunCopy { id: None, saved, was_live: is_undo, entry },
+            way_back: if is_undo { WayBack::Undo } else { WayBack::Offered },
+        })
     }
 }
 
+/// How the user can get back to the previous run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum WayBack {
-    /// The user has started over, and done nothing since.
+    /// The user clicked *Start over* and hasn't done anything since, so *Undo* goes back.
     Undo,
-    /// The shown run is not the user's work, so whatever replaces it leads back to the previous run
-    /// too.
+    /// The user hasn't acted on the run on screen, so the app offers to go back. If yet another run
+    /// replaces this one, the offer still leads to the same previous run.
     Offered,
-    /// The user has worked on the shown run.
+    /// The user has acted on the run on screen, so the app no longer offers to go back.
     Withdrawn,
 }
 
-/// The state of the playground before something may replace its run.
+/// The playground's state just before an input that might replace its run.
 pub(in crate::model) struct Departure {
-    ids: (RunId, Option<RunId>),
-    run: Option<LeftRun>,
+    /// The result of [`AppState::run_ids`], for detecting whether the run was in fact replaced.
+    run_ids: (RunId, Option<RunId>),
+    /// A copy of the run, if it's the user's own.
+    own_run: Option<RunCopy>,
 }
 
 impl AppState {
-    /// Saves the run, since another one may replace it. Pass the result to [`AppState::offer_way_back`]
-    /// afterwards.
+    /// Saves the run before doing something that might replace it. Afterward, pass the result to
+    /// [`AppState::offer_way_back`].
     pub(in crate::model) fn leave_run(&mut self) -> Departure {
-        let is_own = self.way_back().is_none_or(|way| way == WayBack::Withdrawn);
-        let keeps = self.has_deferred && is_own && !self.activity.is_course();
-        if self.has_deferred {
-            self.save_run();
-            // After a reload, the hub's copy replaces the saved run, so it must not be older. A run
-            // that the hub has never seen is only the placeholder for its own.
-            if self.hub.has_shown_run() {
-                self.send_updates();
-            }
+        // The code that saves and copies runs is in the deferred module.
+        if !self.has_deferred {
+            return Departure { run_ids: self.run_ids(), own_run: None };
         }
-        Departure { ids: self.run_ids(), run: keeps.then(|| self.copy_run()) }
+
+        let is_untouched_replacement =
+            matches!(self.way_back(), Some(WayBack::Undo | WayBack::Offered));
+        let is_own = !is_untouched_replacement && !self.activity.is_course();
+
+        self.save_run();
+
+        // After a reload, the server's copy replaces the saved run, so it must not be older. A run
+        // that the server has never seen is only a placeholder, so there's nothing to update.
+        if self.hub.has_shown_run() {
+            self.send_updates();
+        }
+
+        Departure { run_ids: self.run_ids(), own_run: is_own.then(|| self.copy_run()) }
     }
 
+    /// Copies the run on screen so that it can be reopened later.
     #[inline(never)]
-    pub(in crate::model) fn copy_run(&self) -> LeftRun {
-        let id = Some(self.playground.run_id());
-        LeftRun {
-            id,
+    pub(in crate::model) fn copy_run(&self) -> RunCopy {
+        RunCopy {
+            id: Some(self.playground.run_id()),
             saved: self.playground.saved_run(),
             was_live: !self.hub.is_aside(),
             entry: self.entry(),
         }
     }
 
-    pub(in crate::model) fn offer_way_back(&mut self, Departure { ids, run }: Departure) {
-        if ids == self.run_ids() {
-            return;
+    /// If the run has been replaced since [`AppState::leave_run`], offers to go back to the user's
+    /// own run.
+    pub(in crate::model) fn offer_way_back(&mut self, departure: Departure) {
+        let was_replaced = departure.run_ids != self.run_ids();
+        if was_replaced {
+            self.upcoming.cancel_challenge();
+            self.set_previous_run(departure.own_run, WayBack::Offered);
         }
-        self.upcoming.cancel_challenge();
-        let run = run.or_else(|| self.previous.take().map(|previous| previous.run));
-        self.previous = run.map(|run| PreviousRun { run, way_back: WayBack::Offered });
     }
 
-    /// The user has acted on the shown run, which makes it their own.
+    /// Makes `run` the one that the user can go back to. If it's `None`, the existing previous run
+    /// is kept, and only the way back to it changes.
+    fn set_previous_run(&mut self, run: Option<RunCopy>, way_back: WayBack) {
+        if let Some(run) = run {
+            self.previous = Some(PreviousRun { run, way_back });
+        } else if let Some(previous) = &mut self.previous {
+            previous.way_back = way_back;
+        }
+    }
+
+    /// Makes the run on screen the user's own because they've acted on it, and stops offering to go
+    /// back. Actions within a lesson or challenge don't count.
     pub(in crate::model) fn adopt_run(&mut self) {
         if self.activity.is_course() {
             return;
         }
+
         self.set_away(false);
         if let Some(previous) = &mut self.previous {
             previous.way_back = WayBack::Withdrawn;
         }
     }
 
-    /// A terminal has acted on the shown run. The user can still undo *Start over*.
+    /// Makes the run on screen the user's own because an HTTP client has acted on it. This is
+    /// skipped right after *Start over*, so that a client can't take away the user's *Undo*.
     pub(in crate::model) fn adopt_run_for_http_client(&mut self) {
         if !self.has_started_over() {
             self.adopt_run();
@@ -134,154 +220,185 @@ impl AppState {
         self.way_back() == Some(WayBack::Undo)
     }
 
-    /// Whether the shown run has replaced the user's, and nobody has acted on it.
+    /// Whether the run on screen replaced the user's own, and nobody has acted on it since.
     pub(in crate::model) fn is_only_visiting(&self) -> bool {
         self.way_back() == Some(WayBack::Offered) && !self.hub.is_store()
     }
 
-    /// `None` also while the run that was left is still shown: the opening of the next one may
-    /// fail.
+    /// How the user can get back to the previous run, if there is one.
     fn way_back(&self) -> Option<WayBack> {
         let previous = self.previous.as_ref()?;
-        (previous.run.id != Some(self.playground.run_id())).then_some(previous.way_back)
+
+        // The previous run stays on screen until its replacement has opened, which may never
+        // happen.
+        let is_still_on_screen = previous.run.id == Some(self.playground.run_id());
+        if is_still_on_screen { None } else { Some(previous.way_back) }
     }
 
-    /// Whether the page offers to return to the cluster that was replaced. An untouched one is
-    /// worth that only after *Start over*.
+    /// Whether the app should offer to return to the cluster that was replaced.
     pub(crate) fn offers_way_back(&self) -> bool {
-        let has_actions = |previous: &PreviousRun| {
-            let SavedRun { base, archive } = &previous.run.saved;
-            base.is_some()
-                || archive.branches.iter().any(|branch| !branch.recording.actions.is_empty())
-        };
-        matches!(self.activity, Activity::Free { .. })
-            && self.observation().is_none()
-            && match self.way_back() {
-                _ if self.hub.is_store() => self.hub.is_aside(),
-                Some(WayBack::Undo) => true,
-                Some(WayBack::Offered) => self.previous.as_ref().is_some_and(has_actions),
-                Some(WayBack::Withdrawn) | None => false,
-            }
+        if !matches!(self.activity, Activity::Free { .. }) || self.observation().is_some() {
+            return false;
+        }
+
+        // With a live store, going back means leaving a private copy and returning to the store.
+        if self.hub.is_store() {
+            return self.hub.is_aside();
+        }
+
+        match self.way_back() {
+            Some(WayBack::Undo) => true,
+            // An untouched cluster isn't worth going back to.
+            Some(WayBack::Offered) => self.previous.as_ref().is_some_and(PreviousRun::has_actions),
+            Some(WayBack::Withdrawn) | None => false,
+        }
     }
 
-    /// Replaces the run by a new cluster like the one that the address asks for. Raft as in the
-    /// paper stays, and so does a Go module, since the page is its lab.
+    /// Replaces the run with a new cluster like the one that the URL asks for, and keeps the old
+    /// run for *Undo*.
     #[inline(never)]
     pub(in crate::model) fn start_over(&mut self) {
-        let is_again = self.has_started_over() && self.playground.writes() == 0;
-        let is_live = !self.hub.is_aside();
-        let unopened = self.give_loading_up().map(|run| LeftRun { was_live: is_live, ..run });
-        let left = if unopened.is_none() && !is_again && !self.activity.is_course() {
-            // The copy must contain each write that gets an answer.
-            if self.hub.has_shown_run() {
-                self.finish_requests();
-            }
-            self.save_run();
-            Some(self.copy_run())
-        } else {
-            None
-        };
-        let seed = self.random_seed();
-        let start = self.visit.start_options(seed);
-        let module = self.playground.program().filter(|program| program.source.module().is_some());
-        let own_size = module.as_ref().map(|_| self.playground.recording().cluster_config.nodes);
-        let paper = self.has_chosen_paper().then(|| Input::Together(Action::choose_raft(true)));
-        let restart = Input::Restart { nodes: own_size.unwrap_or(start.nodes), seed: start.seed };
-        if let Err(why) = self.apply_for_user(restart) {
-            return self.show_problem(why);
+        let old_run = self.prepare_undo_for_start_over();
+        if let Err(error) = self.restart_with_same_setup() {
+            return self.show_problem(error);
         }
-        self.ask_guide(GuideRequest::Leave);
-        let playback = if start.paused { Input::Pause } else { Input::Play };
-        for input in module.map(Input::Program).or(paper).into_iter().chain([playback]) {
-            self.apply_or_notify(input);
-        }
-        let run = left.or(unopened).or_else(|| self.previous.take().map(|previous| previous.run));
-        self.previous = run.map(|run| PreviousRun { run, way_back: WayBack::Undo });
+
+        self.set_previous_run(old_run, WayBack::Undo);
         self.notice = None;
         self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
+
+        // Reconciling can set the caption, so it has to happen before we set ours.
         self.reconcile();
         self.playground.say("This is a new cluster. Click Undo to get the old one back.".into());
     }
 
-    /// Undoes *Start over* if that is the last thing that the user did, or else the last action.
+    /// Saves the run that *Start over* is about to replace, and returns a copy of it. Returns
+    /// `None` if *Undo* should lead to the existing previous run instead.
+    fn prepare_undo_for_start_over(&mut self) -> Option<RunCopy> {
+        if let Some(loading_run) = self.cancel_loading() {
+            return Some(RunCopy { was_live: !self.hub.is_aside(), ..loading_run });
+        }
+
+        // Starting over twice in a row, or from a lesson, shouldn't lose the user's earlier run.
+        let is_repeat = self.has_started_over() && self.playground.writes() == 0;
+        if is_repeat || self.activity.is_course() {
+            return None;
+        }
+
+        // Finish the requests in progress, so that the copy contains every acknowledged write.
+        if self.hub.has_shown_run() {
+            self.finish_requests();
+        }
+        self.save_run();
+        Some(self.copy_run())
+    }
+
+    /// Starts a new cluster with the options in the URL, and leaves any lesson. If the old cluster
+    /// ran a Go module, the new one does too, because the user is working on that module.
+    /// Otherwise, a choice of the paper's Raft carries over.
+    fn restart_with_same_setup(&mut self) -> Result<(), String> {
+        let fallback_seed = self.random_seed();
+        let options = self.visit.start_options(fallback_seed);
+
+        let go_module = self.playground.program().filter(|program| !is_javascript(&program.source));
+        let mut nodes = options.nodes;
+        let mut setup = None;
+        if let Some(module) = go_module {
+            nodes = self.playground.recording().cluster_config.nodes;
+            setup = Some(Input::Program(module));
+        } else if self.has_chosen_paper() {
+            setup = Some(Input::Together(paper_rule_actions()));
+        }
+
+        self.apply_for_user(Input::Restart { nodes, seed: options.seed })?;
+        self.ask_guide(GuideRequest::Leave);
+        if let Some(setup) = setup {
+            self.apply_or_notify(setup);
+        }
+        self.apply_or_notify(if options.paused { Input::Pause } else { Input::Play });
+        Ok(())
+    }
+
+    /// Undoes *Start over* if that was the last thing that the user did. Otherwise, undoes their
+    /// last action.
     pub(in crate::model) fn undo(&mut self) {
-        match self.way_back() {
-            Some(WayBack::Undo) => self.go_back(),
-            _ => self.apply_or_notify(Input::Undo),
+        if self.has_started_over() {
+            self.go_back();
+        } else {
+            self.apply_or_notify(Input::Undo);
         }
     }
 
-    /// Returns to the cluster that was replaced. From a program, the way leads to Kvorum's own Raft
-    /// in any case.
+    /// Returns to the live store or to the cluster that was replaced. If the nodes are running a
+    /// program and no earlier cluster is on offer, this returns to the built-in Raft instead.
     #[inline(never)]
     pub(in crate::model) fn go_back(&mut self) {
-        let rejoins = self.hub.is_aside() && !self.has_started_over();
-        let leaves_program = self.playground.program().is_some() && !self.offers_way_back();
-        let has_program = |left: &PreviousRun| !left.run.saved.archive.programs().is_empty();
-        let previous = if self.way_back().is_some() { self.previous.take() } else { None };
-        let previous = previous.filter(|left| !leaves_program || !has_program(left));
-        let keeps_program = previous.as_ref().is_some_and(has_program);
-        if !keeps_program {
+        let returns_to_store = self.hub.is_aside() && !self.has_started_over();
+        let returns_to_builtin_raft =
+            self.playground.program().is_some() && !self.offers_way_back();
+
+        let mut previous = if self.way_back().is_some() { self.previous.take() } else { None };
+        if returns_to_builtin_raft {
+            previous = previous.filter(|previous| !previous.has_program());
+        }
+
+        // The editor only stays open if the run that we're returning to has a program.
+        if !previous.as_ref().is_some_and(PreviousRun::has_program) {
             self.editor.forget_preview();
             self.close_code();
         }
         self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         self.focus(".stage");
-        match previous {
-            _ if rejoins => self.rejoin(),
-            Some(previous) => self.return_to(previous.run),
-            None if leaves_program => {
-                let ClusterConfig { nodes, seed } = self.playground.recording().cluster_config;
-                self.apply_or_notify(Input::Restart { nodes, seed });
-                self.apply_or_notify(Input::Play);
-            }
-            None => self.show_problem("There is no earlier cluster to go back to."),
+
+        if returns_to_store {
+            self.rejoin();
+        } else if let Some(previous) = previous {
+            self.restore_run(previous.run);
+        } else if returns_to_builtin_raft {
+            let ClusterConfig { nodes, seed } = self.playground.recording().cluster_config;
+            self.apply_or_notify(Input::Restart { nodes, seed });
+            self.apply_or_notify(Input::Play);
+        } else {
+            self.show_problem("There is no earlier cluster to go back to.");
         }
     }
 
-    /// Stores the previous run for a reload: a line each for the way back and the entry's id, line
-    /// and name, then the run.
-    pub(in crate::model) fn store_way_back(&mut self) {
-        // A reload leads back to a store's cluster anyway.
-        let is_needed = self.offers_way_back() && !self.hub.is_store();
-        // If the new text does not fit into the storage, the old one must not stay.
+    /// Writes the previous run to the tab's storage, so that the user can go back after a reload.
+    pub(in crate::model) fn store_previous_run(&mut self) {
+        // Remove the old value first, or it would remain if the new one doesn't fit in storage.
         self.store(StorageKey::Previous, None);
-        if is_needed
-            && let Some(previous) = &self.previous
+
+        // With a live store, a reload returns to the store's cluster anyway.
+        if !self.offers_way_back() || self.hub.is_store() {
+            return;
+        }
+
+        if let Some(previous) = &self.previous
             && may_fit_storage(&previous.run.saved)
         {
-            let way = if previous.way_back == WayBack::Undo { "undo" } else { "back" };
-            let entry = previous.run.entry.as_ref();
-            let entry = entry.map(|entry| format!("{}\n{}\n{}", entry.id, entry.line, entry.name));
-            let text =
-                format!("{way}\n{}\n{}", entry.as_deref().unwrap_or("\n\n"), previous.run.saved);
-            self.store(StorageKey::Previous, Some(text));
+            self.store(StorageKey::Previous, Some(previous.to_stored()));
         }
     }
 
-    pub(in crate::model) fn recall_way_back(&mut self) {
-        let text = self.visit.stored(StorageKey::Previous).unwrap_or_default();
-        let [way, id, line, name, run] = text.splitn(5, '\n').collect::<Vec<_>>()[..] else {
-            return;
-        };
-        let Ok(saved) = SavedRun::parse(run) else { return };
-        let entry = StorageEntry { id: id.into(), line: line.into(), name: name.into() };
-        let run = LeftRun {
-            id: None,
-            saved,
-            was_live: way == "undo",
-            entry: (!id.is_empty()).then_some(entry),
-        };
-        let way_back = if way == "undo" { WayBack::Undo } else { WayBack::Offered };
-        self.previous = Some(PreviousRun { run, way_back });
+    /// Reads the previous run that the tab stored before a reload, if there is one.
+    pub(in crate::model) fn load_previous_run(&mut self) {
+        let stored = self.visit.stored(StorageKey::Previous);
+        if let Some(previous) = stored.and_then(PreviousRun::from_stored) {
+            self.previous = Some(previous);
+        }
     }
 
-    pub(in crate::model) fn return_to(&mut self, LeftRun { saved, was_live, entry, .. }: LeftRun) {
+    /// Reopens a run that was replaced.
+    pub(in crate::model) fn restore_run(&mut self, copy: RunCopy) {
         self.notice = None;
         self.set_away(false);
-        if was_live && self.hub.is_aside() {
+
+        // A live store has kept running, so rejoin it rather than opening an outdated copy.
+        if copy.was_live && self.hub.is_aside() {
             return self.rejoin();
         }
-        self.open_run(Opening { run: saved, source: RunSource::Tab(entry), is_live: was_live });
+
+        let source = RunSource::Tab(copy.entry);
+        self.open_run(Opening { run: copy.saved, source, is_live: copy.was_live });
     }
 }

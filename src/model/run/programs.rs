@@ -1,5 +1,5 @@
-//! Holds a run with a program until it can be played: until the JavaScript engine has loaded or its
-//! Go module is open, and, if it comes from a link, until the user consents.
+//! Keeps a run that contains a program from playing until it's ready. The run may have to wait for
+//! the JavaScript engine, for its Go module, or, if it was shared, for the user's consent.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_hub_protocol::LabStatus;
@@ -15,10 +15,12 @@ use crate::model::notice::{Expiry, Notice};
 use crate::model::run::modules::MissingModules;
 use crate::model::{AppState, Effect, Event};
 
-const PROGRAM_WAITS: &str =
+const PROGRAM_WAITS_FOR_BUILD: &str =
     "The JavaScript engine is still being built. Your program will start as soon as it's ready.";
-const LESSON_WAITS: &str =
+const LESSON_WAITS_FOR_BUILD: &str =
     "The JavaScript engine is still being built. The lesson will start as soon as it's ready.";
+pub(crate) const NO_ENGINE: &str =
+    "Couldn't load the JavaScript engine. Check your connection and try again.";
 
 /// The loading state of a WebAssembly module.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,45 +28,50 @@ pub(crate) enum LoadState {
     #[default]
     NotRequested,
     Loading,
-    /// Loading has failed, and can be retried.
+    /// Loading failed, but it can be retried.
     Failed,
     Loaded,
 }
 
 pub(crate) enum ProgramEvent {
-    /// Loads the engine, unless it is loaded or loading.
+    /// Loads the JavaScript engine, unless it's already loading or loaded.
     LoadEngine,
+    /// The engine started loading, finished loading, or failed to load.
     Engine(LoadState),
     /// A development server is still building the engine.
     EngineIsBuilding,
-    /// The user allows the shared program to run.
+    /// The user allowed a shared program to run.
     Consent,
-    /// These Go modules are open.
+    /// These Go modules have loaded.
     Opened(Vec<Digest>),
-    /// The server was asked for these modules. Contains the reason if one could not be opened.
+    /// The attempt to fetch these modules has ended. The string is the error if one of them
+    /// couldn't be opened.
     Fetched(Vec<Digest>, Option<String>),
-    /// The user has opened a module for the run that waits.
+    /// The user opened a module for a run that was waiting for one.
     Supplied(Digest),
-    /// The page's server builds a lab, and has not answered yet.
+    /// The server is building a Go lab, but hasn't reported its status yet.
     AwaitsLab,
-    /// `None` if that server can't be reached.
+    /// The lab's status, or `None` if the server is unreachable.
     Lab(Option<LabStatus>),
 }
 
+/// The loading state of the JavaScript engine.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Engine {
     #[default]
     NotRequested,
-    /// Runs with programs can be opened, but not played. `is_needed` says that the playground has
-    /// been given one.
+    /// Runs that contain programs can be opened in this state, but not played.
     Loading {
+        /// Whether a development server is still building the engine.
         is_building: bool,
-        is_needed: bool,
+        /// Whether a run that contains a program is waiting for the engine.
+        is_awaited: bool,
     },
     Failed,
     Loaded,
 }
 
+/// The state of the Go lab that the server builds from the user's source code, if any.
 #[derive(Default)]
 pub(crate) enum Lab {
     #[default]
@@ -90,112 +97,139 @@ impl Programs {
         }
     }
 
+    /// Whether a development server is still building the JavaScript engine.
     pub(crate) fn is_engine_building(&self) -> bool {
         matches!(self.engine, Engine::Loading { is_building: true, .. })
     }
 
-    fn is_engine_needed(&self) -> bool {
-        matches!(self.engine, Engine::Loading { is_needed: true, .. })
+    /// Whether a run is waiting for the JavaScript engine to finish loading.
+    fn is_engine_awaited(&self) -> bool {
+        matches!(self.engine, Engine::Loading { is_awaited: true, .. })
     }
 }
 
 impl AppState {
-    /// The module of the shown run.
+    /// The Go module that the run on screen uses, if any.
     pub(crate) fn module(&self) -> Option<ModuleRef> {
         self.playground.program()?.source.module()
     }
 
-    /// The lab that the page's server builds.
+    /// The status of the Go lab that the server is building, if there is one.
     pub(crate) fn lab(&self) -> Option<LabStatus> {
-        if let Lab::Served(lab) = &self.programs.lab { Some(lab.clone()) } else { None }
+        match &self.programs.lab {
+            Lab::Served(status) => Some(status.clone()),
+            Lab::None | Lab::Awaited => None,
+        }
     }
 
-    /// Whether the shown run has a module, or is about to get one.
+    /// Whether the run on screen uses a Go module, or is about to.
     pub(crate) fn shows_module(&self) -> bool {
-        let opens_one =
+        let is_opening_module =
             self.playground.programs_to_open().iter().any(|source| !is_javascript(source));
-        self.module().is_some() || opens_one || matches!(self.programs.lab, Lab::Awaited)
+        self.module().is_some() || is_opening_module || matches!(self.programs.lab, Lab::Awaited)
     }
 
-    /// Whether no time may pass in the playground, because that would run a program too early.
+    /// Whether the playground has to stand still, because advancing it would run a program before
+    /// the engine or module has loaded, or before the user has consented.
     pub(in crate::model) fn awaits_program(&self) -> bool {
-        self.programs.is_engine_needed() || self.asks_for_consent() || self.awaits_module()
+        self.programs.is_engine_awaited() || self.asks_for_consent() || self.awaits_module()
     }
 
     #[inline(never)]
     pub(in crate::model) fn on_program_event(&mut self, event: ProgramEvent) {
         match event {
             ProgramEvent::LoadEngine => self.load_engine(),
-            ProgramEvent::Engine(LoadState::Loaded) => self.end_loading(true),
-            ProgramEvent::Engine(LoadState::Failed) => self.end_loading(false),
-            ProgramEvent::Engine(_) => {
-                let is_needed = self.waiting.iter().any(brings_program);
-                self.programs.engine = Engine::Loading { is_building: false, is_needed };
+            ProgramEvent::Engine(LoadState::Loaded) => self.on_engine_loaded(),
+            ProgramEvent::Engine(LoadState::Failed) => self.on_engine_failed(),
+            ProgramEvent::Engine(LoadState::Loading | LoadState::NotRequested) => {
+                let is_awaited = self.waiting.iter().any(contains_javascript);
+                self.programs.engine = Engine::Loading { is_building: false, is_awaited };
             }
             ProgramEvent::EngineIsBuilding => {
-                let is_needed = self.programs.is_engine_needed();
-                self.programs.engine = Engine::Loading { is_building: true, is_needed };
-                self.explain_building();
+                let is_awaited = self.programs.is_engine_awaited();
+                self.programs.engine = Engine::Loading { is_building: true, is_awaited };
+                self.explain_engine_build();
             }
             ProgramEvent::Consent => {
-                self.consent();
+                self.grant_consent();
                 if self.can_code() {
                     self.open_code();
                 }
             }
-            ProgramEvent::Opened(open) => self.programs.modules.remove(&open),
-            ProgramEvent::Fetched(asked, problem) if self.programs.modules.lacks_any(&asked) => {
-                self.explain_missing(problem)
+            ProgramEvent::Opened(modules) => self.programs.modules.mark_loaded(&modules),
+            ProgramEvent::Fetched(requested, error) => {
+                if self.programs.modules.contains_any(&requested) {
+                    self.explain_missing_module(error);
+                }
             }
-            ProgramEvent::Fetched(..) => {}
             ProgramEvent::Supplied(module) => self.supply_module(module),
             ProgramEvent::AwaitsLab => self.programs.lab = Lab::Awaited,
             ProgramEvent::Lab(status) => self.programs.lab = status.map_or(Lab::None, Lab::Served),
         }
     }
 
+    /// Asks the runtime to load the JavaScript engine, unless it's already loading or loaded.
     fn load_engine(&mut self) {
-        let is_asked = self.effects.iter().any(|effect| matches!(effect, Effect::LoadEngine));
-        if matches!(self.programs.engine, Engine::NotRequested | Engine::Failed) && !is_asked {
+        if !matches!(self.programs.engine, Engine::NotRequested | Engine::Failed) {
+            return;
+        }
+
+        // The engine's state doesn't change until the runtime responds, so check this update too.
+        let is_requested = self.effects.iter().any(|effect| matches!(effect, Effect::LoadEngine));
+        if !is_requested {
             self.emit(Effect::LoadEngine);
         }
     }
 
-    fn explain_building(&mut self) {
+    /// If a lesson or program is waiting for a development server to build the JavaScript engine,
+    /// tells the user why it hasn't started.
+    fn explain_engine_build(&mut self) {
         if !self.programs.is_engine_building() {
             return;
         }
+
         if matches!(self.upcoming.next.as_deref(), Some(Next::Lesson { .. })) {
-            self.show_notice(Notice::news(LESSON_WAITS));
-        } else if self.programs.is_engine_needed() {
-            self.show_notice(Notice::news(PROGRAM_WAITS).until(Expiry::EndOfLoading));
+            self.show_notice(Notice::news(LESSON_WAITS_FOR_BUILD));
+        } else if self.programs.is_engine_awaited() {
+            self.show_notice(Notice::news(PROGRAM_WAITS_FOR_BUILD).until(Expiry::EndOfLoading));
         }
     }
 
+    /// Loads the JavaScript engine for a lesson that needs it, and tells the user about the wait.
     pub(in crate::model) fn await_engine_for_lesson(&mut self) {
         let text = "Loading the JavaScript engine (a one-time download of about 1 MB). The lesson \
             will start automatically.";
         self.show_notice(Notice::news(text));
+
         self.load_engine();
-        self.explain_building();
+        self.explain_engine_build();
     }
 
-    fn end_loading(&mut self, has_arrived: bool) {
-        let was_needed = self.programs.is_engine_needed();
-        self.programs.engine = if has_arrived { Engine::Loaded } else { Engine::Failed };
+    /// Records that the JavaScript engine has loaded, and starts any lesson that was waiting for
+    /// it.
+    fn on_engine_loaded(&mut self) {
+        self.programs.engine = Engine::Loaded;
         self.notice.take_if(|notice| notice.expiry == Some(Expiry::EndOfLoading));
-        let lesson = self.upcoming.next.take_if(|next| matches!(**next, Next::Lesson { .. }));
-        if let Some(Next::Lesson { lesson, step, keeps_drawers }) = lesson.map(|boxed| *boxed) {
+
+        if let Some(Next::Lesson { lesson, step, keeps_drawers }) = self.take_waiting_lesson() {
             self.notice = None;
-            if has_arrived {
-                self.begin_lesson(lesson, step, keeps_drawers);
-            } else {
-                self.show_problem(NO_ENGINE);
-            }
+            self.begin_lesson(lesson, step, keeps_drawers);
         }
-        if was_needed && !has_arrived {
+    }
+
+    /// Records that the JavaScript engine failed to load, and cancels whatever was waiting for it.
+    fn on_engine_failed(&mut self) {
+        let was_awaited_by_run = self.programs.is_engine_awaited();
+        self.programs.engine = Engine::Failed;
+        self.notice.take_if(|notice| notice.expiry == Some(Expiry::EndOfLoading));
+
+        if self.take_waiting_lesson().is_some() {
+            self.show_problem(NO_ENGINE);
+        }
+
+        if was_awaited_by_run {
             self.waiting.clear();
-            // A page that mirrors another one has nothing to give up.
+            // This fails in a tab that mirrors another one, where there's nothing to cancel.
             let _ = self.apply(Input::GiveUp);
             self.show_problem(
                 "This run needs the JavaScript engine, which failed to load. Check your \
@@ -204,66 +238,83 @@ impl AppState {
         }
     }
 
-    /// Loads the engine if an event brings a program.
-    #[inline(never)]
-    pub(in crate::model) fn ask_for_engine(&mut self, event: &Event) {
-        if matches!(event, Event::Background(Input::Mirror(_))) {
-            // Only the host's latest position matters.
-            self.waiting.retain(|event| !is_position(event));
-        }
-        if self.programs.engine != Engine::Loaded && brings_program(event) {
-            if let Engine::Loading { is_needed, .. } = &mut self.programs.engine {
-                *is_needed = true;
-            }
-            self.load_engine();
-            self.explain_building();
-        }
+    /// Takes the upcoming activity if it's a lesson, which only ever waits for the engine.
+    fn take_waiting_lesson(&mut self) -> Option<Next> {
+        let lesson = self.upcoming.next.take_if(|next| matches!(**next, Next::Lesson { .. }))?;
+        Some(*lesson)
     }
 
-    /// Whether an event has to wait for the engine or a module. A run can be opened as soon as the
-    /// engine is on its way.
+    /// Starts loading the JavaScript engine if `event` contains a program that needs it.
+    #[inline(never)]
+    pub(in crate::model) fn ask_for_engine(&mut self, event: &Event) {
+        // The host keeps sending its position while a mirror waits for the engine. Only the latest
+        // update matters, so don't let them pile up.
+        if matches!(event, Event::Background(Input::Mirror(_))) {
+            self.waiting.retain(|queued| !is_position_update(queued));
+        }
+
+        if self.programs.engine == Engine::Loaded || !contains_javascript(event) {
+            return;
+        }
+
+        if let Engine::Loading { is_awaited, .. } = &mut self.programs.engine {
+            *is_awaited = true;
+        }
+        self.load_engine();
+        self.explain_engine_build();
+    }
+
+    /// Whether `event` has to wait for the JavaScript engine or a Go module.
     #[inline(never)]
     pub(in crate::model) fn needs_engine(&self, event: &Event) -> bool {
+        // Catching up with the host's position would run the program.
+        if is_position_update(event) {
+            return self.programs.is_engine_awaited() || self.awaits_module();
+        }
+
         match self.programs.engine {
-            _ if is_position(event) => self.programs.is_engine_needed() || self.awaits_module(),
             Engine::Loaded => false,
-            Engine::NotRequested | Engine::Failed => brings_program(event),
-            Engine::Loading { is_needed: false, .. } => false,
-            Engine::Loading { is_needed: true, .. } => {
-                matches!(event, Event::Input(Input::Console(_)) | Event::Try(Input::Console(_)))
+            Engine::NotRequested | Engine::Failed => contains_javascript(event),
+            // A run can be opened while the engine loads, because it won't advance yet. A console
+            // command could run the program immediately, so it has to wait.
+            Engine::Loading { is_awaited, .. } => {
+                let is_console_command = matches!(
+                    event,
+                    Event::Input(Input::Console(_)) | Event::Try(Input::Console(_))
+                );
+                is_awaited && is_console_command
             }
         }
     }
 }
 
-pub(crate) const NO_ENGINE: &str =
-    "Couldn't load the JavaScript engine. Check your connection and try again.";
-
+/// Whether a program is written in JavaScript, as opposed to being a compiled Go module.
 pub(in crate::model) fn is_javascript(source: &Source) -> bool {
     source.module().is_none()
 }
 
-fn is_position(event: &Event) -> bool {
+/// Whether `event` tells a mirror how far the host has played.
+fn is_position_update(event: &Event) -> bool {
     matches!(event, Event::Background(Input::Mirror(MirrorUpdate::Position { .. })))
 }
 
-/// Whether an event needs the JavaScript engine.
-fn brings_program(event: &Event) -> bool {
-    let has_one = |all: &[TimedAction]| {
-        all.iter().any(|timed| match &timed.action {
-            Action::Program { source, .. } => is_javascript(source),
-            _ => false,
-        })
-    };
+/// Whether `event` carries a run or script that contains a JavaScript program.
+fn contains_javascript(event: &Event) -> bool {
     match event {
         Event::Open(opening) => opening.run.archive.programs().iter().any(is_javascript),
         Event::Input(input) | Event::Try(input) | Event::Background(input) => match input {
             Input::Open(archive) => archive.programs().iter().any(is_javascript),
-            Input::Mirror(MirrorUpdate::Run(recording, _)) => has_one(&recording.actions),
-            Input::Mirror(MirrorUpdate::Actions(actions)) => has_one(actions),
-            Input::Console(text) => has_program(text),
+            Input::Mirror(MirrorUpdate::Run(run, _)) => run.actions.iter().any(installs_javascript),
+            Input::Mirror(MirrorUpdate::Actions(actions)) => {
+                actions.iter().any(installs_javascript)
+            }
+            Input::Console(script) => has_program(script),
             _ => false,
         },
         _ => false,
     }
+}
+
+fn installs_javascript(timed: &TimedAction) -> bool {
+    matches!(&timed.action, Action::Program { source, .. } if is_javascript(source))
 }
