@@ -1,4 +1,4 @@
-//! The cluster view, which the code calls the *stage*.
+//! The main component of the cluster view.
 //!
 //! It shows the nodes' cards, the clients, the network links, and the messages in flight, along
 //! with buttons for adding a node and partitioning the network.
@@ -23,9 +23,9 @@ use crate::cluster::cards::card::Card;
 use crate::cluster::cards::explanation::Explanation;
 use crate::cluster::cards::menu::{self, Menu};
 use crate::cluster::cards::staggered_updates::{Content, use_staggered_updates};
-use crate::cluster::clients::clients;
-use crate::cluster::gestures::{Gesture, StageContent, use_gestures};
-use crate::cluster::network::link_card::{LinkCard, LinkList, direction_of};
+use crate::cluster::clients::{ClientControls, clients};
+use crate::cluster::gestures::{Gesture, GestureContext, Sides, use_gestures};
+use crate::cluster::network::link_card::{Direction, LinkCard, LinkList};
 use crate::cluster::network::links::Links;
 use crate::cluster::network::message_card::{MessageCard, MessageList};
 use crate::cluster::placement::{Placement, use_placement};
@@ -42,11 +42,11 @@ pub(crate) struct Props {
     pub(crate) marked: MarkedNodes,
     pub(crate) overlay: Overlay,
     pub(crate) callbacks: ClusterCallbacks,
-    /// Whether the inspector is beside the stage, so that a click on a card's name can lead there.
+    /// Whether the inspector is available, so that clicking a card's name can open it.
     pub(crate) has_inspector: bool,
-    /// Whether the nodes run a program that the user can leave.
+    /// Whether to offer *Back to Raft*, because the nodes run a program that the user can leave.
     pub(crate) leads_back: bool,
-    /// The size of the stage until it is measured.
+    /// The width and height to assume until the view has been measured.
     pub(crate) unmeasured: (i32, i32),
     /// Whether the log table is visible, so that the cards don't need to show their logs.
     pub(crate) has_log_table: bool,
@@ -54,46 +54,52 @@ pub(crate) struct Props {
     pub(crate) is_projector: bool,
 }
 
+/// Renders the cluster view in layers: the links at the back, then the clients, the message canvas,
+/// the cards, and any open popup.
 #[component]
 pub(crate) fn ClusterArea(props: &Props) -> Html {
     let Props { session, frame, view, overlay, callbacks, .. } = props;
-    let stage = use_node_ref();
-    let is_readable = props.has_log_table || props.is_projector;
-    let placement = use_placement(&stage, view, props.unmeasured, is_readable);
+
+    // Lay out the cards, and share their positions with the animation loop.
+    let container = use_node_ref();
+    let prefers_readable_cards = props.has_log_table || props.is_projector;
+    let placement = use_placement(&container, view, props.unmeasured, prefers_readable_cards);
     let layout = Rc::clone(&placement.layout);
-    frame.change(|rendered| rendered.stage = placement.output(view));
-    let latest =
-        view.nodes.iter().cloned().zip(view.stores(&layout, props.has_log_table)).collect();
-    let contents = use_staggered_updates(latest, view.takes_turns());
-    let on_act =
+    frame.change(|rendered| rendered.stage = placement.animation_data(view));
+
+    let latest_contents =
+        view.nodes.iter().cloned().zip(view.store_rows(&layout, props.has_log_table)).collect();
+    let card_contents = use_staggered_updates(latest_contents, view.should_stagger_updates());
+
+    // These callbacks are memoized because a new callback makes every card render again.
+    let on_action =
         use_callback(session.clone(), |action: Action, session| session.send(Input::Act(action)));
-    // Recreate the callback only when the popup changes, since a new callback makes every card
-    // render again.
-    let on_menu =
-        use_callback((overlay.opened, callbacks.on_open.clone()), |node, (open, on_open)| {
+    let on_toggle_menu =
+        use_callback((overlay.opened, callbacks.on_open.clone()), |node, (opened, on_open)| {
             let menu = Some(Popup::Menu(node));
-            on_open.emit(if *open == menu { None } else { menu });
+            on_open.emit(if *opened == menu { None } else { menu });
         });
-    let gestures = {
-        let on_gesture = on_gesture(callbacks, &on_act);
-        let (session, frame) = (session.clone(), frame.clone());
-        let content = StageContent {
-            session,
-            frame,
-            layout: Rc::clone(&layout),
-            links: view.network.lines(&layout),
-        };
-        use_gestures(&stage, content, on_gesture)
+
+    let gesture_context = GestureContext {
+        session: session.clone(),
+        frame: frame.clone(),
+        layout: Rc::clone(&layout),
+        links: view.network.lines(&layout),
     };
-    // While a line is drawn, the cards show the sides of the partition that it would make.
-    let preview = gestures.preview.filter(|sides| !sides.iter().any(Vec::is_empty));
+    let gestures = use_gestures(&container, gesture_context, on_gesture(callbacks, &on_action));
+
+    // While the user drags a line between the cards, they preview the partition it would create.
+    let preview = gestures.preview.filter(splits_cluster);
     let is_preview = preview.is_some();
     let sides = preview.map_or_else(|| view.network.sides.clone(), Vec::from);
-    let opened = overlay.opened.and_then(|opened| popup(opened, props, &layout, &on_act));
+
+    let open_popup = overlay.opened.and_then(|opened| popup(opened, props, &layout, &on_action));
+    let client_controls = ClientControls { session, on_request: &callbacks.on_request };
+
     html! {
         <main
             class="stage"
-            ref={stage}
+            ref={container}
             aria-label="Cluster view"
             tabindex="-1"
             data-drawing={is_preview.then_some("true")}
@@ -105,8 +111,8 @@ pub(crate) fn ClusterArea(props: &Props) -> Html {
             <h2 class="hidden">{ "Cluster view" }</h2>
             { links(props, &placement) }
             if layout.width > 0.0 {
-                { clients(view, &layout, Some((session, &callbacks.on_request))) }
-                { buttons(props, &layout, &on_act) }
+                { clients(view, &layout, Some(client_controls)) }
+                { corner_buttons(props, &layout, &on_action) }
             }
             <canvas
                 id="stage-canvas"
@@ -114,51 +120,55 @@ pub(crate) fn ClusterArea(props: &Props) -> Html {
                 aria-hidden="true"
                 data-in-rows={layout.in_rows.then_some("true")}
             />
-            // In one list with their siblings, a new card would make Yew replace the button that
-            // has the focus.
-            { cards(props, contents, &placement, &sides, (&on_act, &on_menu)).collect::<Html>() }
+            // The cards need their own list. If they shared one with their siblings, adding a card
+            // would make Yew replace the focused button.
+            { cards(props, card_contents, &placement, &sides, &on_action, &on_toggle_menu) }
             { callouts() }
             <div key={format!("{:?}", overlay.opened)} class="opened">
-                { opened.unwrap_or_else(|| html! { <div hidden=true /> }) }
+                { open_popup.unwrap_or_else(|| html! { <div hidden=true /> }) }
             </div>
         </main>
     }
 }
 
+/// Renders the network links, highlighting the one whose popup is open.
 fn links(Props { view, overlay, .. }: &Props, placement: &Placement) -> Html {
     let opened = match overlay.opened {
         Some(Popup::Link(a, b)) => Some((a, b)),
         _ => None,
     };
-    let network = Network { opened, is_apart: placement.is_apart(), ..view.network.clone() };
+    let network = Network { opened, is_apart: placement.are_sides_apart, ..view.network.clone() };
     html! { <Links layout={Rc::clone(&placement.layout)} {network} /> }
 }
 
-fn buttons(props: &Props, layout: &Layout, on_act: &Callback<Action>) -> Html {
+fn corner_buttons(props: &Props, layout: &Layout, on_action: &Callback<Action>) -> Html {
     let Props { session, view, .. } = props;
     html! {
         <Buttons
             session={session.clone()}
-            places={layout.buttons()}
-            partition={view.partition()}
-            is_cut={!view.network.cuts.is_empty()}
-            leads_back={props.leads_back}
-            on_act={on_act.clone()}
+            rects={layout.buttons()}
+            suggested_partition={view.suggested_partition()}
+            has_cut_links={!view.network.cuts.is_empty()}
+            offers_back_to_raft={props.leads_back}
+            on_action={on_action.clone()}
         />
     }
 }
 
-/// Renders the open menu, list or card, beside its subject.
+/// Renders the open popup. Returns `None` if the node or message that it's about no longer exists.
 #[inline(never)]
 fn popup(
     popup: Popup,
     props: &Props,
     layout: &Rc<Layout>,
-    on_act: &Callback<Action>,
+    on_action: &Callback<Action>,
 ) -> Option<Html> {
     let Props { session, frame, view, overlay, callbacks, .. } = props;
-    let (layout, on_act, on_open) = (Rc::clone(layout), on_act.clone(), callbacks.on_open.clone());
+    let layout = Rc::clone(layout);
+    let on_action = on_action.clone();
+    let on_open = callbacks.on_open.clone();
     let on_close = on_open.reform(|()| None);
+
     Some(match popup {
         Popup::Menu(id) => html! {
             <Menu
@@ -168,16 +178,16 @@ fn popup(
                 membership={view.membership(id)}
                 has_leader={view.network.leader.is_some()}
                 {layout}
-                {on_act}
+                on_act={on_action}
                 on_inspect={callbacks.on_inspect.clone()}
                 {on_open}
                 {on_close}
             />
         },
         Popup::Part(id, part) => {
-            let mut contents =
-                view.nodes.iter().cloned().zip(view.stores(&layout, props.has_log_table));
-            let (node, store) = contents.find(|(node, _)| node.id == id)?;
+            let mut card_contents =
+                view.nodes.iter().cloned().zip(view.store_rows(&layout, props.has_log_table));
+            let (node, store) = card_contents.find(|(node, _)| node.id == id)?;
             html! {
                 <Explanation
                     {node}
@@ -194,17 +204,15 @@ fn popup(
                 {layout}
                 {node}
                 cuts={view.network.cuts.clone()}
-                links={view.network.links.clone()}
+                custom_links={view.network.links.clone()}
                 {on_open}
             />
         },
         Popup::Link(a, b) => {
-            let way = |(from, to)| {
-                let is_cut = view.network.cuts.contains(&(from, to));
-                (direction_of(&view.network.links, &view.settings, from, to), is_cut)
-            };
-            let ways = [(a, b), (b, a)].map(way);
-            html! { <LinkCard {layout} {ways} network={view.settings} {on_act} {on_close} /> }
+            let directions = [Direction::new(view, a, b), Direction::new(view, b, a)];
+            html! {
+                <LinkCard {layout} {directions} defaults={view.settings} {on_action} {on_close} />
+            }
         }
         Popup::Messages => html! {
             <MessageList session={session.clone()} revision={overlay.revision} {on_open} />
@@ -217,7 +225,7 @@ fn popup(
                     frame={frame.clone()}
                     {layout}
                     {message}
-                    {on_act}
+                    {on_action}
                     {on_close}
                 />
             }
@@ -225,48 +233,63 @@ fn popup(
     })
 }
 
-/// The callback that turns a gesture into an action or a popup.
-fn on_gesture(callbacks: &ClusterCallbacks, on_act: &Callback<Action>) -> Callback<Gesture> {
-    let (on_act, ClusterCallbacks { on_open, on_note, .. }) = (on_act.clone(), callbacks.clone());
-    let nobody =
+/// Creates the gesture handler. A click opens or closes a popup, and a line partitions the network.
+fn on_gesture(callbacks: &ClusterCallbacks, on_action: &Callback<Action>) -> Callback<Gesture> {
+    const NO_SPLIT_NOTE: &str =
         "That line doesn't split the network, because every node is on the same side of it.";
+
+    let ClusterCallbacks { on_open, on_note, .. } = callbacks.clone();
+    let on_action = on_action.clone();
     Callback::from(move |gesture| match gesture {
-        Gesture::Message(id) => on_open.emit(Some(Popup::Message(id))),
-        Gesture::Link(a, b) => on_open.emit(Some(Popup::Link(a, b))),
-        Gesture::Nothing => on_open.emit(None),
-        Gesture::Line(sides) if sides.iter().any(Vec::is_empty) => {
-            on_note.emit(nobody.to_string());
-        }
-        Gesture::Line(sides) => {
+        Gesture::ClickMessage(id) => on_open.emit(Some(Popup::Message(id))),
+        Gesture::ClickLink(a, b) => on_open.emit(Some(Popup::Link(a, b))),
+        Gesture::ClickBackground => on_open.emit(None),
+        Gesture::DrawLine(sides) if splits_cluster(&sides) => {
+            // Clear any note that's left from an earlier attempt.
             on_note.emit(String::new());
-            on_act.emit(Action::Partition(sides.into()));
+            on_action.emit(Action::Partition(sides.into()));
         }
+        Gesture::DrawLine(_) => on_note.emit(NO_SPLIT_NOTE.to_string()),
     })
 }
 
-fn cards<'a>(
-    props: &'a Props,
+/// Whether a line has at least one node on each side.
+fn splits_cluster(sides: &Sides) -> bool {
+    sides.iter().all(|side| !side.is_empty())
+}
+
+/// Renders a card for each node that has a position in the layout. If the network is partitioned
+/// into several `sides`, each card is labeled with the letter of its side.
+fn cards(
+    props: &Props,
     contents: Vec<Content>,
-    placement: &'a Placement,
-    sides: &'a [Vec<NodeId>],
-    (on_act, on_menu): (&'a Callback<Action>, &'a Callback<NodeId>),
-) -> impl Iterator<Item = Html> + 'a {
-    let (several, layout) = (sides.len() > 1, &placement.layout);
+    placement: &Placement,
+    sides: &[Vec<NodeId>],
+    on_action: &Callback<Action>,
+    on_toggle_menu: &Callback<NodeId>,
+) -> Html {
     let Props { view, marked, overlay, callbacks, .. } = props;
-    let has_logs = !props.has_log_table && layout.density != Density::Compact;
-    contents.into_iter().filter_map(move |(node, store)| {
+    let layout = &placement.layout;
+    let is_partitioned = sides.len() > 1;
+    let shows_logs = !props.has_log_table && layout.density != Density::Compact;
+
+    let card = |(node, store): Content| {
         let place = *layout.node(node.id)?;
-        let side = sides.iter().position(|side| side.contains(&node.id)).filter(|_| several);
+        let side = if is_partitioned {
+            sides.iter().position(|side| side.contains(&node.id))
+        } else {
+            None
+        };
         Some(html! {
             <Card
                 key={node.id.0}
                 node={Rc::clone(&node)}
                 {place}
-                shift={placement.shift(node.id)}
+                shift={placement.partition_offset(node.id)}
                 density={layout.density}
                 has_inspector={props.has_inspector}
                 has_log_table={props.has_log_table}
-                log_marks={if has_logs { view.log_marks(&node) } else { LogMarks::default() }}
+                log_marks={if shows_logs { view.log_marks(&node) } else { LogMarks::default() }}
                 {store}
                 notes={view.notes(node.id)}
                 membership={view.membership(node.id)}
@@ -275,11 +298,12 @@ fn cards<'a>(
                 named={marked.named.contains(&node.id)}
                 tally={marked.tallies.iter().find(|tally| tally.node == node.id).copied()}
                 menu_open={overlay.opened == Some(Popup::Menu(node.id))}
-                on_act={on_act.clone()}
-                on_menu={on_menu.clone()}
+                on_act={on_action.clone()}
+                on_menu={on_toggle_menu.clone()}
                 on_click={callbacks.on_card_click.clone()}
                 on_inspect={callbacks.on_inspect.clone()}
             />
         })
-    })
+    };
+    contents.into_iter().filter_map(card).collect()
 }

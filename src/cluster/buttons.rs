@@ -1,5 +1,4 @@
-//! The buttons in the corners of the stage: *Add node* or the way back from a program, and *Split network* or
-//! *Heal*.
+//! The two buttons in the corners of the cluster view.
 
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Rect;
@@ -14,37 +13,29 @@ use crate::ui::widgets::permit::Permit;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) places: [Rect; 2],
-    /// The sides that *Split network* makes.
-    pub(crate) partition: Vec<Vec<NodeId>>,
-    pub(crate) is_cut: bool,
-    pub(crate) leads_back: bool,
-    pub(crate) on_act: Callback<Action>,
+    /// The positions of the *Add node* and *Split network* buttons.
+    pub(crate) rects: [Rect; 2],
+    /// The sides of the partition that *Split network* creates.
+    pub(crate) suggested_partition: Vec<Vec<NodeId>>,
+    pub(crate) has_cut_links: bool,
+    /// Whether *Back to Raft* replaces *Add node*, because the nodes are running a program.
+    pub(crate) offers_back_to_raft: bool,
+    pub(crate) on_action: Callback<Action>,
 }
 
-const MIN_WIDTH_FOR_TWO_WORDS: f64 = 66.0;
+/// The width in pixels below which "Split network" is shortened to "Split".
+const MIN_WIDTH_FOR_FULL_LABEL: f64 = 66.0;
 
 #[component]
 pub(crate) fn Buttons(props: &Props) -> Html {
-    let (verb, title, action) = if props.is_cut {
-        ("Heal", "Reconnect all nodes", Action::Heal)
-    } else {
-        (
-            "Split network",
-            "Separate the leader from the majority. To split the network somewhere else, drag a \
-             line between the cards",
-            Action::Partition(props.partition.clone()),
-        )
-    };
-    let on_cut = on_single_click(&props.on_act, &action);
-    let [add, cut] = props.places;
+    let [add_rect, partition_rect] = props.rects;
     html! {
         <>
-            if props.leads_back {
+            if props.offers_back_to_raft {
                 <button
                     type="button"
                     class="stage-button"
-                    style={add.style()}
+                    style={add_rect.style()}
                     onclick={props.session.on_click(Shortcut::Back)}
                     title="The nodes are running a custom program. Go back to your cluster, which \
                         runs Kvorum's own Raft"
@@ -56,27 +47,50 @@ pub(crate) fn Buttons(props: &Props) -> Html {
                     <button
                         type="button"
                         class="stage-button"
-                        style={add.style()}
+                        style={add_rect.style()}
                         onclick={props.session.on_click(Shortcut::AddNode)}
                     >
                         { "Add node" }
                     </button>
                 </Permit>
             }
-            <Permit {action}>
-                <button
-                    type="button"
-                    class="stage-button"
-                    data-verb={verb}
-                    aria-label={verb}
-                    style={cut.style()}
-                    {title}
-                    disabled={!props.is_cut && props.partition.iter().any(Vec::is_empty)}
-                    onclick={on_cut}
-                >
-                    { if cut.width < MIN_WIDTH_FOR_TWO_WORDS && !props.is_cut { "Split" } else { verb } }
-                </button>
-            </Permit>
+            { partition_button(props, partition_rect) }
         </>
+    }
+}
+
+/// Renders the *Split network* button, which turns into *Heal* while any link is cut.
+fn partition_button(props: &Props, rect: Rect) -> Html {
+    let (label, title, action) = if props.has_cut_links {
+        ("Heal", "Reconnect all nodes", Action::Heal)
+    } else {
+        (
+            "Split network",
+            "Separate the leader from the majority. To split the network somewhere else, drag a \
+             line between the cards",
+            Action::Partition(props.suggested_partition.clone()),
+        )
+    };
+    let onclick = on_single_click(&props.on_action, &action);
+
+    let is_split_button = !props.has_cut_links;
+    let has_empty_side = props.suggested_partition.iter().any(Vec::is_empty);
+    let is_narrow = rect.width < MIN_WIDTH_FOR_FULL_LABEL;
+
+    html! {
+        <Permit {action}>
+            <button
+                type="button"
+                class="stage-button"
+                data-verb={label}
+                aria-label={label}
+                style={rect.style()}
+                {title}
+                disabled={is_split_button && has_empty_side}
+                {onclick}
+            >
+                { if is_split_button && is_narrow { "Split" } else { label } }
+            </button>
+        </Permit>
     }
 }

@@ -1,7 +1,8 @@
-//! The callouts over the cluster view: a message's fields, and the label of the first timer.
+//! The callouts that float over the cluster view to spell out a message's fields or to point at the
+//! run's first election timer to expire.
 //!
-//! Yew renders their empty elements. Only the renderer writes their text and position, because it
-//! knows which messages are in flight in each frame.
+//! Yew only creates the empty elements. The renderer fills in their text and position, because it
+//! knows where the messages are in each frame.
 
 use kvorum_playground::view::Shape;
 use kvorum_render::display::callouts::{MAX_CALLOUTS, TIMER_LABEL, TimerCallout};
@@ -15,6 +16,7 @@ use yew::{Html, html};
 const MESSAGE_IDS: [&str; MAX_CALLOUTS] = ["first-callout", "second-callout"];
 const TIMER_ID: &str = "timer-callout";
 
+/// Renders the empty elements that [`Callouts`] fills in.
 pub(super) fn callouts() -> Html {
     html! {
         <>
@@ -25,13 +27,14 @@ pub(super) fn callouts() -> Html {
     }
 }
 
-/// What the elements show, so that the DOM is only written when something changes.
+/// Updates the callouts, remembering their content so that it only writes changes to the DOM.
 #[derive(Default)]
 pub(super) struct Callouts {
     messages: [Slot; MAX_CALLOUTS],
     timer: Slot,
 }
 
+/// One callout's element and its current content.
 #[derive(Default)]
 struct Slot {
     /// `None` while the element is empty.
@@ -45,47 +48,59 @@ struct Content {
 }
 
 impl Callouts {
-    pub(super) fn show_messages(&mut self, document: &Document, drawn: &[FlyingMessage<'_>]) {
-        let mut contents = drawn.iter().filter_map(|flying| {
-            let callout = flying.callout.as_ref()?;
-            let color = match flying.message.shape {
-                Shape::AppendRefused | Shape::VoteRefused if !flying.is_routine => {
-                    "message-refused".to_string()
-                }
-                _ => format!("term-{}", hue(flying.message.term)),
-            };
-            let (center, size) = (center(&callout.place), Fixed(callout.font_size));
-            let style = format!("{center};font-size:{size}px;--callout:var(--{color})");
-            Some(Content { text: callout.lines.join("\n"), style })
-        });
+    /// Shows the callouts of the messages that have one, and clears any slots that are left over.
+    pub(super) fn show_messages(&mut self, document: &Document, messages: &[FlyingMessage<'_>]) {
+        let mut contents = messages.iter().filter_map(message_content);
         for (slot, id) in self.messages.iter_mut().zip(MESSAGE_IDS) {
             slot.show(document, id, contents.next());
         }
     }
 
+    /// Labels an election timer with an arrow that points to it, or clears the label if `None`.
     pub(super) fn show_timer(&mut self, document: &Document, callout: Option<TimerCallout>) {
         let content = callout.map(|TimerCallout { place, is_above }| {
-            let arrow = if is_above { "↓" } else { "" };
-            let after = if is_above { "" } else { "→" };
-            let text = format!("{arrow} {TIMER_LABEL} {after}").trim().to_string();
-            Content { text, style: center(&place) }
+            let text =
+                if is_above { format!("↓ {TIMER_LABEL}") } else { format!("{TIMER_LABEL} →") };
+            Content { text, style: position_style(&place) }
         });
         self.timer.show(document, TIMER_ID, content);
     }
 }
 
-fn center(place: &Rect) -> String {
-    format!("left:{}px;top:{}px", Fixed(place.x.round()), Fixed(place.y.round()))
+/// Builds a message's callout, if it has one. It takes the color of the message's term, unless the
+/// message is a rejection that deserves attention.
+fn message_content(flying: &FlyingMessage<'_>) -> Option<Content> {
+    let callout = flying.callout.as_ref()?;
+
+    let is_rejection = matches!(flying.message.shape, Shape::AppendRefused | Shape::VoteRefused);
+    let color = if is_rejection && !flying.is_routine {
+        "message-refused".to_string()
+    } else {
+        format!("term-{}", hue(flying.message.term))
+    };
+
+    let position = position_style(&callout.place);
+    let font_size = Fixed(callout.font_size);
+    let style = format!("{position};font-size:{font_size}px;--callout:var(--{color})");
+    Some(Content { text: callout.lines.join("\n"), style })
+}
+
+/// Returns the CSS that positions a callout at the center of `rect`.
+fn position_style(rect: &Rect) -> String {
+    format!("left:{}px;top:{}px", Fixed(rect.x.round()), Fixed(rect.y.round()))
 }
 
 impl Slot {
+    /// Writes `content` to the element with the given ID, or empties the element if it's `None`.
     fn show(&mut self, document: &Document, id: &str, content: Option<Content>) {
-        if let Some((element, shown)) = &self.shown {
-            if content.as_ref() == Some(shown) && element.is_connected() {
+        if let Some((element, old_content)) = &self.shown {
+            // If Yew has replaced the element, even unchanged content has to be written again.
+            if content.as_ref() == Some(old_content) && element.is_connected() {
                 return;
             }
             element.set_text_content(None);
         }
+
         self.shown = content.and_then(|content| {
             let element = document.get_element_by_id(id)?;
             element.set_text_content(Some(&content.text));

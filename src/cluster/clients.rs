@@ -1,5 +1,5 @@
-//! The clients on the stage: the user, and all others if there are some. Each keeps its last
-//! request and the answer.
+//! The boxes that represent clients in the cluster view. One is for the user, and the other is for
+//! all remaining clients. Each box shows its latest request and the response.
 
 use kvorum_playground::view::MessageEnd;
 use kvorum_render::data::LastRequest;
@@ -14,99 +14,144 @@ use crate::ui::widgets::icons::{self, icon};
 use crate::ui::widgets::request_trace::tone;
 use crate::ui::widgets::value::direction;
 
-/// `user` has the callback that opens the form for requests. The stage of another branch has none.
+/// What the client boxes need to be interactive. A read-only cluster view goes without.
+#[derive(Clone, Copy)]
+pub(super) struct ClientControls<'a> {
+    pub(super) session: &'a Session,
+    /// Opens the bar for sending a request.
+    pub(super) on_request: &'a Callback<()>,
+}
+
+/// Renders the *You* and *Clients* boxes. With `controls`, *You* is a button for sending a request.
 pub(super) fn clients(
     view: &StageView,
     layout: &Layout,
-    user: Option<(&Session, &Callback<()>)>,
+    controls: Option<ClientControls<'_>>,
 ) -> Html {
-    let [own, others, earlier] = view.last_requests.each_ref().map(Option::as_ref);
-    let mark = |last: Option<&LastRequest>| {
-        (view.subject.client && last.is_some_and(|last| last.is_subject)).then_some("true")
+    let [user_request, other_request, earlier_other_request] =
+        view.last_requests.each_ref().map(Option::as_ref);
+
+    let is_highlighted = |request: Option<&LastRequest>| {
+        view.subject.client && request.is_some_and(|request| request.is_subject)
     };
-    let name = |client| match user {
+    let client_name = |client| match controls {
         _ if client == MessageEnd::You => "You".to_string(),
-        Some((session, _)) => session.page().client_name(client),
+        Some(controls) => controls.session.page().client_name(client),
         None => client.to_string(),
     };
-    let content =
-        |label: &'static str, path, place: &Rect, last: Option<&LastRequest>, earlier| match last
-            .filter(|_| place.width >= MIN_WIDTH_FOR_TEXT)
-        {
-            Some(last) => requests(last, earlier, place, &name),
-            None => html! { <>{ icon(path) }<span>{ label }</span></> },
-        };
-    let you = content("You", icons::PERSON, &layout.you, own, None);
+
+    // A box shows only its icon and label if it has no request or is too narrow for one.
+    let user_content = match user_request {
+        Some(request) if layout.you.width >= MIN_WIDTH_FOR_TEXT => {
+            request_summary(request, None, &layout.you, &client_name)
+        }
+        _ => icon_with_label(icons::PERSON, "You"),
+    };
+    let others_content = match other_request {
+        Some(request) if layout.clients.width >= MIN_WIDTH_FOR_TEXT => {
+            request_summary(request, earlier_other_request, &layout.clients, &client_name)
+        }
+        _ => icon_with_label(icons::PEOPLE, "Clients"),
+    };
+
     html! {
         <>
-            if let Some((_, on_request)) = user {
+            if let Some(controls) = controls {
                 <button
                     type="button"
                     class="client"
                     data-client="you"
-                    data-named={mark(own)}
+                    data-named={is_highlighted(user_request).then_some("true")}
                     style={layout.you.style()}
                     title="Set or get a key (k)"
-                    onclick={on_request.reform(|_| ())}
+                    onclick={controls.on_request.reform(|_| ())}
                 >
-                    { you }
+                    { user_content }
                 </button>
             } else {
-                <div class="client" data-client="you" style={layout.you.style()}>{ you }</div>
+                <div class="client" data-client="you" style={layout.you.style()}>
+                    { user_content }
+                </div>
             }
             <div
                 class="client"
                 data-client="clients"
-                data-named={mark(others)}
+                data-named={is_highlighted(other_request).then_some("true")}
                 style={layout.clients.style()}
                 hidden={!view.settings.has_other_clients()}
             >
-                { content("Clients", icons::PEOPLE, &layout.clients, others, earlier) }
+                { others_content }
             </div>
         </>
     }
 }
 
-/// One request in two or three lines, or those of two clients in a line each.
+fn icon_with_label(icon_path: &'static str, label: &'static str) -> Html {
+    html! { <>{ icon(icon_path) }<span>{ label }</span></> }
+}
+
+/// Renders the contents of a client's box. If there's room, two clients' requests get one line
+/// each. Otherwise, the latest request and its response are shown on separate lines.
 #[inline(never)]
-fn requests(
-    last: &LastRequest,
+fn request_summary(
+    latest: &LastRequest,
     earlier: Option<&LastRequest>,
-    place: &Rect,
-    name: &dyn Fn(MessageEnd) -> String,
+    rect: &Rect,
+    client_name: &dyn Fn(MessageEnd) -> String,
 ) -> Html {
-    let line = |it: &LastRequest, content: Html| {
-        let title = format!("{}: {} {}", it.operation, it.answer, it.source);
-        html! { <span class="client-line" {title}>{ content }</span> }
+    let operation = |request: &LastRequest| {
+        let name = client_name(request.client);
+        let text = fitted_operation(&request.operation, rect.width);
+        html! { <><b>{ name + ":" }</b><span translate="no">{ text }</span></> }
     };
-    let request = |it: &LastRequest| {
-        let operation = fitted_operation(&it.operation, place.width);
-        html! { <><b>{ name(it.client) + ":" }</b><span translate="no">{ operation }</span></> }
-    };
-    let answer = |it: &LastRequest| {
-        let tone = if it.missed.is_some() {
-            "stale"
-        } else if it.breaks_linearizability {
-            "violation"
-        } else {
-            it.kind.map_or("waiting", tone)
-        };
-        let dir = direction(&it.answer);
-        html! {
-            <span class="client-answer" {dir} data-tone={tone} translate="no">{ &it.answer }</span>
-        }
-    };
-    if let Some(earlier) =
-        earlier.filter(|_| place.width >= MIN_WIDTH_FOR_TWO && last.missed.is_none())
+
+    // A stale read gets the whole box, so that there's room to explain it.
+    let is_stale = latest.missed.is_some();
+    if let Some(earlier) = earlier
+        && rect.width >= MIN_WIDTH_FOR_TWO
+        && !is_stale
     {
-        let whole = |it| line(it, html! { <>{ request(it) }{ answer(it) }{ warning(it) }</> });
-        return [earlier, last].into_iter().map(whole).collect();
+        let single_line = |request| {
+            let content =
+                html! { <>{ operation(request) }{ response(request) }{ warning(request) }</> };
+            line_with_tooltip(request, content)
+        };
+        return [earlier, latest].into_iter().map(single_line).collect();
     }
-    let missed = last.missed.as_ref().filter(|_| place.height >= TALL);
-    let mark = warning(last).filter(|_| missed.is_none());
-    let second = html! { <>{ answer(last) }<small>{ &last.source }</small>{ mark }</> };
-    let third = missed.map(|missed| html! { <em>{ format!("stale: {missed}") }</em> });
-    [request(last), second].into_iter().chain(third).map(|content| line(last, content)).collect()
+
+    // In a tall box, a third line names the write that a stale read missed, replacing the warning.
+    let (warning, missed_write_line) = match &latest.missed {
+        Some(missed) if rect.height >= TALL => {
+            (None, Some(html! { <em>{ format!("stale: {missed}") }</em> }))
+        }
+        _ => (warning(latest), None),
+    };
+    let response_line =
+        html! { <>{ response(latest) }<small>{ &latest.source }</small>{ warning }</> };
+
+    let lines = [operation(latest), response_line].into_iter().chain(missed_write_line);
+    lines.map(|content| line_with_tooltip(latest, content)).collect()
+}
+
+/// Wraps one line of a client's box. The line may be cut off, so its tooltip has the full text.
+fn line_with_tooltip(request: &LastRequest, content: Html) -> Html {
+    let title = format!("{}: {} {}", request.operation, request.answer, request.source);
+    html! { <span class="client-line" {title}>{ content }</span> }
+}
+
+/// Renders the response to a request, colored according to its outcome.
+fn response(request: &LastRequest) -> Html {
+    let tone = if request.missed.is_some() {
+        "stale"
+    } else if request.breaks_linearizability {
+        "violation"
+    } else {
+        request.kind.map_or("waiting", tone)
+    };
+    let dir = direction(&request.answer);
+    html! {
+        <span class="client-answer" {dir} data-tone={tone} translate="no">{ &request.answer }</span>
+    }
 }
 
 /// Labels an incorrect response, so that its color isn't the only sign.

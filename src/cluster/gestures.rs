@@ -1,8 +1,8 @@
-//! Pointer gestures on the stage's background: a click opens the nearest message or link, and a
-//! drag draws a line that partitions the cluster.
+//! Pointer gestures on the background of the cluster view. Clicking opens the nearest message or
+//! link, and dragging draws a line that partitions the cluster.
 //!
-//! The painter draws the line on the canvas. The stage is rendered again only when a card changes
-//! sides.
+//! The renderer draws the line on the canvas, so during a drag, Yew only has to render when a card
+//! changes sides.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -20,7 +20,6 @@ use yew::{
 
 use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
-use crate::cluster::props::Ends;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::callback;
@@ -31,70 +30,82 @@ pub(crate) type Sides = [Vec<NodeId>; 2];
 /// A completed gesture.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Gesture {
-    Message(u64),
-    Link(NodeId, NodeId),
-    /// A click on empty space.
-    Nothing,
-    /// A line with these nodes on its two sides.
-    Line(Sides),
+    ClickMessage(u64),
+    ClickLink(NodeId, NodeId),
+    ClickBackground,
+    DrawLine(Sides),
 }
 
-/// The stage's pointer listeners, and the partition that the line being drawn would make.
+/// The pointer listeners to attach to the cluster view, and the state of the current gesture.
 pub(crate) struct Gestures {
     pub(crate) on_down: Callback<PointerEvent>,
     pub(crate) on_move: Callback<PointerEvent>,
     pub(crate) on_up: Callback<PointerEvent>,
     pub(crate) on_cancel: Callback<PointerEvent>,
+    /// While the user is drawing a line, the partition that it would create.
     pub(crate) preview: Option<Sides>,
 }
 
-/// A pointer that is down.
+/// A pointer that's being held down.
 #[derive(Clone, Copy)]
 struct Press {
-    pointer: i32,
+    pointer_id: i32,
     start: Point,
-    /// Whether the pointer has moved so far that it draws a line.
-    draws: bool,
+    /// Whether the pointer has moved too far for this to be a click.
+    is_drag: bool,
 }
 
-/// The maximum distance that a pointer moves during a click, in pixels.
+/// How many pixels a pointer can move before a click turns into a drag.
 const MAX_CLICK_DISTANCE: f64 = 8.0;
 
-/// How far a mouse may be from its target, and how far a finger, in pixels.
-const REACH: (f64, f64) = (16.0, 26.0);
+// How many pixels a click can be from a message or link and still hit it.
+const MOUSE_HIT_RADIUS: f64 = 16.0;
+const TOUCH_HIT_RADIUS: f64 = 26.0;
 
-/// The elements that have clicks of their own.
+/// The value of `PointerEvent::button` for the left mouse button or a touch.
+const MAIN_BUTTON: i16 = 0;
+
+/// Matches the elements that handle their own clicks.
 const CLICKABLE_SELECTOR: &str = ".card, .menu, .menu-back, button";
 
-/// The stage's content for hit testing, and the handle through which the frame loop gets the line.
-pub(crate) struct StageContent {
+/// What's needed to find the target of a click and to pass a drawn line to the animation loop.
+pub(crate) struct GestureContext {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
     pub(crate) layout: Rc<Layout>,
-    pub(crate) links: Vec<Ends>,
+    /// The pairs of nodes that have a visible link between them.
+    pub(crate) links: Vec<(NodeId, NodeId)>,
 }
 
-/// Listens to pointers on the stage.
+/// Recognizes clicks and drags in `container`, and reports each completed one to `on_gesture`. The
+/// caller must attach the returned listeners to the container.
 #[yew::hook]
 pub(crate) fn use_gestures(
-    stage: &NodeRef,
-    content: StageContent,
+    container: &NodeRef,
+    context: GestureContext,
     on_gesture: Callback<Gesture>,
 ) -> Gestures {
     let press = use_mut_ref(|| None::<Press>);
     let preview = use_state_eq(|| None::<Sides>);
-    let tracker =
-        Rc::new(GestureTracker { stage: stage.clone(), content, press, preview: preview.setter() });
+    let tracker = Rc::new(GestureTracker {
+        container: container.clone(),
+        context,
+        press,
+        preview: preview.setter(),
+    });
+
+    // Listen for Escape only while there's a line to cancel.
     use_effect_with(preview.is_some(), {
         let tracker = Rc::clone(&tracker);
-        move |draws| {
-            let listener = draws.then(|| listen_for_escape(tracker));
+        move |is_drawing| {
+            let listener = is_drawing.then(|| cancel_on_escape(tracker));
             move || drop(listener)
         }
     });
-    let listen = |action: fn(&GestureTracker, &PointerEvent)| {
+
+    let listener = |handler: fn(&GestureTracker, &PointerEvent)| {
         let tracker = Rc::clone(&tracker);
-        Callback::from(move |event: PointerEvent| action(&tracker, &event))
+        Callback::from(move |event: PointerEvent| handler(&tracker, &event))
     };
     let on_up = callback(Rc::clone(&tracker), move |tracker, event: PointerEvent| {
         if let Some(gesture) = tracker.release(&event) {
@@ -102,101 +113,121 @@ pub(crate) fn use_gestures(
         }
     });
     Gestures {
-        on_down: listen(GestureTracker::press),
-        on_move: listen(GestureTracker::drag),
+        on_down: listener(GestureTracker::press),
+        on_move: listener(GestureTracker::drag),
         on_up,
-        on_cancel: listen(|tracker, _| tracker.cancel()),
+        on_cancel: listener(|tracker, _| tracker.reset()),
         preview: (*preview).clone(),
     }
 }
 
-/// Tracks the pressed pointer on the stage.
+/// Follows a pointer from the moment it's pressed until it's released.
 struct GestureTracker {
-    stage: NodeRef,
-    content: StageContent,
+    container: NodeRef,
+    context: GestureContext,
     press: Rc<RefCell<Option<Press>>>,
     preview: UseStateSetter<Option<Sides>>,
 }
 
 impl GestureTracker {
-    fn cancel(&self) {
+    /// Forgets the current gesture and erases its line.
+    fn reset(&self) {
         *self.press.borrow_mut() = None;
-        self.content.frame.change(|rendered| rendered.line = None);
+        self.context.frame.change(|rendered| rendered.line = None);
         self.preview.set(None);
     }
 
+    /// Starts a gesture if the user pressed the main button on the background.
     fn press(&self, event: &PointerEvent) {
+        // A second finger means that the user is doing something else, such as zooming.
         if !event.is_primary() {
-            // With a second finger the gesture is not a line.
-            return self.cancel();
+            self.reset();
+            return;
         }
-        let target = event.target_dyn_into::<Element>();
-        let is_free =
-            target.is_some_and(|target| matches!(target.closest(CLICKABLE_SELECTOR), Ok(None)));
-        if is_free
-            && event.button() == 0
-            && let Some(start) = self.point(event)
-        {
-            if let Some(stage) = self.stage.cast::<Element>() {
-                // Without the capture a line ends at the edge of the stage.
-                let _ = stage.set_pointer_capture(event.pointer_id());
-            }
-            let pointer = event.pointer_id();
-            *self.press.borrow_mut() = Some(Press { pointer, start, draws: false });
+
+        let Some(target) = event.target_dyn_into::<Element>() else { return };
+        let is_on_background = matches!(target.closest(CLICKABLE_SELECTOR), Ok(None));
+        if !is_on_background || event.button() != MAIN_BUTTON {
+            return;
         }
+        let Some(start) = self.pointer_position(event) else { return };
+
+        // Capture the pointer so that a line can continue past the edge of the view.
+        let pointer_id = event.pointer_id();
+        if let Some(container) = self.container.cast::<Element>() {
+            let _ = container.set_pointer_capture(pointer_id);
+        }
+        *self.press.borrow_mut() = Some(Press { pointer_id, start, is_drag: false });
     }
 
-    /// Extends the line to the pointer, once that has moved far enough.
+    /// Extends the line to the pointer, once it has moved too far to be a click.
     fn drag(&self, event: &PointerEvent) {
         let mut press = self.press.borrow_mut();
-        let press = press.as_mut().filter(|press| press.pointer == event.pointer_id());
-        let (Some(press), Some(at)) = (press, self.point(event)) else {
+        let Some(press) = press.as_mut() else { return };
+        if press.pointer_id != event.pointer_id() {
             return;
-        };
-        press.draws |= message_path::distance_between(press.start, at) > MAX_CLICK_DISTANCE;
-        if press.draws {
-            let start = press.start;
-            self.content.frame.change(|rendered| rendered.line = Some((start, at)));
-            self.preview.set(Some(partition_line::divide(&self.content.layout, start, at)));
+        }
+
+        let start = press.start;
+        let Some(end) = self.pointer_position(event) else { return };
+        if message_path::distance_between(start, end) > MAX_CLICK_DISTANCE {
+            press.is_drag = true;
+        }
+
+        if press.is_drag {
+            self.context.frame.change(|rendered| rendered.line = Some((start, end)));
+            self.preview.set(Some(partition_line::divide(&self.context.layout, start, end)));
         }
     }
 
-    /// Ends the gesture and returns it.
+    /// Finishes the current gesture and returns it, or `None` if this pointer didn't start one.
     fn release(&self, event: &PointerEvent) -> Option<Gesture> {
-        let down = self.press.borrow().filter(|press| press.pointer == event.pointer_id())?;
-        let at = self.point(event)?;
-        self.cancel();
-        if down.draws {
-            let sides = partition_line::divide(&self.content.layout, down.start, at);
-            return Some(Gesture::Line(sides));
+        let press = (*self.press.borrow())?;
+        if press.pointer_id != event.pointer_id() {
+            return None;
         }
-        let reach = if event.pointer_type() == "mouse" { REACH.0 } else { REACH.1 };
-        Some(self.click(at, reach))
+        let end = self.pointer_position(event)?;
+        self.reset();
+
+        if press.is_drag {
+            let sides = partition_line::divide(&self.context.layout, press.start, end);
+            return Some(Gesture::DrawLine(sides));
+        }
+
+        let is_mouse = event.pointer_type() == "mouse";
+        let hit_radius = if is_mouse { MOUSE_HIT_RADIUS } else { TOUCH_HIT_RADIUS };
+        Some(self.hit_test(end, hit_radius))
     }
 
-    /// Finds the target of a click. Messages take precedence over links.
-    fn click(&self, at: Point, reach: f64) -> Gesture {
-        let StageContent { session, frame, layout, links } = &self.content;
-        let motion = frame.look().stage.shown(session.traffic());
-        let drawn = frame.look().stage.messages(&motion, wants_less_motion());
-        if let Some(message) = message_at(&drawn, layout, at, reach) {
-            return Gesture::Message(message);
+    /// Finds what the user clicked within `radius` of `point`. Messages take precedence over links.
+    fn hit_test(&self, point: Point, radius: f64) -> Gesture {
+        let GestureContext { session, frame, layout, links } = &self.context;
+
+        let traffic = frame.look().stage.shown(session.traffic());
+        let messages = frame.look().stage.messages(&traffic, wants_less_motion());
+        if let Some(id) = message_at(&messages, layout, point, radius) {
+            return Gesture::ClickMessage(id);
         }
-        message_path::link_at(links.iter().copied(), layout, at, reach)
-            .map_or(Gesture::Nothing, |(a, b)| Gesture::Link(a, b))
+
+        match message_path::link_at(links.iter().copied(), layout, point, radius) {
+            Some((a, b)) => Gesture::ClickLink(a, b),
+            None => Gesture::ClickBackground,
+        }
     }
 
-    /// The pointer's position relative to the stage's corner.
-    fn point(&self, event: &PointerEvent) -> Option<Point> {
-        Some(page::place(&self.stage.cast::<Element>()?, event))
+    /// Returns the pointer's position relative to the top-left corner of the cluster view.
+    fn pointer_position(&self, event: &PointerEvent) -> Option<Point> {
+        let container = self.container.cast::<Element>()?;
+        Some(page::place(&container, event))
     }
 }
 
-fn listen_for_escape(tracker: Rc<GestureTracker>) -> Option<EventListener> {
+/// Makes Escape cancel the current gesture, until the returned listener is dropped.
+fn cancel_on_escape(tracker: Rc<GestureTracker>) -> Option<EventListener> {
     let document = page::document()?;
     Some(EventListener::new(&document, "keydown", move |event| {
         if event.dyn_ref::<KeyboardEvent>().is_some_and(|event| event.key() == "Escape") {
-            tracker.cancel();
+            tracker.reset();
         }
     }))
 }

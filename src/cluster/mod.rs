@@ -1,4 +1,18 @@
-//! The stage: cards, links, messages and their popups.
+//! The cluster view, which shows each node as a card and animates the messages between them.
+//!
+//! Start with [`area`], the component that puts the view together. It takes its data from
+//! [`props`], positions the cards with [`placement`], and handles clicks and drags on the
+//! background with [`gestures`]. [`split_view`] adds a second, read-only view for comparison.
+//!
+//! Each subfolder covers one part of the view or a panel that goes with it:
+//!
+//! - [`cards`] renders a node's card, with its buttons and menu.
+//! - [`network`] renders the links between the nodes, and the popups for links and messages.
+//! - [`log_table`] lines up the nodes' logs in a table.
+//! - [`requests`] lets the user send requests and see the paths that they took.
+//! - [`faults`] has the controls for the network, timing, and random faults.
+//! - [`animation`] advances the clock and draws whatever changes on every frame. It bypasses Yew,
+//!   which would be too slow for that.
 
 pub(crate) mod animation;
 pub(crate) mod area;

@@ -1,4 +1,4 @@
-//! Measures a stage, and places its cards.
+//! Measures the cluster view and works out where its cards go.
 
 use std::rc::Rc;
 
@@ -13,76 +13,152 @@ use crate::cluster::props::StageView;
 use crate::ui::frame_context::StageOutput;
 use crate::ui::widgets::size::use_size;
 
+/// The positions of the cards and clients in a cluster view.
 pub(super) struct Placement {
     pub(super) layout: Rc<Layout>,
-    /// The layout without a partition.
-    whole: Layout,
-    is_apart: bool,
+    /// Where the cards would be if the network weren't partitioned.
+    unpartitioned: Layout,
+    /// Whether the cards have been moved apart to show the sides of a partition.
+    pub(super) are_sides_apart: bool,
+    /// The endpoints of the lines that separate the sides.
     cracks: Rc<[(Point, Point)]>,
 }
 
 impl Placement {
-    pub(super) fn is_apart(&self) -> bool {
-        self.is_apart
-    }
-
-    pub(super) fn output(&self, view: &StageView) -> StageOutput {
+    /// Returns what the animation loop needs to draw messages between these cards.
+    pub(super) fn animation_data(&self, view: &StageView) -> StageOutput {
         StageOutput {
             layout: self.layout.clone(),
             cracks: self.cracks.clone(),
-            data: view.data(),
+            data: view.message_emphasis(),
             is_paused: view.is_paused,
         }
     }
 
-    /// How far a partition has moved a card. The card glides when this changes.
-    pub(super) fn shift(&self, node: NodeId) -> Point {
-        match (self.whole.node(node), self.layout.node(node)) {
-            (Some(home), Some(place)) => (place.x - home.x, place.y - home.y),
+    /// Returns how far a partition has moved a node's card. The card glides when this changes.
+    pub(super) fn partition_offset(&self, node: NodeId) -> Point {
+        match (self.unpartitioned.node(node), self.layout.node(node)) {
+            (Some(original), Some(moved)) => (moved.x - original.x, moved.y - original.y),
             _ => (0.0, 0.0),
         }
     }
 }
 
-/// Lays out the nodes whenever the stage's size, the nodes or the sides change. `unmeasured` is the
-/// size until it is measured.
+/// Everything that a [`Placement`] depends on.
+#[derive(PartialEq)]
+struct LayoutInputs {
+    /// The width and height of the cluster view, in pixels.
+    size: (i32, i32),
+    nodes: Vec<NodeId>,
+    /// The nodes on each side of the partition, if there is one.
+    sides: Vec<Vec<NodeId>>,
+    /// `None` until a client has a request to show.
+    clients: Option<ClientNeeds>,
+    prefers_readable_cards: bool,
+}
+
+/// What the clients' boxes need room for.
+#[derive(PartialEq)]
+struct ClientNeeds {
+    has_other_clients: bool,
+    /// A stale read takes an extra line to explain.
+    has_stale_read: bool,
+}
+
+impl ClientNeeds {
+    /// Returns `None` if there are no requests to show, in which case the boxes can stay small.
+    fn of(view: &StageView) -> Option<Self> {
+        if view.last_requests.iter().all(Option::is_none) {
+            return None;
+        }
+
+        let mut requests = view.last_requests.iter().flatten();
+        Some(Self {
+            has_other_clients: view.settings.has_other_clients(),
+            has_stale_read: requests.any(|request| request.missed.is_some()),
+        })
+    }
+}
+
+/// Lays out the cluster to fit `container`, which is assumed to have `initial_size` until it's
+/// measured. The layout is only recomputed when its inputs change.
 #[yew::hook]
 pub(super) fn use_placement(
-    stage: &NodeRef,
+    container: &NodeRef,
     view: &StageView,
-    unmeasured: (i32, i32),
-    is_readable: bool,
+    initial_size: (i32, i32),
+    prefers_readable_cards: bool,
 ) -> Rc<Placement> {
-    let size = use_state_eq(|| unmeasured);
-    use_size(stage, size.setter());
-    let ids: Vec<NodeId> = view.nodes.iter().map(|node| node.id).collect();
-    // Until the code that moves the sides has loaded, only the cards' labels show them.
+    let size = use_state_eq(|| initial_size);
+    use_size(container, size.setter());
+
+    // The code that moves the sides apart loads later. Until then, only the labels on the cards
+    // show a partition.
     let sides = if deferred::is_loaded() { view.network.sides.clone() } else { Vec::new() };
-    let is_stale = view.last_requests.iter().flatten().map(|last| last.missed.is_some()).max();
-    let clients = is_stale.map(|is_stale| (view.settings.has_other_clients(), is_stale));
-    let inputs = (*size, ids, sides, clients, is_readable);
-    use_memo(inputs, |((width, height), ids, sides, clients, is_readable)| {
-        let whole = if *width == 0 || *height == 0 {
-            // The stage was not measured yet, so there is no place for a card.
+
+    let inputs = LayoutInputs {
+        size: *size,
+        nodes: view.nodes.iter().map(|node| node.id).collect(),
+        sides,
+        clients: ClientNeeds::of(view),
+        prefers_readable_cards,
+    };
+    use_memo(inputs, LayoutInputs::compute_placement)
+}
+
+impl LayoutInputs {
+    /// Lays out the cards, moves the sides of any partition apart, and then enlarges the clients'
+    /// boxes into the space that's left.
+    fn compute_placement(&self) -> Placement {
+        let unpartitioned = self.unpartitioned_layout();
+
+        let partitioned = self.partitioned_layout(&unpartitioned);
+        let cracks = match &partitioned {
+            Some(partitioned) => sides::cracks(partitioned, &self.sides),
+            None => Vec::new(),
+        };
+
+        let card_layout = partitioned.as_ref().unwrap_or(&unpartitioned);
+        let layout = match &self.clients {
+            Some(needs) => {
+                with_large_clients(card_layout, needs.has_other_clients, needs.has_stale_read)
+            }
+            None => card_layout.clone(),
+        };
+
+        Placement {
+            layout: Rc::new(layout),
+            are_sides_apart: partitioned.is_some(),
+            unpartitioned,
+            cracks: cracks.into(),
+        }
+    }
+
+    /// Lays out the cards as if the network weren't partitioned.
+    fn unpartitioned_layout(&self) -> Layout {
+        let (width, height) = self.size;
+        if width == 0 || height == 0 {
+            // The view hasn't been measured yet, so there's nowhere to put a card.
             Layout::default()
-        } else if *is_readable {
-            readable_layout(f64::from(*width), f64::from(*height), ids)
+        } else if self.prefers_readable_cards {
+            readable_layout(f64::from(width), f64::from(height), &self.nodes)
         } else {
-            Layout::new(f64::from(*width), f64::from(*height), ids)
-        };
-        let apart = if sides.is_empty() {
-            None
-        } else if *is_readable {
-            sides::apart_and_readable(&whole, sides)
+            Layout::new(f64::from(width), f64::from(height), &self.nodes)
+        }
+    }
+
+    /// Moves the sides of the partition apart. Returns `None` if there's no partition or the sides
+    /// can't be separated.
+    fn partitioned_layout(&self, unpartitioned: &Layout) -> Option<Layout> {
+        // This check also keeps the first render from waiting for code that loads later.
+        if self.sides.is_empty() {
+            return None;
+        }
+
+        if self.prefers_readable_cards {
+            sides::apart_and_readable(unpartitioned, &self.sides)
         } else {
-            sides::apart(&whole, sides)
-        };
-        let cracks = apart.as_ref().map_or(Vec::new(), |apart| sides::cracks(apart, sides)).into();
-        let cards = apart.as_ref().unwrap_or(&whole);
-        let layout = match *clients {
-            Some((has_others, is_stale)) => with_large_clients(cards, has_others, is_stale),
-            None => cards.clone(),
-        };
-        Placement { layout: Rc::new(layout), is_apart: apart.is_some(), whole, cracks }
-    })
+            sides::apart(unpartitioned, &self.sides)
+        }
+    }
 }

@@ -1,4 +1,4 @@
-//! The properties of the stage: the cluster, the marked and open items, and the callbacks.
+//! The data and callbacks that the app passes to the cluster view.
 
 use std::rc::Rc;
 
@@ -25,37 +25,37 @@ use crate::model::layout::panels::PanelMessage;
 use crate::ui::frame_context::StageData;
 use crate::ui::session::Session;
 
-/// The two ends of a link.
-pub(crate) type Ends = (NodeId, NodeId);
-
-/// A cluster as a stage shows it.
+/// A snapshot of everything that the cluster view shows about a cluster.
 #[derive(Clone, PartialEq)]
 pub(crate) struct StageView {
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) network: Network,
-    /// The settings that all links have unless they differ.
+    /// The network's settings, which apply to every link that doesn't override them.
     pub(crate) settings: NetworkView,
     pub(crate) committed: Option<CommittedData>,
-    /// For each node.
+    /// The notes for each card, in the same order as `nodes`. Empty until their code has loaded.
     notes: Vec<Vec<CardNote>>,
+    /// Each node's membership status, in the same order as `nodes`.
     memberships: Vec<Membership>,
-    /// Those of the user and of two other clients.
+    /// The user's latest request, followed by those of the two most recently active other clients.
     pub(crate) last_requests: [Option<LastRequest>; 3],
+    /// What the current caption is about.
     pub(crate) subject: Subject,
     pub(crate) failed_checks: Vec<FailedCheck>,
+    /// The keys to show on the cards.
     keys: Option<CardKeys>,
     /// Whether a manual request is waiting for its reply.
     pub(crate) has_request: bool,
-    /// Whether the cluster plays on so many cards that nobody follows single entries.
+    /// Whether the cluster is playing with too many nodes for anyone to follow individual entries.
     is_busy: bool,
     pub(crate) is_paused: bool,
 }
 
 impl StageView {
-    const MANY_NODES: usize = 10;
+    const MIN_NODES_WHEN_BUSY: usize = 10;
 
-    /// Takes the nodes from `nodes`, not from `view`. Without `keys`, the cards show those of the
-    /// view's requests.
+    /// Takes a snapshot of a cluster. The nodes are passed separately because the caller has moved
+    /// them out of `view`. If `keys` is `None`, the cards show the keys that the requests used.
     pub(crate) fn new(
         view: &View,
         nodes: &[Rc<NodeView>],
@@ -63,32 +63,44 @@ impl StageView {
         keys: Option<CardKeys>,
         subject: Subject,
     ) -> Self {
-        let all: Vec<&NodeView> = nodes.iter().map(Rc::as_ref).collect();
-        let membership = |node: &&NodeView| Membership::of(node, &all, &view.request_traces);
-        // The code for requests and notes loads later.
+        let all_nodes: Vec<&NodeView> = nodes.iter().map(Rc::as_ref).collect();
+        let memberships = all_nodes
+            .iter()
+            .map(|node| Membership::of(node, &all_nodes, &view.request_traces))
+            .collect();
+
+        // The code for notes and requests is in a second download. These checks keep the first
+        // render from waiting for it.
+        let notes = if deferred::is_loaded() {
+            card_notes(&all_nodes, view.clock.now, &subject)
+        } else {
+            Vec::new()
+        };
         let has_requests = !requests.is_empty();
+        let last_requests = if has_requests {
+            last_requests(requests, subject.request)
+        } else {
+            Default::default()
+        };
+        let keys = match keys {
+            None if has_requests => Some(keys_of_requests(&view.request_traces)),
+            keys => keys,
+        };
+
         Self {
-            notes: if deferred::is_loaded() {
-                card_notes(&all, view.clock.now, &subject)
-            } else {
-                Vec::new()
-            },
-            memberships: all.iter().map(membership).collect(),
-            last_requests: if has_requests {
-                last_requests(requests, subject.request)
-            } else {
-                Default::default()
-            },
+            notes,
+            memberships,
+            last_requests,
             subject,
             failed_checks: Vec::new(),
-            keys: keys.or_else(|| has_requests.then(|| keys_of_requests(&view.request_traces))),
+            keys,
             nodes: nodes.to_vec(),
-            network: Network::of(view, &all),
+            network: Network::of(view, &all_nodes),
             settings: view.network,
             committed: view.committed.clone(),
             has_request: requests.iter().any(|request| request.answer.is_none()),
             is_paused: !view.clock.playing,
-            is_busy: view.clock.playing && nodes.len() >= Self::MANY_NODES,
+            is_busy: view.clock.playing && nodes.len() >= Self::MIN_NODES_WHEN_BUSY,
         }
     }
 
@@ -96,96 +108,114 @@ impl StageView {
         Self { failed_checks: failed_checks.to_vec(), ..self }
     }
 
-    /// The marks in the log on a node's card.
+    /// Decides which log entries to highlight on a node's card, which shows only the newest ones.
     pub(crate) fn log_marks(&self, node: &NodeView) -> LogMarks {
         let leader = self.network.leader.and_then(|id| self.node(id)).map(Rc::as_ref);
         let sources =
             MarkSources { leader, subject: &self.subject, failed_checks: &self.failed_checks };
-        sources.marks(node, node.log.iter().rev().take(MAX_BLOCKS).map(|entry| entry.index))
+        let visible_indexes = node.log.iter().rev().take(MAX_BLOCKS).map(|entry| entry.index);
+        sources.marks(node, visible_indexes)
     }
 
     pub(crate) fn node(&self, id: NodeId) -> Option<&Rc<NodeView>> {
         self.nodes.iter().find(|node| node.id == id)
     }
 
-    fn place(&self, id: NodeId) -> Option<usize> {
+    fn node_index(&self, id: NodeId) -> Option<usize> {
         self.nodes.iter().position(|node| node.id == id)
     }
 
     pub(crate) fn notes(&self, id: NodeId) -> Vec<CardNote> {
-        self.place(id).and_then(|place| self.notes.get(place).cloned()).unwrap_or_default()
+        self.node_index(id).and_then(|index| self.notes.get(index).cloned()).unwrap_or_default()
     }
 
     pub(crate) fn membership(&self, id: NodeId) -> Membership {
-        self.place(id).map(|place| self.memberships[place]).unwrap_or_default()
+        self.node_index(id).map(|index| self.memberships[index]).unwrap_or_default()
     }
 
+    /// Whether there are any keys or values for the cards to show.
     fn has_data(&self) -> bool {
         self.keys.is_some() || self.nodes.iter().any(|node| has_data(node))
     }
 
-    /// Whether the cards may show new values and entries one after the other.
-    pub(crate) fn takes_turns(&self) -> bool {
+    /// Whether to spread the cards' updates over several renders, which keeps a large, busy cluster
+    /// from dropping frames.
+    pub(crate) fn should_stagger_updates(&self) -> bool {
         self.is_busy && self.has_data()
     }
 
-    /// The keys and values for each card.
-    pub(crate) fn stores(&self, layout: &Layout, has_log_table: bool) -> Vec<StoreRows> {
+    /// Returns the rows of keys and values for each card, in the same order as `nodes`.
+    pub(crate) fn store_rows(&self, layout: &Layout, has_log_table: bool) -> Vec<StoreRows> {
         if !self.has_data() {
             return vec![StoreRows::default(); self.nodes.len()];
         }
+
         let nodes: Vec<&NodeView> = self.nodes.iter().map(Rc::as_ref).collect();
-        // The fields of a program take the place of all rows but one.
-        let mut programs = nodes.iter().filter_map(|node| node.program.as_ref());
-        let has_fields = programs.any(|it| !it.card.is_empty());
-        // Without a log, the last line of a card is free unless a note or a button needs it.
+        let no_keys = CardKeys::default();
+        let keys = self.keys.as_ref().unwrap_or(&no_keys);
+        let max_rows = self.max_store_rows(layout, has_log_table);
+        store_rows(&nodes, self.committed.as_ref(), keys, max_rows)
+    }
+
+    /// Returns how many rows of keys and values fit on a card.
+    fn max_store_rows(&self, layout: &Layout, has_log_table: bool) -> usize {
+        // A program's own fields take up all but one of the rows.
+        let mut programs = self.nodes.iter().filter_map(|node| node.program.as_ref());
+        if programs.any(|program| !program.card.is_empty()) {
+            return 1;
+        }
+
+        // When the logs are in the table, a card's last line is free unless a note or a membership
+        // button needs it.
         let has_free_line = has_log_table
             && layout.density == Density::Full
             && self.notes.iter().all(Vec::is_empty)
             && self.memberships.iter().all(|membership| *membership == Membership::Member);
-        let max = if has_fields { 1 } else { row_count(layout) + usize::from(has_free_line) };
-        let none = CardKeys::default();
-        store_rows(&nodes, self.committed.as_ref(), self.keys.as_ref().unwrap_or(&none), max)
+        let rows = row_count(layout);
+        if has_free_line { rows + 1 } else { rows }
     }
 
-    pub(crate) fn data(&self) -> StageData {
+    /// Returns the data that the renderer uses to decide which messages should stand out.
+    pub(crate) fn message_emphasis(&self) -> StageData {
         StageData { has_request: self.has_request, spelled_out: self.subject.message }
     }
 
-    /// The sides into which *Split network* divides the cluster.
-    pub(crate) fn partition(&self) -> Vec<Vec<NodeId>> {
+    /// Returns the sides of the partition that the *Split network* button would create.
+    pub(crate) fn suggested_partition(&self) -> Vec<Vec<NodeId>> {
         partition(&self.nodes, self.network.leader)
     }
 }
 
-/// The highlighted nodes.
+/// The nodes whose cards are highlighted.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct MarkedNodes {
     /// The node that the inspector shows.
     pub(crate) selected: Option<NodeId>,
-    /// The nodes that the current sentence speaks of.
+    /// The nodes that the current caption is about.
     pub(crate) named: Vec<NodeId>,
-    /// The nodes that count votes or copies.
+    /// The counts to show on nodes that are collecting votes or acknowledgments.
     pub(crate) tallies: Vec<Tally>,
 }
 
-/// The card or menu that is open over the stage.
+/// The popup that's open over the cluster view, if any.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Overlay {
     pub(crate) opened: Option<Popup>,
-    /// The playground's revision while messages in flight are shown, so that they are rendered
-    /// again; otherwise 0.
+    /// The playground's revision if the popup shows messages in flight, so that it renders again
+    /// when they change. Otherwise, it's 0 to avoid needless renders.
     pub(crate) revision: u64,
 }
 
-/// The stage's callbacks for user actions.
+/// The callbacks through which the cluster view reports what the user does.
 #[derive(Clone, PartialEq)]
 pub(crate) struct ClusterCallbacks {
     pub(crate) on_inspect: Callback<NodeId>,
+    /// Opens a popup, or closes the current one if given `None`.
     pub(crate) on_open: Callback<Option<Popup>>,
     pub(crate) on_card_click: Callback<MainViewMessage>,
+    /// Shows a note to the user. An empty string clears it.
     pub(crate) on_note: Callback<String>,
-    /// The user wants to send a request.
+    /// Opens the bar for sending a request.
     pub(crate) on_request: Callback<()>,
 }
 

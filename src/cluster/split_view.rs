@@ -1,7 +1,7 @@
-//! Two branches side by side at the same instant: the current branch, the one that it is compared
-//! with, and the point where they diverge.
+//! Shows two clusters side by side at the same instant. They're either two branches of a run, or a
+//! real cluster and its simulated counterpart.
 //!
-//! The second stage is read-only: all actions go to the current branch.
+//! The second cluster view is read-only, so the user always acts through the first.
 
 use std::rc::Rc;
 
@@ -26,7 +26,7 @@ use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
-/// A snapshot of the second stage's branch. The view's nodes are moved to `nodes`.
+/// A snapshot of the branch in the second cluster view. Its nodes are in `nodes`, not in `view`.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct OtherBranch {
     pub(crate) view: View,
@@ -34,34 +34,55 @@ pub(crate) struct OtherBranch {
     pub(crate) requests: Vec<RequestFacts>,
 }
 
-/// Renders both branches; `stage` is the current one's.
+/// The names in the headings of the two cluster views.
+struct BranchNames {
+    current: String,
+    other: String,
+}
+
+impl BranchNames {
+    /// Looks up the current branch and the one it's compared with. A missing name is left empty.
+    fn of(view: &View) -> Self {
+        let current = view.branches.iter().find(|branch| branch.current);
+        let other =
+            view.comparison.as_ref().and_then(|comparison| view.branches.get(comparison.with));
+        Self {
+            current: current.map(|branch| branch.name.clone()).unwrap_or_default(),
+            other: other.map(|branch| branch.name.clone()).unwrap_or_default(),
+        }
+    }
+}
+
+/// Renders the current branch's `cluster_view` next to a read-only view of the `other` branch. If
+/// there's nothing to compare it with yet, the second half asks the user to choose a branch.
 pub(crate) fn split_view(
-    stage: Html,
+    cluster_view: Html,
     (session, frame): (&Session, &FrameContext),
     view: &View,
     other: Option<&OtherBranch>,
 ) -> Html {
-    let compared = view.comparison.as_ref();
-    let name = |place: Option<usize>| {
-        let branch = place.and_then(|place| view.branches.get(place));
-        branch.map_or(String::new(), |branch| branch.name.clone())
+    let comparison = view.comparison.as_ref();
+    let real_cluster = session.observed();
+    let is_real = real_cluster.is_some();
+    let is_comparing = comparison.is_some() || is_real;
+    let other = if is_comparing { other } else { None };
+
+    let names = match &real_cluster {
+        Some(real_cluster) => BranchNames {
+            current: real_cluster.engine.clone(),
+            other: "Kvorum, simulated".to_string(),
+        },
+        None => BranchNames::of(view),
     };
-    let real = session.observed();
-    let is_beside = compared.is_some() || real.is_some();
-    let ours = match &real {
-        Some(real) => real.engine.clone(),
-        None => name(view.branches.iter().position(|branch| branch.current)),
-    };
-    let theirs = match &real {
-        Some(_) => "Kvorum, simulated".to_string(),
-        None => name(compared.map(|comparison| comparison.with)),
-    };
-    let comparison_bar =
-        compared.map(|comparison| bar(session, (&ours, &theirs), comparison.parting.as_ref()));
-    let time_of = |other: &View| if real.is_some() { other.clock.now } else { view.clock.now };
+    let divergence_bar =
+        comparison.map(|comparison| divergence_bar(session, &names, comparison.parting.as_ref()));
+
+    // A simulation that runs beside a real cluster keeps its own time, so it never ends early.
+    let other_now = |other: &View| if is_real { other.clock.now } else { view.clock.now };
+
     html! {
         <div class="split-view">
-            if real.is_some() {
+            if is_real {
                 <section class="split-view-bar" aria-label="Side by side">
                     <p>
                         { "A simulated cluster runs beside the real one, and everything you do \
@@ -69,120 +90,141 @@ pub(crate) fn split_view(
                     </p>
                 </section>
             }
-            { comparison_bar }
-            { heading(&ours, view, view.clock.now) }
-            { stage }
-            if let Some(other) = other.filter(|_| is_beside) {
-                { heading(&theirs, &other.view, time_of(&other.view)) }
-                <ReadOnlyStage frame={frame.clone()} name={theirs} other={other.clone()} />
+            { divergence_bar }
+            { branch_heading(&names.current, view, view.clock.now) }
+            { cluster_view }
+            if let Some(other) = other {
+                { branch_heading(&names.other, &other.view, other_now(&other.view)) }
+                <ReadOnlyCluster frame={frame.clone()} name={names.other} branch={other.clone()} />
             } else {
-                { invitation(session, view) }
+                { branch_picker(session, view) }
             }
         </div>
     }
 }
 
-/// The bar that says when the branches diverge, and by which steps.
-fn bar(
+/// Renders the bar that says when and how the branches first differ. `divergence` is `None` while
+/// the search for that point is still running.
+fn divergence_bar(
     session: &Session,
-    (ours, theirs): (&str, &str),
-    parting: Option<&BranchDivergence>,
+    names: &BranchNames,
+    divergence: Option<&BranchDivergence>,
 ) -> Html {
-    let words = match parting {
+    let status = match divergence {
         None => "Looking for the first event that differs…".to_string(),
         Some(BranchDivergence::Nowhere) => "The two branches are identical so far.".to_string(),
         Some(BranchDivergence::At { .. }) => "The branches first differ at ".to_string(),
     };
-    let at = parting.and_then(BranchDivergence::at);
+    let diverged_at = divergence.and_then(BranchDivergence::at);
+    let timestamp = diverged_at.map(|time| html! { <b>{ clock_text(time) }</b> });
+
     html! {
         <section class="split-view-bar" aria-label="Where they differ">
-            <p role="status">{ words }{ at.map(|at| html! { <b>{ clock_text(at) }</b> }) }</p>
-            if let Some(at) = at {
+            <p role="status">{ status }{ timestamp }</p>
+            if let Some(time) = diverged_at {
                 <button
                     type="button"
                     class="button"
                     title="Jump to the first event that differs"
-                    onclick={session.on_click(Input::Seek(at))}
+                    onclick={session.on_click(Input::Seek(time))}
                 >
                     { "Go there" }
                 </button>
             }
-            if let Some(BranchDivergence::At { ours: mine, theirs: other }) = parting {
-                { steps((ours, mine.as_ref()), (theirs, other.as_ref())) }
+            if let Some(BranchDivergence::At { ours, theirs }) = divergence {
+                { divergent_steps(names, ours.as_ref(), theirs.as_ref()) }
             }
         </section>
     }
 }
 
-/// The first differing step of each branch. Both may have the same text, as for a vote that only
-/// one of them writes to disk before sending it.
-fn steps(
-    (ours, mine): (&str, Option<&DivergentStep>),
-    (theirs, other): (&str, Option<&DivergentStep>),
+/// Lists the step that each branch took where they first differ.
+///
+/// The two steps can have the same description, such as when both branches send a vote but only one
+/// writes it to disk first. In that case, they share a row.
+fn divergent_steps(
+    names: &BranchNames,
+    current_step: Option<&DivergentStep>,
+    other_step: Option<&DivergentStep>,
 ) -> Html {
-    let text = |step: Option<&DivergentStep>| match step {
-        None => "This branch has ended.".to_string(),
-        Some(step) => {
-            step.text.clone().unwrap_or("This event has no effect on this branch.".to_string())
-        }
-    };
+    let current_text = describe_step(current_step);
+    let other_text = describe_step(other_step);
+
     let row = |name: &str, text: &str| {
         let text = text_with_marks(&abridged(text));
         html! { <div key={name.to_string()}><dt>{ name }</dt><dd>{ text }</dd></div> }
     };
-    let (mine, other) = (text(mine), text(other));
     html! {
         <dl class="split-view-steps">
-            if mine == other {
-                { row("In both", &format!("{mine} This has a different effect on each branch.")) }
+            if current_text == other_text {
+                { row("In both", &format!("{current_text} This has a different effect on each branch.")) }
             } else {
-                { row(ours, &mine) }
-                { row(theirs, &other) }
+                { row(&names.current, &current_text) }
+                { row(&names.other, &other_text) }
             }
         </dl>
     }
 }
 
-/// A branch's name, and whether its properties hold at this instant.
-fn heading(name: &str, view: &View, now: Time) -> Html {
-    let broken = view.summary.violation.as_ref().map(|broken| broken.sentence.clone());
-    let (tone, verdict) = match &view.summary.violation {
+/// Describes a branch's step at the point of divergence. `None` means that it has no steps left.
+fn describe_step(step: Option<&DivergentStep>) -> String {
+    match step {
+        None => "This branch has ended.".to_string(),
+        Some(step) => {
+            step.text.clone().unwrap_or("This event has no effect on this branch.".to_string())
+        }
+    }
+}
+
+/// Renders a branch's name and whether it has violated a property. If the branch ended before
+/// `now`, the heading also says when.
+fn branch_heading(name: &str, view: &View, now: Time) -> Html {
+    let violation = view.summary.violation.as_ref();
+    let (tone, verdict) = match violation {
         Some(violation) => ("broken", format!("✗ {} violated", violation.what)),
         None if view.summary.is_unjudged => ("unjudged", "? Not checked".to_string()),
         None => ("sound", "✓ No violations".to_string()),
     };
-    let is_over = view.clock.now < now;
+    let tooltip = violation.map(|violation| violation.sentence.clone());
+    let has_ended = view.clock.now < now;
+
     html! {
         <section class="split-view-head" aria-label={format!("Branch {name}")}>
             <h2>{ name.to_string() }</h2>
-            <p class="split-view-verdict" data-tone={tone} title={broken}>{ verdict }</p>
-            if is_over {
+            <p class="split-view-verdict" data-tone={tone} title={tooltip}>{ verdict }</p>
+            if has_ended {
                 <p class="split-view-end">{ format!("ended at {}", clock_text(view.clock.now)) }</p>
             }
         </section>
     }
 }
 
-/// Explains how to compare branches, while none is compared.
-fn invitation(session: &Session, view: &View) -> Html {
-    let others = view.branches.iter().enumerate();
-    let others: Vec<_> = others.filter(|(_, branch)| !branch.current && !branch.is_gone).collect();
-    let button = |(place, branch): (usize, &BranchView)| {
-        let onclick = session.on_click(Input::Compare(Some(place)));
-        let words = format!("Compare with {}", branch.name);
-        html! { <button key={place} type="button" class="button" {onclick}>{ words }</button> }
-    };
-    let words = if others.is_empty() {
+/// Lets the user choose a branch to compare with, or explains how to create one if there are none.
+fn branch_picker(session: &Session, view: &View) -> Html {
+    let other_branches: Vec<_> = view
+        .branches
+        .iter()
+        .enumerate()
+        .filter(|(_, branch)| !branch.current && !branch.is_gone)
+        .collect();
+
+    let instructions = if other_branches.is_empty() {
         "This view compares two branches of a run at the same moment, but you only have one branch \
          so far. To start another, rewind or undo and then do something different. You can also \
          open a counterexample from the list of rules (press x)."
     } else {
         "Choose a branch to compare with this one."
     };
+    let compare_button = |(index, branch): (usize, &BranchView)| {
+        let onclick = session.on_click(Input::Compare(Some(index)));
+        let label = format!("Compare with {}", branch.name);
+        html! { <button key={index} type="button" class="button" {onclick}>{ label }</button> }
+    };
+
     html! {
         <section class="split-view-invitation" aria-label="No branch selected">
-            <p>{ words }</p>
-            <div>{ for others.into_iter().map(button) }</div>
+            <p>{ instructions }</p>
+            <div>{ for other_branches.into_iter().map(compare_button) }</div>
         </section>
     }
 }
@@ -192,34 +234,41 @@ struct Props {
     frame: FrameContext,
     /// The branch's name.
     name: AttrValue,
-    other: OtherBranch,
+    branch: OtherBranch,
 }
 
-/// The read-only second stage.
+/// Renders the second cluster view, which has no buttons, popups, or gestures.
 #[component]
-fn ReadOnlyStage(props: &Props) -> Html {
-    let stage = use_node_ref();
-    let OtherBranch { view, nodes, requests } = &props.other;
+fn ReadOnlyCluster(props: &Props) -> Html {
+    let OtherBranch { view, nodes, requests } = &props.branch;
     let view = StageView::new(view, nodes, requests, None, Subject::default());
-    let placement = use_placement(&stage, &view, (0, 0), false);
+
+    let container = use_node_ref();
+    let initial_size = (0, 0);
+    let prefers_readable_cards = false;
+    let placement = use_placement(&container, &view, initial_size, prefers_readable_cards);
     let layout = Rc::clone(&placement.layout);
-    props.frame.change(|rendered| rendered.other = Some(placement.output(&view)));
-    // Stop the drawing when this stage is gone.
+
+    // Have the animation loop draw this view's messages for as long as it's mounted.
+    props.frame.change(|rendered| rendered.other = Some(placement.animation_data(&view)));
     let frame = props.frame.clone();
     use_effect_with((), move |()| move || frame.change(|rendered| rendered.other = None));
+
+    let has_log_table = false;
     let cards = nodes
         .iter()
-        .zip(view.stores(&layout, false))
-        .filter_map(|(node, store)| card(props, &view, &placement, node, store));
+        .zip(view.store_rows(&layout, has_log_table))
+        .filter_map(|(node, store)| read_only_card(props, &view, &placement, node, store));
+
     html! {
         <section
             class="stage onlooker"
-            ref={stage}
+            ref={container}
             aria-label={format!("Cluster view of {}", props.name)}
         >
             <Links
                 layout={Rc::clone(&layout)}
-                network={Network { is_apart: placement.is_apart(), ..view.network.clone() }}
+                network={Network { is_apart: placement.are_sides_apart, ..view.network.clone() }}
             />
             if layout.width > 0.0 { { clients(&view, &layout, None) } }
             <canvas
@@ -233,22 +282,24 @@ fn ReadOnlyStage(props: &Props) -> Html {
     }
 }
 
-fn card(
+/// Renders a node's card in the second cluster view, or `None` if it has no position yet.
+fn read_only_card(
     props: &Props,
     view: &StageView,
     placement: &Placement,
     node: &Rc<NodeView>,
     store: StoreRows,
 ) -> Option<Html> {
-    let (sides, layout) = (&props.other.view.sides, &placement.layout);
-    let side = sides.iter().position(|side| side.contains(&node.id));
+    let layout = &placement.layout;
     let place = *layout.node(node.id)?;
+    let side = props.branch.view.sides.iter().position(|side| side.contains(&node.id));
+
     Some(html! {
         <Card
             key={node.id.0}
             node={Rc::clone(node)}
             {place}
-            shift={placement.shift(node.id)}
+            shift={placement.partition_offset(node.id)}
             {store}
             notes={view.notes(node.id)}
             membership={view.membership(node.id)}

@@ -1,5 +1,9 @@
-//! What the parts of the page share: the session, the marked item, stored values, the frame
-//! scheduler.
+//! The building blocks that the cluster view and the features share.
+//!
+//! Components use a [`session`] to read the app's state and send events, and a [`frame_context`] to
+//! pass data to the animation loop. [`widgets`] has the reusable pieces of markup, and [`canvas`]
+//! has the drawing helpers. The other modules hold state that outlives a component, such as the
+//! highlighted item and the values in local storage.
 
 pub(crate) mod canvas;
 pub(crate) mod frame_context;

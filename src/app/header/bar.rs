@@ -1,4 +1,5 @@
-//! The header: the cluster's current status, and the page's own buttons.
+//! The header component, which shows the cluster's status as a row of chips next to the app's main
+//! buttons.
 
 use std::rc::Rc;
 
@@ -6,12 +7,12 @@ use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::StoreLocation;
 use kvorum_playground::ServedStore;
 use kvorum_playground::director::raft_words;
-use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
+use kvorum_playground::view::{Part, RaftDeviation, Summary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::quorum_size;
 use kvorum_sim::check::Property;
 use kvorum_sim::counts::noun;
-use yew::{Callback, Html, Properties, component, html};
+use yew::{Html, Properties, component, html};
 
 use crate::app::header::drawers::drawer_buttons;
 use crate::app::header::menu::Menu;
@@ -32,41 +33,33 @@ pub(crate) struct Props {
     /// The property that was violated most recently.
     #[prop_or_default]
     pub(crate) violated: Option<Property>,
-    /// The name of the system, if the cluster is a real one.
+    /// If the cluster is real, the name of the system that it runs.
     pub(crate) engine: Option<String>,
-    /// How many members of a real cluster are not among the user's endpoints.
+    /// How many members of a real cluster aren't contacted, because the user gave no endpoint.
     #[prop_or_default]
     pub(crate) unasked: usize,
-    /// The number of cards, which includes nodes without a vote.
+    /// The number of nodes, including those that can't vote.
     pub(crate) nodes: usize,
     /// How many nodes are on each side of a partition.
     pub(crate) sides: Vec<usize>,
-    /// How often faults come at random, in parts per million.
+    /// The rate of random faults, in parts per million.
     pub(crate) chaos: u32,
-    /// The end of the branch, if the instant that is shown is before it.
+    /// If the user has rewound, the time at which the current branch ends.
     pub(crate) past: Option<Time>,
     /// The title of a screen that covers the cluster.
     #[prop_or_default]
     pub(crate) heading: Option<String>,
-    /// The content before the buttons.
+    /// Extra content to show before the standard buttons.
     pub(crate) children: Html,
     pub(crate) screen: Screen,
     /// Whether the cluster is the user's own, outside of a lesson.
     pub(crate) is_own: bool,
+    /// Whether the *Data* view is open.
     pub(crate) shows_data: bool,
     pub(crate) menu: Menu,
-    /// The location of the hub's store, and the status of the shown cluster.
+    /// If the server runs a live store, where it's kept and how the cluster on screen relates to
+    /// it.
     pub(crate) store: Option<(Rc<StoreLocation>, StoreStatus)>,
-}
-
-/// The text after the number of running nodes.
-fn running_words(Props { summary, unasked, .. }: &Props) -> String {
-    let asked = summary.members.saturating_sub(*unasked);
-    match (summary.is_only_asked, unasked) {
-        (false, _) => format!(" of {asked} running"),
-        (true, 0) => format!(" of {asked} responding"),
-        (true, _) => format!(" of {asked} responding, {unasked} not contacted"),
-    }
 }
 
 #[component]
@@ -80,77 +73,75 @@ pub(crate) fn Header(props: &Props) -> Html {
                 <span class="long">{ " Try to break it." }</span>
             </p>
             if let Some(heading) = &props.heading { <p class="top-heading">{ heading }</p> }
-            { chips(props) }
+            { status_chips(props) }
             { buttons(props) }
         </header>
     }
 }
 
-fn chips(props: &Props) -> Html {
-    let Summary { leader, rivals, term, members, running, modified, violation, parts, .. } =
-        &props.summary;
-    let rules = props.session.page().playground.cluster().settings().rules;
-    let quorum = quorum_size(&props.summary, rules);
-    let is_only_asked = props.summary.is_only_asked;
-    let term_label = if is_only_asked { "Applied term" } else { "Term" };
-    let deviation = if *modified == RaftDeviation::No {
-        html! { <li hidden=true /> }
+/// Renders the row of chips that summarizes the cluster's status.
+fn status_chips(props: &Props) -> Html {
+    let Props { session, summary, .. } = props;
+    let rules = session.page().playground.cluster().settings().rules;
+    let quorum = quorum_size(summary, rules);
+
+    // Leave out whatever the protocol doesn't have or we haven't observed. If a real cluster is
+    // only polled, we know which members respond, but not which are running.
+    let is_polled = summary.is_only_asked;
+    let shows_leader = summary.parts.has(Part::Role) && (summary.running > 0 || !is_polled);
+    let shows_term = summary.parts.has(Part::Term) && (summary.term > 0 || props.engine.is_none());
+    // A protocol without votes may not need a majority.
+    let shows_quorum = summary.parts.has(Part::Vote) && !is_polled;
+
+    let deviation_chip = if summary.modified == RaftDeviation::No {
+        hidden_chip()
     } else {
-        rare_chips::deviation(&props.session, modified)
+        rare_chips::deviation(session, &summary.modified)
     };
-    let past = props.past.map_or_else(|| html! { <li hidden=true /> }, rare_chips::past);
-    let on_verdicts = props.screen.has_tabs().then(|| props.session.on_click(Shortcut::Checks));
+    let past_chip = props.past.map_or_else(hidden_chip, rare_chips::in_the_past);
+
     html! {
         <ul role="list" class="chips" aria-label="The cluster now">
-            if let Some(engine) = &props.engine { { rare_chips::engine(engine) } }
-            if props.summary.has_programs && props.is_own { { rare_chips::program() } }
+            if let Some(engine) = &props.engine { { rare_chips::real_cluster(engine) } }
+            if summary.has_programs && props.is_own { { rare_chips::custom_program() } }
             if let Some((location, status)) = &props.store {
-                { rare_chips::store(location, *status, props.session.on_click(Shortcut::End)) }
+                { rare_chips::live_store(location, *status, session.on_click(Shortcut::End)) }
             }
             if props.menu.has_paper_chip {
-                <li class="chip chip-engine chip-paper" title={raft_words(true)}>
-                    <span class="long">{ "Basic Raft (as in Figure 2)" }</span>
-                    <span class="short">{ "Basic Raft" }</span>
-                </li>
+                { basic_raft_chip() }
             }
-            if parts.has(Part::Role) && (*running > 0 || !is_only_asked) {
-                { leader_chip(*leader, rivals) }
-            }
-            if parts.has(Part::Term) && (*term > 0 || props.engine.is_none()) {
-                <li class="chip chip-term">
-                    { glossary_term(term_label, "term") }
-                    { " " }
-                    <b>{ term }</b>
-                </li>
-            }
-            // A protocol without votes may need no majority.
-            if parts.has(Part::Vote) && !is_only_asked {
-                { quorum_chip(quorum, *running, *members, props.nodes) }
+            if shows_leader { { leader_chip(summary.leader, &summary.rivals) } }
+            if shows_term { { term_chip(summary) } }
+            if shows_quorum {
+                { quorum_chip(summary, quorum, props.nodes) }
             } else {
-                <li class="chip"><b>{ running }</b>{ running_words(props) }</li>
+                { running_chip(summary, props.unasked) }
             }
-            { deviation }
+            { deviation_chip }
             { fault_chips(&props.sides, props.chaos) }
-            { verdict_chip(violation.as_ref(), props, on_verdicts) }
-            { past }
+            { verdict_chip(props) }
+            { past_chip }
         </ul>
     }
 }
 
+/// Renders the buttons on the right side of the header.
 fn buttons(props: &Props) -> Html {
-    let key = |shortcut: Shortcut| props.session.on_click(shortcut);
-    let other_view = if props.shows_data { ViewMode::Cluster } else { ViewMode::Data };
+    let Props { session, screen, .. } = props;
+    // The *Data* button is a toggle, so a second click goes back to the cluster view.
+    let toggled_view = if props.shows_data { ViewMode::Cluster } else { ViewMode::Data };
+
     html! {
         <div class="top-buttons">
             { props.children.clone() }
-            { start_over(&props.session, props.is_own) }
+            { start_over(session, props.is_own) }
             <button
                 type="button"
                 class="button search-button"
                 aria-label="Search"
                 aria-haspopup="dialog"
                 title="Ask about Raft, or find a command (: or Ctrl+K)"
-                onclick={key(Shortcut::Commands)}
+                onclick={session.on_click(Shortcut::Commands)}
             >
                 { icons::icon(icons::SEARCH) }
                 <span>{ "Search" }</span>
@@ -161,7 +152,7 @@ fn buttons(props: &Props) -> Html {
                 class="button"
                 aria-haspopup="dialog"
                 title="Lessons, challenges, and the tour (Shift+l)"
-                onclick={key(Shortcut::Lessons)}
+                onclick={session.on_click(Shortcut::Lessons)}
             >
                 { "Lessons" }
             </button>
@@ -171,7 +162,7 @@ fn buttons(props: &Props) -> Html {
                 class="button"
                 aria-haspopup="dialog"
                 title="Counterexamples, real incidents, other protocols, and your own program"
-                onclick={key(Shortcut::Explore)}
+                onclick={session.on_click(Shortcut::Explore)}
             >
                 { "Explore" }
             </button>
@@ -180,22 +171,66 @@ fn buttons(props: &Props) -> Html {
                 class="button data-button"
                 aria-pressed={props.shows_data.to_string()}
                 title="Compare every key on every node (Shift+k)"
-                onclick={key(Shortcut::View(other_view))}
+                onclick={session.on_click(Shortcut::View(toggled_view))}
             >
                 { "Data" }
             </button>
-            { drawer_buttons(&props.session, props.screen.mode, props.is_own) }
-            { props.menu.html(&props.session, props.screen.mode, props.is_own) }
+            { drawer_buttons(session, screen.mode, props.is_own) }
+            { props.menu.html(session, screen.mode, props.is_own) }
         </div>
     }
 }
 
-fn quorum_chip(quorum: usize, running: usize, members: usize, nodes: usize) -> Html {
-    let title = format!("{running} of {members} members are running, and a quorum takes {quorum}");
-    if members == 0 {
-        // Nothing is known yet.
-        return html! { <li hidden=true /> };
+/// Renders a placeholder for a chip that has nothing to show.
+fn hidden_chip() -> Html {
+    html! { <li hidden=true /> }
+}
+
+/// Renders the chip that says that the cluster runs Raft without any extensions.
+fn basic_raft_chip() -> Html {
+    html! {
+        <li class="chip chip-engine chip-paper" title={raft_words(true)}>
+            <span class="long">{ "Basic Raft (as in Figure 2)" }</span>
+            <span class="short">{ "Basic Raft" }</span>
+        </li>
     }
+}
+
+/// Renders the chip with the current term. Polling a real cluster only reveals the applied term.
+fn term_chip(summary: &Summary) -> Html {
+    let label = if summary.is_only_asked { "Applied term" } else { "Term" };
+    html! {
+        <li class="chip chip-term">
+            { glossary_term(label, "term") }
+            { " " }
+            <b>{ summary.term }</b>
+        </li>
+    }
+}
+
+/// Renders the chip that counts the running members, without mentioning a quorum. For a real
+/// cluster that's only polled, it counts the members that respond.
+fn running_chip(summary: &Summary, not_contacted: usize) -> Html {
+    let contacted = summary.members.saturating_sub(not_contacted);
+    let suffix = if !summary.is_only_asked {
+        format!(" of {contacted} running")
+    } else if not_contacted == 0 {
+        format!(" of {contacted} responding")
+    } else {
+        format!(" of {contacted} responding, {not_contacted} not contacted")
+    };
+    html! { <li class="chip"><b>{ summary.running }</b>{ suffix }</li> }
+}
+
+/// Renders the chip that says how many members are running, and warns if they're short of a quorum.
+fn quorum_chip(summary: &Summary, quorum: usize, node_count: usize) -> Html {
+    let Summary { running, members, .. } = *summary;
+    if members == 0 {
+        // We don't know the cluster's membership yet.
+        return hidden_chip();
+    }
+
+    let title = format!("{running} of {members} members are running, and a quorum takes {quorum}");
     if running < quorum {
         return html! {
             <li class="chip" data-tone="fault" {title}>
@@ -206,10 +241,14 @@ fn quorum_chip(quorum: usize, running: usize, members: usize, nodes: usize) -> H
             </li>
         };
     }
+
+    // If some nodes can't vote, "nodes" wouldn't match the number of cards on screen.
+    let has_non_voters = node_count > members;
+    let member_noun = if has_non_voters { "voters" } else { noun(members as u64, "node", "nodes") };
     html! {
         <li class="chip" {title}>
             <b>{ running }</b>
-            { format!(" of {members} {} up", if nodes > members { "voters" } else { noun(members as u64, "node", "nodes") }) }
+            { format!(" of {members} {member_noun} up") }
             <span class="chip-word">
                 { ", " }
                 { glossary_term("quorum", "quorum") }
@@ -219,9 +258,10 @@ fn quorum_chip(quorum: usize, running: usize, members: usize, nodes: usize) -> H
     }
 }
 
+/// Renders the chip that names the leader. `rivals` are any other leaders in the same term.
 fn leader_chip(leader: Option<NodeId>, rivals: &[NodeId]) -> Html {
     match leader {
-        Some(leader) if !rivals.is_empty() => rare_chips::leaders(leader, rivals),
+        Some(leader) if !rivals.is_empty() => rare_chips::multiple_leaders(leader, rivals),
         Some(leader) => html! {
             <li class="chip" data-tone="leader">
                 { "Leader " }
@@ -232,61 +272,73 @@ fn leader_chip(leader: Option<NodeId>, rivals: &[NodeId]) -> Html {
     }
 }
 
-/// The chips for cluster-wide faults: a partition, and chaos.
-fn fault_chips(sides: &[usize], chaos: u32) -> Html {
-    let counts: Vec<String> = sides.iter().map(usize::to_string).collect();
+/// Renders the chips for a network partition and for random faults. Each is hidden while inactive.
+fn fault_chips(side_sizes: &[usize], chaos_ppm: u32) -> Html {
+    const PPM_PER_PERCENT: u32 = 10_000;
+
+    let side_sizes: Vec<String> = side_sizes.iter().map(usize::to_string).collect();
     html! {
         <>
             <li
                 class="chip"
                 data-tone="fault"
-                hidden={counts.is_empty()}
+                hidden={side_sizes.is_empty()}
                 title="The number of nodes on each side of the split"
             >
                 { "Split " }
-                <b>{ counts.join(" | ") }</b>
+                <b>{ side_sizes.join(" | ") }</b>
             </li>
             <li
                 class="chip"
                 data-tone="fault"
-                hidden={chaos == 0}
+                hidden={chaos_ppm == 0}
                 title="Faults are being injected at random"
             >
                 { "Chaos " }
-                <b>{ format!("{} %", chaos / 10_000) }</b>
+                <b>{ format!("{} %", chaos_ppm / PPM_PER_PERCENT) }</b>
             </li>
         </>
     }
 }
 
-/// The broken property in few words, so that the header stays one line. The whole sentence is
-/// announced, and is in the event log. `on_open` shows the verdicts, where the page has them.
-fn verdict_chip(
-    violation: Option<&ViolationSummary>,
-    props: &Props,
-    on_open: Option<Callback<yew::MouseEvent>>,
-) -> Html {
-    let checked = if props.engine.is_some() {
+/// Renders the chip that says whether the checkers have found a violation.
+fn verdict_chip(props: &Props) -> Html {
+    let Props { session, summary, .. } = props;
+    let is_real_cluster = props.engine.is_some();
+
+    if let Some(violation) = &summary.violation {
+        let on_open_checks = props.screen.has_tabs().then(|| session.on_click(Shortcut::Checks));
+        return rare_chips::violation(violation, props.violated, on_open_checks);
+    }
+
+    if summary.is_unjudged {
+        // For a real cluster, this only means that we haven't observed enough to check anything.
+        // Otherwise, the linearizability checker gave up, which the user should know.
+        return if is_real_cluster { hidden_chip() } else { rare_chips::unchecked() };
+    }
+
+    no_violation_chip(is_real_cluster, summary.has_programs)
+}
+
+/// Renders the chip that says that all is well. For a real cluster or a custom program, only some
+/// properties can be checked, so it makes a weaker claim.
+fn no_violation_chip(is_real_cluster: bool, has_programs: bool) -> Html {
+    let title = if is_real_cluster {
         "The properties under Checks are tested against what Kvorum has observed"
-    } else if props.summary.has_programs {
+    } else if has_programs {
         "Every property that applies to this program is checked after each event"
     } else {
         "Every property is checked after each event, including the five in the Raft paper, \
          linearizability, and liveness"
     };
-    let is_partial = props.engine.is_some() || props.summary.has_programs;
-    let verdict = if is_partial { "no violation seen" } else { "all properties hold" };
-    match violation {
-        None if props.summary.is_unjudged && props.engine.is_some() => html! { <li hidden=true /> },
-        // It takes the place of the chip below, and gives way to faults as that one does.
-        None if props.summary.is_unjudged => rare_chips::unjudged(),
-        None => html! {
-            <li class="chip" data-tone="good" title={checked}>
-                { "✓ " }
-                <span class="long">{ verdict }</span>
-                <span class="short">{ "OK" }</span>
-            </li>
-        },
-        Some(broken) => rare_chips::broken(broken, props.violated, on_open),
+    let is_partial_check = is_real_cluster || has_programs;
+    let verdict = if is_partial_check { "no violation seen" } else { "all properties hold" };
+
+    html! {
+        <li class="chip" data-tone="good" {title}>
+            { "✓ " }
+            <span class="long">{ verdict }</span>
+            <span class="short">{ "OK" }</span>
+        </li>
     }
 }

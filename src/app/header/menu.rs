@@ -1,6 +1,7 @@
-//! The header's menu, with everything that a newcomer does not need to add, kill, set and get.
+//! The header's menu, which holds the commands that a newcomer doesn't need right away.
 //!
-//! It is a popover, so the browser opens it, and closes it on Escape or on a click elsewhere.
+//! The menu is an HTML popover, so the browser takes care of opening it, and of closing it when the
+//! user presses Escape or clicks elsewhere.
 
 use kvorum_playground::director::raft_words;
 use yew::{Callback, Html, MouseEvent, html};
@@ -12,60 +13,47 @@ use crate::model::layout::screen::{Drawer, Mode};
 use crate::model::{AppState, Event};
 use crate::ui::session::Session;
 
-/// The items that the menu offers, and the switches that are on.
+/// Which items the menu offers, and which of its toggles are on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Menu {
     offers_runs: bool,
     offers_new_cluster: bool,
     offers_code: bool,
-    /// Whether the user controls a cluster of Kvorum's own Raft.
-    offers_switches: bool,
+    /// Whether to offer *Basic Raft* and *Manual mode*, which require that the user is in control
+    /// of a cluster that runs Kvorum's own Raft.
+    offers_raft_toggles: bool,
     is_projector: bool,
-    is_paper: bool,
-    /// The built-in lessons simply teach Raft, so they don't label their cluster as Basic Raft.
+    is_basic_raft: bool,
+    /// Whether the header labels the cluster as Basic Raft. It doesn't in the built-in lessons,
+    /// which simply teach Raft.
     pub(crate) has_paper_chip: bool,
+    /// Whether *Manual mode* is on.
     pub(crate) is_by_hand: bool,
 }
 
 impl Menu {
-    pub(crate) fn of(page: &AppState) -> Self {
-        let is_simulated = page.observation().is_none();
-        let is_in_control = is_simulated && !page.follows();
-        let is_projector = page.appearance.screen.projector;
-        let is_paper = is_simulated && page.playground.is_paper();
+    /// Works out which items apply to the app's current state.
+    pub(crate) fn of(state: &AppState) -> Self {
+        let is_simulated = state.observation().is_none();
+        // A tab that mirrors someone else's cluster can only watch it.
+        let is_in_control = is_simulated && !state.follows();
+        let is_projector = state.appearance.screen.projector;
+
         Self {
-            offers_runs: is_in_control && page.lists_runs(),
+            offers_runs: is_in_control && state.lists_runs(),
             offers_new_cluster: is_in_control,
-            offers_code: page.can_code() && !page.shows_code() && !is_projector,
-            offers_switches: page.can_code() && !page.playground.has_programs(),
+            offers_code: state.can_code() && !state.shows_code() && !is_projector,
+            offers_raft_toggles: state.can_code() && !state.playground.has_programs(),
             is_projector,
-            is_paper,
-            has_paper_chip: is_simulated && page.has_chosen_paper(),
-            is_by_hand: is_in_control && page.playground.is_by_hand(),
+            is_basic_raft: is_simulated && state.playground.is_paper(),
+            has_paper_chip: is_simulated && state.has_chosen_paper(),
+            is_by_hand: is_in_control && state.playground.is_by_hand(),
         }
     }
 
-    /// `is_own` says whether the cluster is the user's own, outside of a lesson.
-    pub(super) fn html(self, session: &Session, mode: Mode, is_own: bool) -> Html {
-        let item = |&(shortcut, label, title): &(Shortcut, &'static str, &'static str)| {
-            let (is_offered, is_on) = self.state(shortcut);
-            let needs_width = matches!(shortcut, Shortcut::Code | Shortcut::Projector);
-            let onclick = on_choose(session, shortcut);
-            html! {
-                <button
-                    type="button"
-                    popovertarget="page-menu"
-                    popovertargetaction="hide"
-                    data-wide={needs_width.then_some("")}
-                    hidden={!is_offered}
-                    aria-pressed={is_on.map(|is_on| is_on.to_string())}
-                    {title}
-                    {onclick}
-                >
-                    { label }
-                </button>
-            }
-        };
+    /// Renders the *Menu* button and its popover. `is_own_cluster` is true if the user is working
+    /// with their own cluster rather than, say, a lesson's.
+    pub(super) fn html(self, session: &Session, mode: Mode, is_own_cluster: bool) -> Html {
         let items = [
             (Shortcut::Help, "Help", "Legend and keyboard shortcuts (?)"),
             (Shortcut::Share, "Share…", "Share this run as a link, QR code, or file (s)"),
@@ -85,6 +73,10 @@ impl Menu {
                 "Choose which timers fire and which messages are delivered or dropped",
             ),
         ];
+        let buttons = items
+            .iter()
+            .map(|&(shortcut, label, title)| self.item(session, shortcut, label, title));
+
         html! {
             <>
                 <button type="button" id="menu-button" class="button" popovertarget="page-menu">
@@ -97,30 +89,64 @@ impl Menu {
                     role="group"
                     aria-label="Menu"
                 >
-                    { phone_items(session, mode, is_own) }
-                    { for items.iter().map(item) }
+                    { phone_items(session, mode, is_own_cluster) }
+                    { for buttons }
                 </div>
             </>
         }
     }
 
-    /// Whether an item is offered and, for a switch, whether it is on.
-    fn state(self, item: Shortcut) -> (bool, Option<bool>) {
-        match item {
-            Shortcut::Runs => (self.offers_runs, None),
-            Shortcut::NewCluster => (self.offers_new_cluster, None),
-            Shortcut::Code => (self.offers_code, None),
-            Shortcut::Projector => (true, Some(self.is_projector)),
-            Shortcut::Paper => (self.offers_switches, Some(self.is_paper)),
-            Shortcut::ByHand => (self.offers_switches, Some(self.is_by_hand)),
-            _ => (true, None),
+    /// Renders a menu item that closes the menu and runs `shortcut`.
+    fn item(
+        self,
+        session: &Session,
+        shortcut: Shortcut,
+        label: &'static str,
+        title: &'static str,
+    ) -> Html {
+        let needs_wide_screen = matches!(shortcut, Shortcut::Code | Shortcut::Projector);
+        let onclick = on_choose(session, shortcut);
+        html! {
+            <button
+                type="button"
+                popovertarget="page-menu"
+                popovertargetaction="hide"
+                data-wide={needs_wide_screen.then_some("")}
+                hidden={!self.offers(shortcut)}
+                aria-pressed={self.toggle_state(shortcut).map(|is_on| is_on.to_string())}
+                {title}
+                {onclick}
+            >
+                { label }
+            </button>
+        }
+    }
+
+    /// Whether the menu currently shows the item for `shortcut`.
+    fn offers(self, shortcut: Shortcut) -> bool {
+        match shortcut {
+            Shortcut::Runs => self.offers_runs,
+            Shortcut::NewCluster => self.offers_new_cluster,
+            Shortcut::Code => self.offers_code,
+            Shortcut::Paper | Shortcut::ByHand => self.offers_raft_toggles,
+            _ => true,
+        }
+    }
+
+    /// Returns whether the item for `shortcut` is on, or `None` if it isn't a toggle.
+    fn toggle_state(self, shortcut: Shortcut) -> Option<bool> {
+        match shortcut {
+            Shortcut::Projector => Some(self.is_projector),
+            Shortcut::Paper => Some(self.is_basic_raft),
+            Shortcut::ByHand => Some(self.is_by_hand),
+            _ => None,
         }
     }
 }
 
-/// The buttons that don't fit in a phone's header. Each has the same class as its counterpart
-/// there, so that the styles hide both on the same screens.
-fn phone_items(session: &Session, mode: Mode, is_own: bool) -> Html {
+/// Renders menu items for the buttons that don't fit in the header on a phone. Each item has the
+/// same class as the button it replaces, so any screen that hides one also hides the other.
+fn phone_items(session: &Session, mode: Mode, is_own_cluster: bool) -> Html {
     let item = |label: &'static str,
                 class: &'static str,
                 is_open: Option<bool>,
@@ -148,17 +174,19 @@ fn phone_items(session: &Session, mode: Mode, is_own: bool) -> Html {
             { item("Search", "search-button", None, on_choose(session, Shortcut::Commands)) }
             { drawer_item("Faults", Drawer::Faults) }
             { drawer_item("Details", Drawer::Details) }
-            if is_own {
+            if is_own_cluster {
                 { item("Start over", "start-over", None, on_choose(session, Shortcut::StartOver)) }
             }
         </div>
     }
 }
 
+/// Creates the click handler for a menu item that sends `event`.
 fn on_choose(session: &Session, event: impl Into<Event> + Clone + 'static) -> Callback<MouseEvent> {
     let session = session.clone();
     Callback::from(move |_| {
-        // A dialog can't return the focus to an item of the closed menu.
+        // If the event opens a dialog, it will restore the focus when it closes. An item in the
+        // closed menu can't take the focus, so move it to the menu's button first.
         focus::set("#menu-button");
         session.send(event.clone());
     })

@@ -1,7 +1,9 @@
-//! The parts around the stage: the header, controls, requests, tabs, notices, dialogs.
+//! The header at the top of the app.
 //!
-//! `tabs` has the tabbed panels: events, inspector, verdicts, console, branches. `controls` has the
-//! buttons and sliders for the network, timing and faults.
+//! [`bar`] renders the header itself, with a row of *chips* that summarize the cluster's status and
+//! a row of buttons. The buttons that open the side panels are in [`drawers`], and less common
+//! commands are in the [`menu`]. Chips that a first visit doesn't need are in [`rare_chips`], which
+//! loads later to keep the initial download small.
 
 pub(crate) mod bar;
 mod drawers;

@@ -1,4 +1,7 @@
-//! The chips of the header that a first visit doesn't show. They load later.
+//! The header's status chips that don't appear on a first visit.
+//!
+//! This module loads later, so callers should check that a chip is needed before asking for it.
+//! `#[inline(never)]` keeps the compiler from pulling a chip back into the initial download.
 
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::StoreLocation;
@@ -13,20 +16,22 @@ use yew::{Callback, Html, MouseEvent, html};
 use crate::model::hub::store::StoreStatus;
 use crate::ui::session::Session;
 
+/// Renders the chip that names the system that a real cluster is running.
 #[inline(never)]
-pub(super) fn engine(engine: &str) -> Html {
+pub(super) fn real_cluster(system_name: &str) -> Html {
     html! {
         <li
             class="chip chip-engine"
             title="This is a real cluster, so you see only what Kvorum has observed"
         >
-            { engine }
+            { system_name }
         </li>
     }
 }
 
+/// Renders the chip that says that the nodes aren't running Kvorum's own Raft.
 #[inline(never)]
-pub(super) fn program() -> Html {
+pub(super) fn custom_program() -> Html {
     html! {
         <li
             class="chip chip-engine chip-program"
@@ -37,11 +42,13 @@ pub(super) fn program() -> Html {
     }
 }
 
+/// Renders the chip that warns of several leaders in one term, which takes a broken Raft rule.
 #[inline(never)]
-pub(super) fn leaders(leader: NodeId, rivals: &[NodeId]) -> Html {
+pub(super) fn multiple_leaders(leader: NodeId, rivals: &[NodeId]) -> Html {
     let mut leaders = [&[leader], rivals].concat();
     tiny_sort::unstable::sort(&mut leaders);
     let names: Vec<String> = leaders.iter().map(ToString::to_string).collect();
+
     html! {
         <li class="chip" data-tone="fault" title="These nodes are leaders in the same term">
             { "Leaders " }
@@ -50,8 +57,9 @@ pub(super) fn leaders(leader: NodeId, rivals: &[NodeId]) -> Html {
     }
 }
 
+/// Renders the chip that says that the user has rewound to a time before the end of the branch.
 #[inline(never)]
-pub(super) fn past(end: Time) -> Html {
+pub(super) fn in_the_past(branch_end: Time) -> Html {
     html! {
         <li
             class="chip"
@@ -59,13 +67,15 @@ pub(super) fn past(end: Time) -> Html {
             title="Your next action will start a new branch, and this one will be kept"
         >
             { "In the past" }
-            <span class="long">{ " (latest: " }<b>{ clock_text(end) }</b>{ ")" }</span>
+            <span class="long">{ " (latest: " }<b>{ clock_text(branch_end) }</b>{ ")" }</span>
         </li>
     }
 }
 
+/// Renders the chip that says that the linearizability checker gave up. It replaces the "OK" chip
+/// and has the same tone, so that it gives way to fault chips in the same way.
 #[inline(never)]
-pub(super) fn unjudged() -> Html {
+pub(super) fn unchecked() -> Html {
     html! {
         <li
             class="chip"
@@ -80,21 +90,23 @@ pub(super) fn unjudged() -> Html {
     }
 }
 
+/// Renders the chip that says how the cluster on screen relates to the server's live store. If the
+/// store is ahead, the chip is a button for catching up with it.
 #[inline(never)]
-pub(super) fn store(
+pub(super) fn live_store(
     location: &StoreLocation,
     status: StoreStatus,
-    to_present: Callback<MouseEvent>,
+    on_catch_up: Callback<MouseEvent>,
 ) -> Html {
-    let (title, words) = match (status, location) {
+    let (title, content) = match (status, location) {
         (StoreStatus::Behind, _) => {
             let title = "Your actions affect the live store, which is ahead of what you see";
-            return catch_up("Live: catch up", title, to_present);
+            return catch_up_button("Live: catch up", title, on_catch_up);
         }
         (StoreStatus::Past, _) => {
             let title = "The store has moved on. While you're paused or in the past, your actions \
                          apply to a copy";
-            return catch_up("Copy: catch up", title, to_present);
+            return catch_up_button("Copy: catch up", title, on_catch_up);
         }
         (StoreStatus::Present, StoreLocation::Memory) => (
             "Clients are using this cluster, and its data will be lost when the server stops"
@@ -114,11 +126,17 @@ pub(super) fn store(
             html! { "Only on this page" },
         ),
     };
-    html! { <li class="chip chip-folder" {title}>{ words }</li> }
+
+    html! { <li class="chip chip-folder" {title}>{ content }</li> }
 }
 
+/// Renders a chip that the user can click to jump to the present.
 #[inline(never)]
-fn catch_up(label: &'static str, title: &'static str, onclick: Callback<MouseEvent>) -> Html {
+fn catch_up_button(
+    label: &'static str,
+    title: &'static str,
+    onclick: Callback<MouseEvent>,
+) -> Html {
     html! {
         <li class="chip-folder">
             <button type="button" class="chip" {title} {onclick}>{ label }</button>
@@ -130,12 +148,13 @@ fn catch_up(label: &'static str, title: &'static str, onclick: Callback<MouseEve
 #[inline(never)]
 pub(super) fn deviation(session: &Session, deviation: &RaftDeviation) -> Html {
     match demonstrations::disabled_extensions(&session.playground()) {
-        Some(extensions) => extensions_off(&extensions),
-        None => modified(deviation),
+        Some(extensions) => disabled_extensions(&extensions),
+        None => modified_raft(deviation),
     }
 }
 
-fn extensions_off(extensions: &[Extension]) -> Html {
+/// Renders the chip that lists the optional extensions to Raft that are turned off, if any.
+fn disabled_extensions(extensions: &[Extension]) -> Html {
     if extensions.is_empty() {
         return html! { <li hidden=true /> };
     }
@@ -150,9 +169,10 @@ fn extensions_off(extensions: &[Extension]) -> Html {
     }
 }
 
-fn modified(modified: &RaftDeviation) -> Html {
-    let is_past = matches!(modified, RaftDeviation::Before);
-    let (title, words) = match modified {
+/// Renders the chip that warns that the cluster breaks Raft's rules, or did so earlier in the run.
+fn modified_raft(deviation: &RaftDeviation) -> Html {
+    let is_past = matches!(deviation, RaftDeviation::Before);
+    let (title, content) = match deviation {
         RaftDeviation::No => return Html::default(),
         RaftDeviation::Rules(rules) => (
             format!("This cluster deviates from Raft: {rules}"),
@@ -169,6 +189,7 @@ fn modified(modified: &RaftDeviation) -> Html {
             html! { <span>{ "Modified" }<span class="long">{ " earlier" }</span></span> },
         ),
     };
+
     html! {
         <li
             class="chip"
@@ -176,26 +197,33 @@ fn modified(modified: &RaftDeviation) -> Html {
             data-modified={if is_past { "before" } else { "now" }}
             {title}
         >
-            { words }
+            { content }
         </li>
     }
 }
 
+/// Renders the chip for a violated property. The chip has only a few words so that the header fits
+/// on one line, while its tooltip and a screen reader alert give the full explanation. If `on_open`
+/// is given, the chip is a button that opens the *Checks* tab.
 #[inline(never)]
-pub(super) fn broken(
-    broken: &ViolationSummary,
+pub(super) fn violation(
+    summary: &ViolationSummary,
     property: Option<Property>,
     on_open: Option<Callback<MouseEvent>>,
 ) -> Html {
-    let ViolationSummary { what, sentence } = broken;
     let is_safety = property.is_some_and(|property| !PROGRESS_PROPERTIES.contains(&property));
-    let kind = if is_safety { "Safety violated: " } else { "Violated: " };
-    let failure = property.map_or_else(|| what.clone(), |it| failure_words(it).to_string());
-    let words = html! { <>{ "✕ " }<span class="broken-kind">{ kind }</span>{ failure.clone() }</> };
-    let title = sentence.clone();
+    let prefix = if is_safety { "Safety violated: " } else { "Violated: " };
+    let failure = match property {
+        Some(property) => describe_failure(property).to_string(),
+        None => summary.what.clone(),
+    };
+
+    let content =
+        html! { <>{ "✕ " }<span class="broken-kind">{ prefix }</span>{ failure.clone() }</> };
+    let title = summary.sentence.clone();
     html! {
         <li class="chip-broken">
-            <span class="hidden" role="alert">{ sentence.clone() }</span>
+            <span class="hidden" role="alert">{ summary.sentence.clone() }</span>
             if let Some(on_open) = on_open {
                 <button
                     type="button"
@@ -203,12 +231,12 @@ pub(super) fn broken(
                     data-tone="fault"
                     {title}
                     onclick={on_open}
-                    aria-label={format!("{kind}{failure}. Show the checks")}
+                    aria-label={format!("{prefix}{failure}. Show the checks")}
                 >
-                    { words }
+                    { content }
                 </button>
             } else {
-                <span class="chip" data-tone="fault" {title}>{ words }</span>
+                <span class="chip" data-tone="fault" {title}>{ content }</span>
             }
         </li>
     }
@@ -219,7 +247,7 @@ const PROGRESS_PROPERTIES: [Property; 4] =
     [Property::TransferEnds, Property::CatchUp, Property::Liveness, Property::Program];
 
 /// Describes a violation of this property in a few words.
-fn failure_words(property: Property) -> &'static str {
+fn describe_failure(property: Property) -> &'static str {
     match property {
         Property::ElectionSafety => "two leaders in a term",
         Property::LeaderAppendOnly => "leader rewrote its log",

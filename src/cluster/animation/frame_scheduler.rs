@@ -20,91 +20,133 @@
 pub(crate) enum FrameTask {
     /// Updates the event log and other append-only content.
     Feed,
-    /// Renders the rest of the page.
+    /// Renders the rest of the app.
     Refresh,
-    /// No rendering, which leaves time for the strip of history and other details.
+    /// Renders nothing, which leaves time for the timeline's strip and other details.
     #[default]
     History,
 }
 
+/// Chooses a [`FrameTask`] for each frame.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FrameScheduler {
-    last: FrameTask,
-    /// The revisions of the last feed and of the last rendering.
-    fed: u64,
-    rendered: u64,
-    fed_at: f64,
-    rendered_at: f64,
+    previous_task: FrameTask,
+    last_feed: Update,
+    last_refresh: Update,
     was_playing: bool,
-    has_stopped: bool,
-    /// The times of the last three frames, the latest first.
-    frames: [f64; 3],
-    /// The minimum time from the last render to the next one during playback.
-    refresh_ms: f64,
+    /// Whether playback has paused since the last feed.
+    has_paused_since_feed: bool,
+    /// The start times of the last three frames, newest first.
+    recent_frames_ms: [f64; 3],
+    /// The current minimum time between refreshes during playback.
+    refresh_interval_ms: f64,
+}
+
+/// When a feed or refresh happened, and which revision of the playground it showed.
+#[derive(Clone, Copy, Debug)]
+struct Update {
+    revision: u64,
+    time_ms: f64,
+}
+
+impl Update {
+    /// Doesn't match any real revision, so the first update is never skipped.
+    const NEVER: Self = Self { revision: u64::MAX, time_ms: 0.0 };
 }
 
 impl Default for FrameScheduler {
     fn default() -> Self {
         Self {
-            last: FrameTask::default(),
-            fed: u64::MAX,
-            rendered: u64::MAX,
-            fed_at: 0.0,
-            rendered_at: 0.0,
+            previous_task: FrameTask::default(),
+            last_feed: Update::NEVER,
+            last_refresh: Update::NEVER,
             was_playing: false,
-            has_stopped: false,
-            frames: [0.0; 3],
-            refresh_ms: Self::REFRESH_MS,
+            has_paused_since_feed: false,
+            recent_frames_ms: [0.0; 3],
+            refresh_interval_ms: Self::REFRESH_MS,
         }
     }
 }
 
 impl FrameScheduler {
-    /// The minimum time between two feeds during playback.
+    /// The minimum time between feeds during playback.
     pub(crate) const FEED_MS: f64 = 150.0;
-    /// The minimum time between two renders during playback: between two and three frames of most
-    /// screens.
+    /// The minimum time between refreshes during playback. On most screens, it's between two and
+    /// three frames.
     pub(crate) const REFRESH_MS: f64 = 40.0;
-    /// The longest that cards lag behind a playing cluster because their renders are slow.
+    /// However slow refreshes are, the cards never lag further behind the cluster than this.
     const MAX_REFRESH_MS: f64 = 500.0;
-    /// The time between two renders, as a multiple of the delay that the last one caused.
-    const DELAY_FACTOR: f64 = 8.0;
+    /// After a refresh delays the animation, the next one waits this many times as long.
+    const BACKOFF_FACTOR: f64 = 8.0;
 
-    /// Picks the work for the frame at `now_ms`. `revision` is the playground's.
+    /// Returns the task for the frame that starts at `now_ms`, and assumes that the caller performs
+    /// it. `revision` changes whenever the playground has something new to show.
     pub(crate) fn frame(&mut self, now_ms: f64, revision: u64, is_playing: bool) -> FrameTask {
-        self.measure_render(now_ms);
-        self.has_stopped |= std::mem::replace(&mut self.was_playing, is_playing) && !is_playing;
-        let is_feed_due =
-            self.fed != revision && (self.has_stopped || now_ms - self.fed_at >= Self::FEED_MS);
-        let is_refresh_due = self.rendered != revision
-            && (!is_playing || now_ms - self.rendered_at >= self.refresh_ms);
-        // When frames are slow, both are due in every frame, so they take turns.
-        let is_turn_of_refresh =
-            is_refresh_due && !self.has_stopped && self.rendered_at < self.fed_at;
-        self.last = if self.last != FrameTask::History {
-            FrameTask::History
-        } else if is_feed_due && !is_turn_of_refresh {
-            (self.fed, self.fed_at, self.has_stopped) = (revision, now_ms, false);
-            FrameTask::Feed
-        } else if is_refresh_due {
-            (self.rendered, self.rendered_at) = (revision, now_ms);
-            FrameTask::Refresh
-        } else {
-            FrameTask::History
-        };
-        self.last
+        self.adapt_refresh_interval(now_ms);
+        if self.was_playing && !is_playing {
+            self.has_paused_since_feed = true;
+        }
+        self.was_playing = is_playing;
+
+        let task = self.choose_task(now_ms, revision, is_playing);
+        match task {
+            FrameTask::Feed => {
+                self.last_feed = Update { revision, time_ms: now_ms };
+                self.has_paused_since_feed = false;
+            }
+            FrameTask::Refresh => self.last_refresh = Update { revision, time_ms: now_ms },
+            FrameTask::History => {}
+        }
+        self.previous_task = task;
+        task
     }
 
-    /// Two frames after a render, when its layout and painting are done too, compares their
-    /// duration with a frame before it.
-    fn measure_render(&mut self, now_ms: f64) {
-        let [last, second, third] = self.frames;
-        self.frames = [now_ms, last, second];
-        if third < self.rendered_at && self.rendered_at < last {
-            let lost_ms = (now_ms - second) - 2.0 * (second - third);
-            self.refresh_ms =
-                (Self::DELAY_FACTOR * lost_ms).clamp(Self::REFRESH_MS, Self::MAX_REFRESH_MS);
+    /// Decides whether this frame should update the event log (a feed), render the rest of the app
+    /// (a refresh), or do neither.
+    fn choose_task(&self, now_ms: f64, revision: u64, is_playing: bool) -> FrameTask {
+        // Never render in two consecutive frames, or there'd be no time to draw the timeline.
+        if self.previous_task != FrameTask::History {
+            return FrameTask::History;
         }
+
+        // After a pause, the event log has to catch up before the play button changes.
+        let is_feed_stale = self.last_feed.revision != revision;
+        if is_feed_stale && self.has_paused_since_feed {
+            return FrameTask::Feed;
+        }
+
+        let is_feed_due = is_feed_stale && now_ms - self.last_feed.time_ms >= Self::FEED_MS;
+        let is_refresh_due = self.last_refresh.revision != revision
+            && (!is_playing || now_ms - self.last_refresh.time_ms >= self.refresh_interval_ms);
+        let has_refresh_waited_longer = self.last_refresh.time_ms < self.last_feed.time_ms;
+
+        match (is_feed_due, is_refresh_due) {
+            // When frames are slow, both are always due, so they have to take turns.
+            (true, true) if has_refresh_waited_longer => FrameTask::Refresh,
+            (true, _) => FrameTask::Feed,
+            (false, true) => FrameTask::Refresh,
+            (false, false) => FrameTask::History,
+        }
+    }
+
+    /// Records the start of a frame, and spaces refreshes further apart the more the last one
+    /// delayed the animation.
+    fn adapt_refresh_interval(&mut self, now_ms: f64) {
+        let [one_frame_ago, two_frames_ago, three_frames_ago] = self.recent_frames_ms;
+        self.recent_frames_ms = [now_ms, one_frame_ago, two_frames_ago];
+
+        // Measure two frames after a refresh, to include the browser's layout and painting.
+        let refreshed_at = self.last_refresh.time_ms;
+        let refreshed_two_frames_ago =
+            three_frames_ago < refreshed_at && refreshed_at < one_frame_ago;
+        if !refreshed_two_frames_ago {
+            return;
+        }
+
+        let normal_frame_ms = two_frames_ago - three_frames_ago;
+        let delay_ms = (now_ms - two_frames_ago) - 2.0 * normal_frame_ms;
+        self.refresh_interval_ms =
+            (Self::BACKOFF_FACTOR * delay_ms).clamp(Self::REFRESH_MS, Self::MAX_REFRESH_MS);
     }
 }
 
@@ -112,14 +154,16 @@ impl FrameScheduler {
 mod tests {
     use super::*;
 
-    /// Plays for ten seconds in frames of 20 ms, which each render delays. Returns the number of
-    /// renders.
-    fn renders(scheduler: &mut FrameScheduler, render_ms: f64) -> usize {
-        let mut now_ms = scheduler.frames[0] + 20.0;
-        let (end_ms, mut renders) = (now_ms + 10_000.0, 0);
+    /// Simulates ten seconds of playback and counts the renders. A frame takes 20 ms, plus
+    /// `render_ms` if it renders.
+    fn count_renders(scheduler: &mut FrameScheduler, render_ms: f64) -> usize {
+        let mut now_ms = scheduler.recent_frames_ms[0] + 20.0;
+        let end_ms = now_ms + 10_000.0;
+        let mut renders = 0;
         while now_ms < end_ms {
             if scheduler.frame(now_ms, now_ms.to_bits(), true) == FrameTask::Refresh {
-                (now_ms, renders) = (now_ms + render_ms, renders + 1);
+                now_ms += render_ms;
+                renders += 1;
             }
             now_ms += 20.0;
         }
@@ -129,7 +173,7 @@ mod tests {
     #[test]
     fn slow_renders_are_rare_until_they_are_fast_again() {
         let mut scheduler = FrameScheduler::default();
-        let counts = [0.0, 20.0, 200.0, 0.0].map(|ms| renders(&mut scheduler, ms));
+        let counts = [0.0, 20.0, 200.0, 0.0].map(|ms| count_renders(&mut scheduler, ms));
         let [fast, slow, slowest, fast_again] = counts;
         assert!(fast > 150 && fast_again > 150, "{counts:?}");
         assert!((50..=63).contains(&slow) && (18..=21).contains(&slowest), "{counts:?}");
@@ -138,8 +182,8 @@ mod tests {
     #[test]
     fn a_pause_is_rendered_at_once_after_slow_renders() {
         let mut scheduler = FrameScheduler::default();
-        renders(&mut scheduler, 200.0);
-        let now_ms = scheduler.frames[0];
+        count_renders(&mut scheduler, 200.0);
+        let now_ms = scheduler.recent_frames_ms[0];
         let tasks = [1.0, 2.0, 3.0, 4.0].map(|ms| scheduler.frame(now_ms + ms, 0, false));
         assert!(tasks.contains(&FrameTask::Refresh), "{tasks:?}");
     }

@@ -1,4 +1,7 @@
-//! Advances the cluster's clock and draws the messages that travel between the cards.
+//! Advances the cluster's clock and animates the messages and election timers.
+//!
+//! The [`ticker`] runs the simulation, and the [`renderer`] draws it. The two schedulers spread the
+//! remaining work over several frames so that the animation stays smooth.
 
 pub(crate) mod detail_scheduler;
 pub(crate) mod frame_scheduler;

@@ -1,8 +1,9 @@
-//! Animates one stage: messages on a canvas, and election timers by direct DOM updates. (Measured:
-//! 500 moving circles cost a tenth as much on a canvas as through Yew's diff.)
+//! Animates a cluster view by drawing its messages on a canvas and updating its election timers
+//! directly in the DOM. In a measurement with 500 moving circles, the canvas cost a tenth as much
+//! as going through Yew.
 //!
-//! The split view has two stages, so each renderer has its own canvas and rings. Yew renders the
-//! element of a ring but never updates its offset, which only the renderer does.
+//! Each timer is a ring on a node's card. Yew creates the ring's element but leaves its dash offset
+//! to the renderer. The split view shows two clusters, so each has a renderer of its own.
 
 use std::rc::Rc;
 
@@ -29,24 +30,30 @@ use crate::ui::canvas::signs::SignStyle;
 use crate::ui::canvas::surface::place;
 use crate::ui::frame_context::{Mark, StageData, StageOutput};
 
-/// The circumference of the rings that cards draw.
+/// The circumference of a timer ring, in the units of its dash offset.
 pub(crate) const RING_LENGTH: f64 = 100.0;
 
-/// The prefix of the rings' names on the read-only second stage.
+/// The prefix of the `data-ring` attributes in the second, read-only cluster view.
 pub(crate) const OTHER_STAGE_PREFIX: &str = "other-";
 
-/// Animates one stage, and keeps its state from one frame to the next.
+/// How long the burst for a lost message lasts.
+const BURST_DURATION_MS: f64 = 450.0;
+
+/// How much a message is enlarged while the user points at it.
+const HIGHLIGHT_SCALE: f64 = 1.6;
+
+/// Animates one cluster view, and holds the state that carries over between frames.
 pub(crate) struct ClusterRenderer {
-    /// The prefix of the names of this stage's rings.
-    rings_of: &'static str,
-    picture: CachedCanvas<Scene>,
+    /// The prefix of the `data-ring` attributes that belong to this view.
+    ring_prefix: &'static str,
+    canvas: CachedCanvas<Scene>,
     sprites: SpriteCache,
     rings: SortedMap<NodeId, TimerRing>,
-    /// The lost messages that were in flight in the previous frame, with the points where they end.
-    lost: SortedMap<u64, (f64, f64)>,
+    /// Where each message that's going to be lost will vanish, by ID, as of the previous frame.
+    loss_points: SortedMap<u64, Point>,
     bursts: Vec<Burst>,
-    progress: CardBar,
-    /// `None` for the second stage, which has no callouts.
+    progress_bar: ProgressBar,
+    /// `None` in the read-only view, which has no callouts.
     callouts: Option<Callouts>,
 }
 
@@ -59,292 +66,423 @@ pub(crate) struct DrawContext<'a> {
     pub(crate) is_still: bool,
 }
 
-/// Everything that the picture depends on.
+/// Everything that affects what's on the canvas. The canvas is only redrawn when this changes.
 #[derive(PartialEq)]
 struct Scene {
-    /// `None` while only timers move: an empty canvas stays as it is.
-    motion: Option<Rc<Traffic>>,
+    /// `None` if no messages are in flight, so that running timers don't redraw an empty canvas.
+    traffic: Option<Rc<Traffic>>,
     layout: Rc<Layout>,
     data: StageData,
     interaction: Interaction,
     is_still: bool,
     is_paused: bool,
-    /// The time, while a burst is being animated.
-    burst_ms: Option<f64>,
+    /// The current time while there's a burst to animate, which forces a redraw on every frame.
+    burst_time_ms: Option<f64>,
 }
 
-/// The user's current interaction with a stage.
+/// What the user is currently doing in a cluster view.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Interaction {
     /// The message whose card is open.
     pub(crate) mark: Option<Mark>,
-    /// The line that is being drawn.
+    /// The endpoints of the partition line that the user is drawing.
     pub(crate) line: Option<(Point, Point)>,
-    /// The item that the user points at.
+    /// The item that the user is pointing at.
     pub(crate) lit: Option<Highlight>,
 }
 
+/// The ring that shows a node's election timer.
 struct TimerRing {
     element: Element,
-    /// The last offset that was written, in 400ths of the circumference; a smaller change is
-    /// invisible.
-    shown: Option<i32>,
+    /// The dash offset that was last written to the DOM, in rounding steps.
+    shown_steps: Option<i32>,
 }
 
-/// The bar on the card of an opened message.
+/// The progress bar on a message's card.
 #[derive(Default)]
-struct CardBar {
+struct ProgressBar {
     element: Option<Element>,
-    /// In percent.
-    shown: Option<u32>,
+    shown_percent: Option<u32>,
 }
 
-/// The animation at the point where a message was lost.
+/// The animation that plays where a message was lost.
 struct Burst {
     x: f64,
     y: f64,
-    since: f64,
+    start_ms: f64,
 }
 
-const BURST_MS: f64 = 450.0;
-
 impl ClusterRenderer {
-    /// For the stage with this canvas and these rings.
-    pub(crate) fn new(canvas: &'static str, rings_of: &'static str) -> Self {
+    /// Creates a renderer that draws on the canvas with the given ID, and updates the timer rings
+    /// whose `data-ring` attribute consists of `ring_prefix` and a node's number.
+    pub(crate) fn new(canvas_id: &'static str, ring_prefix: &'static str) -> Self {
+        let is_main_view = ring_prefix != OTHER_STAGE_PREFIX;
         Self {
-            rings_of,
-            picture: CachedCanvas::moving(canvas),
+            ring_prefix,
+            canvas: CachedCanvas::moving(canvas_id),
             sprites: SpriteCache::default(),
             rings: SortedMap::new(),
-            lost: SortedMap::new(),
+            loss_points: SortedMap::new(),
             bursts: Vec::new(),
-            progress: CardBar::default(),
-            callouts: (rings_of != OTHER_STAGE_PREFIX).then(Callouts::default),
+            progress_bar: ProgressBar::default(),
+            callouts: is_main_view.then(Callouts::default),
         }
     }
 
-    /// Discards the sprites after a change of colors.
+    /// Discards the cached sprites. Call this when the palette changes.
     pub(crate) fn forget_colors(&mut self) {
-        self.sprites.forget();
+        self.sprites.clear();
     }
 
-    /// Draws the messages, the line that the user draws, and the mark of an open message, if
-    /// anything of it has changed.
+    /// Draws one frame of the messages in flight, along with their callouts, the bursts of lost
+    /// messages, and any partition line that the user is drawing.
     pub(crate) fn draw_messages(
         &mut self,
         frame: &DrawContext<'_>,
-        motion: &Rc<Traffic>,
-        stage @ StageOutput { layout, cracks, data, is_paused }: &StageOutput,
+        traffic: &Rc<Traffic>,
+        view: &StageOutput,
         interaction: Interaction,
     ) {
+        let layout = &view.layout;
+
+        // The timer's callout isn't on the canvas, so it can change even if nothing else has.
         if let Some(callouts) = &mut self.callouts {
-            let timer = motion.first_timer.and_then(|node| TimerCallout::of(node, layout));
+            let timer = traffic.first_timer.and_then(|node| TimerCallout::of(node, layout));
             callouts.show_timer(frame.document, timer);
         }
-        let scene = |_| Scene {
-            motion: (!motion.messages.is_empty()).then(|| Rc::clone(motion)),
-            layout: Rc::clone(layout),
-            data: *data,
-            interaction,
-            is_still: frame.is_still,
-            is_paused: *is_paused,
-            burst_ms: (!self.bursts.is_empty()).then_some(frame.now_ms),
+
+        let Some((ctx, pixel_ratio)) = self.begin_redraw(frame, traffic, view, interaction) else {
+            return;
         };
-        let begun = self.picture.begin(frame.document, frame.palette, scene);
-        let Some((ctx, ratio)) = begun else { return };
         let scale = sign_scale(layout);
-        self.sprites.resize(scale * ratio);
+        self.sprites.set_scale(scale * pixel_ratio);
         self.sprites.next_frame();
-        let mut lost = SortedMap::new();
-        let drawn = stage.messages(motion, frame.is_still);
+
+        let messages = view.messages(traffic, frame.is_still);
         if let Some(callouts) = &mut self.callouts {
-            callouts.show_messages(frame.document, &drawn);
+            callouts.show_messages(frame.document, &messages);
         }
+        self.update_bursts(&messages, &view.cracks, frame.now_ms);
+
         ctx.save();
         if !layout.in_rows {
-            spare_text(&ctx, layout, *is_paused, ratio);
+            clip_around_card_text(&ctx, layout, view.is_paused, pixel_ratio);
         }
-        draw_tails(&ctx, frame.palette, &drawn, ratio);
-        // The sprites need the identity transform; any other drawing in the loop restores it.
-        place(&ctx, 0.0, 0.0, 1.0);
-        for FlyingMessage { message, path, at: (x, y), sign, label, opacity, layer, .. } in drawn {
-            let look = SignStyle { palette: frame.palette, term: message.term, label };
-            if layer == Layer::Label {
-                // Ends the clip. Without a saved state, this does nothing.
-                ctx.restore();
-                place(&ctx, 0.0, 0.0, 1.0);
-            }
-            if message.lost {
-                // A lost message ends at a crack or halfway, wherever it was last drawn.
-                lost.insert(message.id, path.point(path.end_of_lost(cracks)));
-            }
-            if let Some(mark) = interaction.mark.filter(|mark| mark.message == message.id) {
-                draw_mark(&ctx, frame.palette, mark, (x, y), ratio);
-                place(&ctx, 0.0, 0.0, 1.0);
-                self.progress.show(frame.document, message.progress);
-            }
-            ctx.set_global_alpha(opacity);
-            if interaction.lit == Some(Highlight::Message(message.id)) {
-                place(&ctx, x * ratio, y * ratio, scale * 1.6 * ratio);
-                signs::draw(&ctx, sign, &look);
-                place(&ctx, 0.0, 0.0, 1.0);
-            } else {
-                let at = (x * ratio, y * ratio);
-                self.sprites.put(&ctx, frame.document, sign, &look, at);
-            }
-        }
+        draw_tails(&ctx, frame.palette, &messages, pixel_ratio);
+        self.draw_signs(&ctx, frame, messages, interaction, scale, pixel_ratio);
         ctx.restore();
         ctx.set_global_alpha(1.0);
-        if let Some((from, to)) = interaction.line {
-            draw_line(&ctx, frame.palette, layout, (from, to), ratio);
+
+        if let Some(line) = interaction.line {
+            draw_partition_line(&ctx, frame.palette, layout, line, pixel_ratio);
         }
-        for (id, (x, y)) in std::mem::replace(&mut self.lost, lost) {
-            if !self.lost.contains_key(&id) {
-                self.bursts.push(Burst { x, y, since: frame.now_ms });
+        self.draw_bursts(&ctx, frame, scale, pixel_ratio);
+    }
+
+    /// Clears the canvas and returns its context and device pixel ratio. Returns `None` if the
+    /// canvas is missing or nothing has changed since it was last drawn.
+    fn begin_redraw(
+        &mut self,
+        frame: &DrawContext<'_>,
+        traffic: &Rc<Traffic>,
+        view: &StageOutput,
+        interaction: Interaction,
+    ) -> Option<(CanvasRenderingContext2d, f64)> {
+        let has_messages = !traffic.messages.is_empty();
+        let has_bursts = !self.bursts.is_empty();
+
+        self.canvas.begin(frame.document, frame.palette, |_size| Scene {
+            traffic: has_messages.then(|| Rc::clone(traffic)),
+            layout: Rc::clone(&view.layout),
+            data: view.data,
+            interaction,
+            is_still: frame.is_still,
+            is_paused: view.is_paused,
+            burst_time_ms: has_bursts.then_some(frame.now_ms),
+        })
+    }
+
+    /// Draws each message's icon. The messages must be sorted from back to front, and the caller
+    /// must have saved the canvas state before clipping it.
+    fn draw_signs(
+        &mut self,
+        ctx: &CanvasRenderingContext2d,
+        frame: &DrawContext<'_>,
+        messages: Vec<FlyingMessage<'_>>,
+        interaction: Interaction,
+        scale: f64,
+        pixel_ratio: f64,
+    ) {
+        // Sprites need device pixels, so anything that changes the transform has to switch back.
+        switch_to_device_pixels(ctx);
+
+        for FlyingMessage { message, at: (x, y), sign, label, opacity, layer, .. } in messages {
+            // The front layer must not be clipped. Restoring more than once has no effect.
+            if layer == Layer::Label {
+                ctx.restore();
+                switch_to_device_pixels(ctx);
             }
-        }
-        self.bursts.retain(|burst| frame.now_ms - burst.since < BURST_MS);
-        for burst in &self.bursts {
-            place(&ctx, burst.x * ratio, burst.y * ratio, scale * ratio);
-            let age = ((frame.now_ms - burst.since) / BURST_MS).clamp(0.0, 1.0);
-            signs::burst(&ctx, frame.palette, if frame.is_still { 0.0 } else { age });
+
+            // If this message's card is open, connect the two and update the card's progress bar.
+            if let Some(mark) = interaction.mark
+                && mark.message == message.id
+            {
+                draw_mark(ctx, frame.palette, mark, (x, y), pixel_ratio);
+                switch_to_device_pixels(ctx);
+                self.progress_bar.show(frame.document, message.progress);
+            }
+
+            let style = SignStyle { palette: frame.palette, term: message.term, label };
+            let device_x = x * pixel_ratio;
+            let device_y = y * pixel_ratio;
+            let is_highlighted = interaction.lit == Some(Highlight::Message(message.id));
+            ctx.set_global_alpha(opacity);
+            if is_highlighted {
+                // An enlarged sprite would be blurry, so draw this sign directly.
+                place(ctx, device_x, device_y, scale * HIGHLIGHT_SCALE * pixel_ratio);
+                signs::draw(ctx, sign, &style);
+                switch_to_device_pixels(ctx);
+            } else {
+                self.sprites.draw(ctx, frame.document, sign, &style, (device_x, device_y));
+            }
         }
     }
 
-    /// Turns the rings of the election timers.
-    pub(crate) fn turn_rings(&mut self, document: &Document, motion: &Traffic) {
+    /// Starts a burst for each lost message that has vanished since the previous frame, and removes
+    /// the bursts that have finished.
+    fn update_bursts(
+        &mut self,
+        messages: &[FlyingMessage<'_>],
+        cracks: &[(Point, Point)],
+        now_ms: f64,
+    ) {
+        // A lost message vanishes where it hits a partition, or else halfway along its path.
+        let mut loss_points = SortedMap::new();
+        for FlyingMessage { message, path, .. } in messages {
+            if message.lost {
+                loss_points.insert(message.id, path.point(path.end_of_lost(cracks)));
+            }
+        }
+
+        let previous_loss_points = std::mem::replace(&mut self.loss_points, loss_points);
+        for (id, (x, y)) in previous_loss_points {
+            let has_vanished = !self.loss_points.contains_key(&id);
+            if has_vanished {
+                self.bursts.push(Burst { x, y, start_ms: now_ms });
+            }
+        }
+
+        self.bursts.retain(|burst| now_ms - burst.start_ms < BURST_DURATION_MS);
+    }
+
+    /// Draws the bursts that mark where messages were lost. With reduced motion, each burst stays
+    /// on its first frame.
+    fn draw_bursts(
+        &self,
+        ctx: &CanvasRenderingContext2d,
+        frame: &DrawContext<'_>,
+        scale: f64,
+        pixel_ratio: f64,
+    ) {
+        for burst in &self.bursts {
+            let progress = ((frame.now_ms - burst.start_ms) / BURST_DURATION_MS).clamp(0.0, 1.0);
+            place(ctx, burst.x * pixel_ratio, burst.y * pixel_ratio, scale * pixel_ratio);
+            signs::burst(ctx, frame.palette, if frame.is_still { 0.0 } else { progress });
+        }
+    }
+
+    /// Updates the ring on each card to show how much of the node's election timeout is left.
+    pub(crate) fn turn_rings(&mut self, document: &Document, traffic: &Traffic) {
         for (node, ring) in self.rings.iter_mut() {
-            if !motion.timers.iter().any(|(timed, _)| timed == node) {
+            let has_timer = traffic.timers.iter().any(|(owner, _)| owner == node);
+            if !has_timer {
                 ring.show(0.0);
             }
         }
-        for (node, left) in &motion.timers {
-            let known = self.rings.get(node).is_some_and(|ring| ring.element.is_connected());
-            if !known {
-                let selector = format!("[data-ring=\"{}{}\"]", self.rings_of, node.0);
-                let found = document.query_selector(&selector).ok().flatten();
-                let Some(element) = found else { continue };
-                self.rings.insert(*node, TimerRing { element, shown: None });
-            }
-            if let Some(ring) = self.rings.get_mut(node) {
-                ring.show(*left);
+
+        for (node, fraction_left) in &traffic.timers {
+            if let Some(ring) = self.find_ring(document, *node) {
+                ring.show(*fraction_left);
             }
         }
+    }
+
+    /// Returns a node's timer ring. Its element is cached, and is only looked up again if Yew has
+    /// removed it from the document.
+    fn find_ring(&mut self, document: &Document, node: NodeId) -> Option<&mut TimerRing> {
+        let is_cached = self.rings.get(&node).is_some_and(|ring| ring.element.is_connected());
+        if !is_cached {
+            let selector = format!("[data-ring=\"{}{}\"]", self.ring_prefix, node.0);
+            let element = document.query_selector(&selector).ok().flatten()?;
+            self.rings.insert(node, TimerRing { element, shown_steps: None });
+        }
+        self.rings.get_mut(&node)
     }
 }
 
 impl TimerRing {
-    fn show(&mut self, left: f32) {
-        let offset = (RING_LENGTH * f64::from(1.0 - left.clamp(0.0, 1.0)) * 4.0).round();
-        // At most 400, so the cast is safe.
-        let quantized = offset as i32;
-        if self.shown != Some(quantized) {
-            let _ =
-                self.element.set_attribute("stroke-dashoffset", &Fixed(offset / 4.0).to_string());
-            self.shown = Some(quantized);
+    /// Fills the given fraction of the ring. The dash offset is rounded so that a change that's too
+    /// small to see doesn't touch the DOM.
+    fn show(&mut self, fraction_left: f32) {
+        const STEPS_PER_UNIT: f64 = 4.0;
+
+        let fraction_elapsed = f64::from(1.0 - fraction_left.clamp(0.0, 1.0));
+        let steps = (RING_LENGTH * fraction_elapsed * STEPS_PER_UNIT).round();
+        // There are at most 400 steps, so the cast is safe.
+        let new_steps = Some(steps as i32);
+        if self.shown_steps == new_steps {
+            return;
         }
+
+        let offset = Fixed(steps / STEPS_PER_UNIT).to_string();
+        let _ = self.element.set_attribute("stroke-dashoffset", &offset);
+        self.shown_steps = new_steps;
     }
 }
 
-impl CardBar {
+impl ProgressBar {
+    /// Shows how far the open card's message has traveled, from 0 to 1.
     fn show(&mut self, document: &Document, progress: f32) {
+        // Each card has a new element, so the cached one may no longer be in the document.
         if self.element.as_ref().is_none_or(|element| !element.is_connected()) {
-            *self = Self { element: document.get_element_by_id("message-progress"), shown: None };
+            self.element = document.get_element_by_id("message-progress");
+            self.shown_percent = None;
         }
-        // From 0 to 100, so the cast is safe.
+
+        // The value is between 0 and 100, so the cast is safe.
         let percent = (progress * 100.0).round() as u32;
-        if self.shown != Some(percent)
+        if self.shown_percent != Some(percent)
             && let Some(element) = &self.element
         {
             let _ = element.set_attribute("value", &percent.to_string());
-            self.shown = Some(percent);
+            self.shown_percent = Some(percent);
         }
     }
 }
 
+/// Sets the canvas's transform so that coordinates are in CSS pixels, like those of the layout.
+fn switch_to_css_pixels(ctx: &CanvasRenderingContext2d, pixel_ratio: f64) {
+    place(ctx, 0.0, 0.0, pixel_ratio);
+}
+
+/// Resets the canvas's transform so that coordinates are in device pixels.
+fn switch_to_device_pixels(ctx: &CanvasRenderingContext2d) {
+    place(ctx, 0.0, 0.0, 1.0);
+}
+
 /// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes'
-/// names, nor any text in a pause.
-fn spare_text(ctx: &CanvasRenderingContext2d, layout: &Layout, is_paused: bool, ratio: f64) {
-    let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
+/// names. While playback is paused, all of the text on the cards is protected.
+fn clip_around_card_text(
+    ctx: &CanvasRenderingContext2d,
+    layout: &Layout,
+    is_paused: bool,
+    pixel_ratio: f64,
+) {
+    switch_to_css_pixels(ctx, pixel_ratio);
+
+    // With the even-odd rule, each inner rectangle cuts a hole in the outer one.
     ctx.begin_path();
     ctx.rect(0.0, 0.0, layout.width, layout.height);
     for card in layout.nodes.values() {
-        let text = if is_paused { inside_of(card) } else { layout.name_on(card) };
-        ctx.rect(text.left(), text.top(), text.width, text.height);
+        let hole = if is_paused { inside_of(card) } else { layout.name_on(card) };
+        ctx.rect(hole.left(), hole.top(), hole.width, hole.height);
     }
     ctx.clip_with_canvas_winding_rule(CanvasWindingRule::Evenodd);
 }
 
-/// Draws the tails of all messages, with one stroke for each color and opacity.
+/// Draws the tail behind each message. To save canvas calls, all tails with the same color and
+/// opacity are drawn in a single stroke.
 fn draw_tails(
     ctx: &CanvasRenderingContext2d,
     palette: &Palette,
-    drawn: &[FlyingMessage<'_>],
-    ratio: f64,
+    messages: &[FlyingMessage<'_>],
+    pixel_ratio: f64,
 ) {
-    let mut alike = SortedMap::<(&str, u8), Vec<(Point, Point)>>::new();
-    for FlyingMessage { at, tail, paint, opacity, .. } in drawn {
-        // From 0 to 100, so the cast is safe.
-        let percent = (opacity * 100.0).round() as u8;
-        alike.or_default((palette.paint(*paint), percent)).push((*tail, *at));
+    let mut tails_by_style = SortedMap::<(&str, u8), Vec<(Point, Point)>>::new();
+    for message in messages {
+        let color = palette.paint(message.paint);
+        // The value is between 0 and 100, so the cast is safe.
+        let opacity_percent = (message.opacity * 100.0).round() as u8;
+        tails_by_style.or_default((color, opacity_percent)).push((message.tail, message.at));
     }
-    let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
-    ctx.set_line_width(TAIL.0);
-    for ((color, percent), tails) in alike {
-        ctx.set_global_alpha(f64::from(percent) / 100.0 * TAIL.1);
+
+    let (tail_width, tail_opacity) = TAIL;
+    switch_to_css_pixels(ctx, pixel_ratio);
+    ctx.set_line_width(tail_width);
+    for ((color, opacity_percent), tails) in tails_by_style {
+        ctx.set_global_alpha(f64::from(opacity_percent) / 100.0 * tail_opacity);
         ctx.set_stroke_style_str(color);
         ctx.begin_path();
         for (from, to) in tails {
-            ctx.move_to(from.0, from.1);
-            ctx.line_to(to.0, to.1);
+            add_segment(ctx, from, to);
         }
         ctx.stroke();
     }
 }
 
-/// A ring around the message whose card is open, and a line from it to the card.
+/// Circles the message at `(x, y)` and draws a line that connects it to its open card.
 #[inline(never)]
 fn draw_mark(
     ctx: &CanvasRenderingContext2d,
     palette: &Palette,
     mark: Mark,
     (x, y): Point,
-    ratio: f64,
+    pixel_ratio: f64,
 ) {
-    let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
+    const CONNECTOR_WIDTH: f64 = 1.0;
+    const CIRCLE_LINE_WIDTH: f64 = 2.5;
+    const CIRCLE_RADIUS: f64 = 17.0;
+
+    switch_to_css_pixels(ctx, pixel_ratio);
     ctx.set_stroke_style_str(palette.get(Color::Ink));
-    ctx.set_line_width(1.0);
+
+    ctx.set_line_width(CONNECTOR_WIDTH);
     ctx.begin_path();
-    ctx.move_to(mark.anchor.0, mark.anchor.1);
-    ctx.line_to(x, y);
+    add_segment(ctx, mark.anchor, (x, y));
     ctx.stroke();
-    ctx.set_line_width(2.5);
+
+    // Filling the circle hides the end of the connector.
+    ctx.set_line_width(CIRCLE_LINE_WIDTH);
     ctx.set_fill_style_str(palette.get(Color::Surface));
     ctx.begin_path();
-    let _ = ctx.arc(x, y, 17.0, 0.0, std::f64::consts::TAU);
+    let _ = ctx.arc(x, y, CIRCLE_RADIUS, 0.0, std::f64::consts::TAU);
     ctx.fill();
     ctx.stroke();
 }
 
-/// The line that the user draws to partition the cluster: solid where it was drawn, dashed beyond.
-fn draw_line(
+/// Draws the line that the user is dragging to partition the cluster. The part that they've dragged
+/// is solid, and a dashed extension shows how it divides the rest of the view.
+fn draw_partition_line(
     ctx: &CanvasRenderingContext2d,
     palette: &Palette,
     layout: &Layout,
     (from, to): (Point, Point),
-    ratio: f64,
+    pixel_ratio: f64,
 ) {
-    let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
+    const SOLID_WIDTH: f64 = 7.0;
+    const DASHED_WIDTH: f64 = 2.5;
+    const DASH_LENGTH: f64 = 9.0;
+    const GAP_LENGTH: f64 = 7.0;
+
+    switch_to_css_pixels(ctx, pixel_ratio);
     ctx.set_stroke_style_str(palette.get(Color::Fault));
-    let beyond = partition_line::extended(layout, from, to);
-    let dashes = js_sys::Array::of2(&JsValue::from(9.0), &JsValue::from(7.0));
-    for (ends, width, dashes) in [(beyond, 2.5, dashes), ((from, to), 7.0, js_sys::Array::new())] {
-        // An even number of lengths is never refused.
-        let _ = ctx.set_line_dash(&dashes);
+    let stroke = |(from, to), width, dash_pattern: js_sys::Array| {
+        // This can't fail, because both patterns are valid.
+        let _ = ctx.set_line_dash(&dash_pattern);
         ctx.set_line_width(width);
         ctx.begin_path();
-        ctx.move_to(ends.0.0, ends.0.1);
-        ctx.line_to(ends.1.0, ends.1.1);
+        add_segment(ctx, from, to);
         ctx.stroke();
-    }
+    };
+
+    let dashed = js_sys::Array::of2(&JsValue::from(DASH_LENGTH), &JsValue::from(GAP_LENGTH));
+    let solid = js_sys::Array::new();
+    stroke(partition_line::extended(layout, from, to), DASHED_WIDTH, dashed);
+    stroke((from, to), SOLID_WIDTH, solid);
+}
+
+/// Adds a straight line to the canvas's current path.
+fn add_segment(ctx: &CanvasRenderingContext2d, (x1, y1): Point, (x2, y2): Point) {
+    ctx.move_to(x1, y1);
+    ctx.line_to(x2, y2);
 }

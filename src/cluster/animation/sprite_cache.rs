@@ -1,8 +1,8 @@
-//! Sprites for messages: each distinct sign is drawn once, and then copied for every message that
-//! has it.
+//! Caches the icons of messages, called *signs*, as sprites.
 //!
-//! Drawing a sign takes some twenty canvas calls, many of which parse a color. Copying a sprite
-//! takes one. Hundreds of messages can be in flight, but they have only a few distinct signs.
+//! Drawing a sign takes about twenty canvas calls, many of which parse a color, while copying a
+//! sprite takes only one. Hundreds of messages can be in flight, but they share a few distinct
+//! signs, so each sign is drawn once and then copied.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_render::geometry::Point;
@@ -15,103 +15,131 @@ use crate::ui::canvas::signs;
 use crate::ui::canvas::signs::SignStyle;
 use crate::ui::canvas::surface::place;
 
-/// The sprites of one palette at one scale.
+/// The sprites for the current palette and scale.
 #[derive(Default)]
 pub(crate) struct SpriteCache {
+    /// The number of device pixels per unit of a sign's shape.
     scale: f64,
-    /// By the address of the sign, its color and size, and then by label.
-    kept: SortedMap<(usize, u64, Size), SortedMap<String, Sprite>>,
-    /// How many frames were drawn so far.
-    frame: u64,
+    groups: SortedMap<GroupKey, SpritesByLabel>,
+    current_frame: u64,
 }
 
-/// In device pixels.
+/// Identifies a group of sprites that differ only in their labels.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct GroupKey {
+    /// Signs are static, so an address is enough to tell them apart.
+    sign_address: usize,
+    hue: u64,
+    size: Size,
+}
+
+type SpritesByLabel = SortedMap<String, Sprite>;
+
+/// A width and height in device pixels.
 type Size = (u32, u32);
 
-/// A sprite that was unused for this many frames is reused for another label. Entries always have
-/// new numbers, and a new canvas costs more than drawing on an old one.
-const IDLE_FRAMES: u64 = 8;
+/// A sprite that goes unused for longer than this can be recycled for another label. Labels keep
+/// changing as the log grows, and creating a canvas costs more than redrawing an old one.
+const MAX_IDLE_FRAMES: u64 = 8;
 
-/// A sprite on its own small canvas.
+/// A sign that has been drawn on its own small canvas.
 struct Sprite {
     canvas: HtmlCanvasElement,
     ctx: CanvasRenderingContext2d,
-    /// The frame in which it was last used.
-    put_at: u64,
+    last_used_frame: u64,
 }
 
 impl SpriteCache {
     pub(crate) fn next_frame(&mut self) {
-        self.frame += 1;
+        self.current_frame += 1;
     }
 
-    /// Clears the cache, as after a change of colors.
-    pub(crate) fn forget(&mut self) {
-        self.kept.clear();
+    pub(crate) fn clear(&mut self) {
+        self.groups.clear();
     }
 
-    /// Sets the scale, in device pixels per pixel of a shape, and clears the cache if that changes
-    /// it.
-    pub(crate) fn resize(&mut self, scale: f64) {
+    /// Sets the scale to draw at. If it has changed, the existing sprites are discarded.
+    pub(crate) fn set_scale(&mut self, scale: f64) {
         if self.scale.to_bits() != scale.to_bits() {
             self.scale = scale;
-            self.forget();
+            self.clear();
         }
     }
 
-    /// Draws a message centered on a point, on a canvas that uses device pixels.
-    pub(crate) fn put(
+    /// Draws a message's sign centered on `(x, y)`, creating its sprite if necessary. `ctx` must be
+    /// using device pixels.
+    pub(crate) fn draw(
         &mut self,
         ctx: &CanvasRenderingContext2d,
         document: &Document,
         sign: Sign,
-        look @ &SignStyle { term, label, .. }: &SignStyle<'_>,
+        style: &SignStyle<'_>,
         (x, y): Point,
     ) {
-        let hue = term.checked_sub(1).map_or(0, |term| term % TERM_HUES + 1);
-        let half = half_size(label);
-        // A few dozen pixels, so the cast is lossless.
-        let side = |half: f64| (half * 2.0 * self.scale).ceil() as u32;
-        let size = (side(half.0), side(half.1));
-        let middle = (f64::from(size.0) / 2.0, f64::from(size.1) / 2.0);
-        let alike = self.kept.or_default((sign.as_ptr().addr(), hue, size));
-        if !alike.contains_key(label) {
-            let idle = take_idle(alike, self.frame);
-            let Some(stamp) = idle.or_else(|| Sprite::blank(document, size)) else { return };
-            stamp.redraw(sign, look, self.scale, middle);
-            alike.insert(label.to_string(), stamp);
+        let label = style.label;
+        let size = self.sprite_size(label);
+        let (width, height) = size;
+        let center_x = f64::from(width) / 2.0;
+        let center_y = f64::from(height) / 2.0;
+
+        let key = GroupKey { sign_address: sign.as_ptr().addr(), hue: hue_index(style.term), size };
+        let group = self.groups.or_default(key);
+        if !group.contains_key(label) {
+            let recycled = take_idle_sprite(group, self.current_frame);
+            let Some(sprite) = recycled.or_else(|| Sprite::blank(document, size)) else { return };
+            sprite.redraw(sign, style, self.scale, (center_x, center_y));
+            group.insert(label.to_string(), sprite);
         }
-        if let Some(stamp) = alike.get_mut(label) {
-            stamp.put_at = self.frame;
-            // Round to whole pixels, or the sprite would blur. Drawing fails only for an empty
-            // canvas.
-            let (left, top) = ((x - middle.0).round(), (y - middle.1).round());
-            let _ = ctx.draw_image_with_html_canvas_element(&stamp.canvas, left, top);
-        }
+
+        let Some(sprite) = group.get_mut(label) else { return };
+        sprite.last_used_frame = self.current_frame;
+
+        // Round to whole pixels, or the sprite would blur. Drawing only fails for an empty canvas.
+        let left = (x - center_x).round();
+        let top = (y - center_y).round();
+        let _ = ctx.draw_image_with_html_canvas_element(&sprite.canvas, left, top);
+    }
+
+    /// Returns the size of the canvas that a sign with this label needs.
+    fn sprite_size(&self, label: &str) -> Size {
+        let (half_width, half_height) = half_size(label);
+        // A sprite is only a few dozen pixels across, so the cast is lossless.
+        let full_length = |half: f64| (half * 2.0 * self.scale).ceil() as u32;
+        (full_length(half_width), full_length(half_height))
     }
 }
 
-/// Removes and returns a sprite that was unused for `IDLE_FRAMES`.
-fn take_idle(alike: &mut SortedMap<String, Sprite>, frame: u64) -> Option<Sprite> {
-    let is_idle = |(_, stamp): &(&String, &Sprite)| stamp.put_at + IDLE_FRAMES < frame;
-    let label = alike.iter().find(is_idle)?.0.clone();
-    alike.remove(&label)
+/// Returns the number of a term's color. Term 0 has its own, and later terms cycle through the
+/// rest.
+fn hue_index(term: u64) -> u64 {
+    if term == 0 { 0 } else { (term - 1) % TERM_HUES + 1 }
+}
+
+/// Removes and returns a sprite that hasn't been used recently, so that its canvas can be reused.
+fn take_idle_sprite(sprites: &mut SpritesByLabel, current_frame: u64) -> Option<Sprite> {
+    let is_idle = |sprite: &Sprite| sprite.last_used_frame + MAX_IDLE_FRAMES < current_frame;
+    let (label, _) = sprites.iter().find(|(_, sprite)| is_idle(sprite))?;
+    let label = label.clone();
+    sprites.remove(&label)
 }
 
 impl Sprite {
-    fn blank(document: &Document, size: Size) -> Option<Self> {
+    /// Creates an empty sprite on a new offscreen canvas.
+    fn blank(document: &Document, (width, height): Size) -> Option<Self> {
         let canvas: HtmlCanvasElement = document.create_element("canvas").ok()?.dyn_into().ok()?;
-        canvas.set_width(size.0);
-        canvas.set_height(size.1);
+        canvas.set_width(width);
+        canvas.set_height(height);
         let ctx = canvas.get_context("2d").ok().flatten()?.dyn_into().ok()?;
-        Some(Self { canvas, ctx, put_at: 0 })
+        Some(Self { canvas, ctx, last_used_frame: 0 })
     }
 
-    /// Replaces the sprite's content with a sign.
-    fn redraw(&self, sign: Sign, look: &SignStyle<'_>, scale: f64, (x, y): Point) {
+    /// Erases the sprite and draws a sign at its center.
+    fn redraw(&self, sign: Sign, style: &SignStyle<'_>, scale: f64, (center_x, center_y): Point) {
+        // Reset the transform that the previous sign left behind, or only part would be erased.
         place(&self.ctx, 0.0, 0.0, 1.0);
-        self.ctx.clear_rect(0.0, 0.0, x * 2.0, y * 2.0);
-        place(&self.ctx, x, y, scale);
-        signs::draw(&self.ctx, sign, look);
+        self.ctx.clear_rect(0.0, 0.0, center_x * 2.0, center_y * 2.0);
+
+        place(&self.ctx, center_x, center_y, scale);
+        signs::draw(&self.ctx, sign, style);
     }
 }

@@ -1,5 +1,7 @@
-//! The card of a link, whose two directions can be cut, slowed down, made lossy and mended, and the
-//! list of the links of a node, for users who can't point at one.
+//! The popups for network links.
+//!
+//! A link's card lets the user cut, restore, slow down, or add loss to each direction. The list of
+//! a node's links is another way to open those cards, for users who can't point at a link.
 
 use std::rc::Rc;
 
@@ -14,6 +16,7 @@ use kvorum_sim::cluster::{Action, LinkChange};
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::focus;
+use crate::cluster::props::StageView;
 use crate::model::layout::main_view::Popup;
 use crate::ui::widgets::dialog::close_button;
 use crate::ui::widgets::permit::Permit;
@@ -23,57 +26,55 @@ use crate::ui::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) layout: Rc<Layout>,
-    /// The link's two directions, each with whether it is cut.
-    pub(crate) ways: [(LinkView, bool); 2],
-    /// The network's defaults for links without settings of their own.
-    pub(crate) network: NetworkView,
-    pub(crate) on_act: Callback<Action>,
+    pub(crate) directions: [Direction; 2],
+    /// The settings that apply to any link that doesn't have its own.
+    pub(crate) defaults: NetworkView,
+    pub(crate) on_action: Callback<Action>,
     pub(crate) on_close: Callback<()>,
 }
 
-const SIZE: (f64, f64) = (268.0, 330.0);
+// Widths and heights, in pixels.
+const POPUP_SIZE: (f64, f64) = (268.0, 330.0);
+/// The area around a link's midpoint that its card shouldn't cover.
+const MIDPOINT_CLEARANCE: (f64, f64) = (28.0, 28.0);
 
-/// One direction of a link: its own settings, or else the network's defaults.
-pub(crate) fn direction_of(
-    links: &[LinkView],
-    network: &NetworkView,
-    from: NodeId,
-    to: NodeId,
-) -> LinkView {
-    let own = links.iter().find(|link| (link.from, link.to) == (from, to));
-    let NetworkView { latency, loss, duplicate, .. } = *network;
-    own.copied().unwrap_or(LinkView { from, to, latency, loss, duplicate })
+/// One direction of a link.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Direction {
+    link: LinkView,
+    is_cut: bool,
 }
 
+impl Direction {
+    /// Looks up one direction of a link. If it has no settings of its own, it gets the defaults.
+    pub(crate) fn new(view: &StageView, from: NodeId, to: NodeId) -> Self {
+        let NetworkView { latency, loss, duplicate, .. } = view.settings;
+        let default_link = LinkView { from, to, latency, loss, duplicate };
+        let custom_link = view.network.links.iter().find(|link| link.from == from && link.to == to);
+
+        Self {
+            link: custom_link.copied().unwrap_or(default_link),
+            is_cut: view.network.cuts.contains(&(from, to)),
+        }
+    }
+}
+
+/// Renders the popup for a link, with controls for each direction and for both at once.
 #[component]
 pub(crate) fn LinkCard(props: &Props) -> Html {
-    let [(there, _), (back, _)] = props.ways;
-    let (a, b) = (there.from, there.to);
+    let LinkView { from: a, to: b, .. } = props.directions[0].link;
     use_effect_with((a, b), |_| focus::set(&format!("{PLACE} button")));
-    let ends = message_path::link(&props.layout, a, b).unwrap_or_default();
-    let (x, y) = ((ends.0.0 + ends.1.0) / 2.0, (ends.0.1 + ends.1.1) / 2.0);
-    let (style, _) = beside(&props.layout, &Rect::around(x, y, (28.0, 28.0)), SIZE);
-    let is_cut = props.ways.iter().any(|(_, cut)| *cut);
-    let all = |name: &'static str, actions: Vec<Action>| {
-        let (last, on_act) = (actions.last().cloned(), props.on_act.clone());
-        let onclick = Callback::from(move |_| {
-            for action in &actions {
-                on_act.emit(action.clone());
-            }
-        });
-        let disabled = last.is_none();
-        let button =
-            html! { <button type="button" class="button" {disabled} {onclick}>{ name }</button> };
-        match last {
-            Some(action) => html! { <Permit {action}>{ button }</Permit> },
-            None => button,
-        }
-    };
-    let both = |make: fn(NodeId, NodeId) -> Action| {
-        [there, back].map(|way| make(way.from, way.to)).to_vec()
-    };
-    let mends = both(|from, to| Action::Mend { from, to });
-    let cuts = both(|from, to| Action::Cut { from, to });
+
+    let ((x1, y1), (x2, y2)) = message_path::link(&props.layout, a, b).unwrap_or_default();
+    let midpoint = Rect::around((x1 + x2) / 2.0, (y1 + y2) / 2.0, MIDPOINT_CLEARANCE);
+    let (style, _) = beside(&props.layout, &midpoint, POPUP_SIZE);
+
+    let controls =
+        props.directions.iter().map(|direction| direction_controls(direction, &props.on_action));
+    let is_cut = props.directions.iter().any(|direction| direction.is_cut);
+    let restore_both = vec![Action::Mend { from: a, to: b }, Action::Mend { from: b, to: a }];
+    let cut_both = vec![Action::Cut { from: a, to: b }, Action::Cut { from: b, to: a }];
+
     html! {
         <section
             class="menu fault-card"
@@ -83,72 +84,110 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
             onkeydown={keys(&props.on_close)}
         >
             <h3>{ format!("{a} ↔ {b}") }<small>{ "set each direction separately" }</small></h3>
-            { for props.ways.iter().map(|(way, cut)| one_way(props, way, *cut)) }
+            { for controls }
             <div class="fault-buttons">
                 if is_cut {
-                    { all("Restore both ways", mends) }
+                    { action_button("Restore both ways", restore_both, &props.on_action) }
                 } else {
-                    { all("Cut both ways", cuts) }
+                    { action_button("Cut both ways", cut_both, &props.on_action) }
                 }
-                { all("Back to normal", normal(props)) }
+                { action_button("Back to normal", reset_actions(props), &props.on_action) }
                 { close_button(&props.on_close) }
             </div>
         </section>
     }
 }
 
-/// The actions that mend the link and reset it to the network's defaults; empty if it is normal.
-fn normal(props: &Props) -> Vec<Action> {
-    let NetworkView { latency, loss, duplicate, .. } = props.network;
-    let change = LinkChange {
+/// Renders a button that performs several actions in order. It's disabled if there are no actions,
+/// or if the user isn't permitted to perform the last one.
+fn action_button(label: &'static str, actions: Vec<Action>, on_action: &Callback<Action>) -> Html {
+    let last_action = actions.last().cloned();
+    let disabled = actions.is_empty();
+
+    let on_action = on_action.clone();
+    let onclick = Callback::from(move |_| {
+        for action in &actions {
+            on_action.emit(action.clone());
+        }
+    });
+
+    let button =
+        html! { <button type="button" class="button" {disabled} {onclick}>{ label }</button> };
+    match last_action {
+        Some(action) => html! { <Permit {action}>{ button }</Permit> },
+        None => button,
+    }
+}
+
+/// Returns the actions that restore both directions of the link and reset them to the network's
+/// defaults. The list is empty if the link is already normal.
+fn reset_actions(props: &Props) -> Vec<Action> {
+    let NetworkView { latency, loss, duplicate, .. } = props.defaults;
+    let reset = LinkChange {
         latency: Some(latency),
         loss: Chance::from_ppm(loss),
         duplicate: Chance::from_ppm(duplicate),
     };
+
     let mut actions = Vec::new();
-    for (way, is_cut) in &props.ways {
-        let (from, to) = (way.from, way.to);
-        let is_own = (way.latency, way.loss, way.duplicate) != (latency, loss, duplicate);
-        if *is_cut {
+    for &Direction { link, is_cut } in &props.directions {
+        let LinkView { from, to, .. } = link;
+        if is_cut {
             actions.push(Action::Mend { from, to });
         }
-        if is_own {
-            actions.push(Action::Link { from, to, change });
+
+        let has_custom_settings =
+            link.latency != latency || link.loss != loss || link.duplicate != duplicate;
+        if has_custom_settings {
+            actions.push(Action::Link { from, to, change: reset });
         }
     }
     actions
 }
 
-fn one_way(props: &Props, way: &LinkView, cut: bool) -> Html {
-    let (from, to) = (way.from, way.to);
+/// Renders the controls for one direction of a link: a button that cuts or restores it, and sliders
+/// for its latency and loss.
+fn direction_controls(direction: &Direction, on_action: &Callback<Action>) -> Html {
+    let Direction { link, is_cut } = *direction;
+    let LinkView { from, to, .. } = link;
     let name = format!("{from} → {to}");
-    let change = move |change| Action::Link { from, to, change };
-    let on_latency = props.on_act.reform(move |latency: Duration| {
-        change(LinkChange { latency: Some((latency, latency)), ..LinkChange::default() })
-    });
-    let on_loss = props.on_act.reform(move |percent| {
-        change(LinkChange { loss: chance(percent), ..LinkChange::default() })
-    });
-    let action = if cut { Action::Mend { from, to } } else { Action::Cut { from, to } };
-    let on_cut = {
-        let action = action.clone();
-        props.on_act.reform(move |_| action.clone())
+
+    let (verb, toggle_action) = if is_cut {
+        ("Restore", Action::Mend { from, to })
+    } else {
+        ("Cut", Action::Cut { from, to })
     };
-    let verb = if cut { "Restore" } else { "Cut" };
-    let loss = percent(way.loss);
-    let latency_label = format!("Latency {name}");
-    let latency = latency_words(way.latency);
+    let on_toggle = {
+        let action = toggle_action.clone();
+        on_action.reform(move |_| action.clone())
+    };
+
+    let change_action = move |change| Action::Link { from, to, change };
+    let on_latency = on_action.reform(move |latency: Duration| {
+        change_action(LinkChange { latency: Some((latency, latency)), ..LinkChange::default() })
+    });
+    let (_, max_latency) = link.latency;
+    let latency_text = latency_words(link.latency);
+    let latency_slider =
+        span(format!("Latency {name}"), &LATENCIES, max_latency, &latency_text, &on_latency);
+
+    let on_loss = on_action.reform(move |percent| {
+        change_action(LinkChange { loss: chance(percent), ..LinkChange::default() })
+    });
+    let loss = percent(link.loss);
+    let loss_slider = single(format!("Loss {name}"), &CHANCES, loss, &format!("{loss} %"), on_loss);
+
     html! {
-        <fieldset key={name.clone()} class="one-way" data-cut={cut.to_string()}>
-            <legend>{ &name }{ if cut { " is cut" } else { "" } }</legend>
-            <Permit {action}>
-                <button type="button" class="button" onclick={on_cut}>
+        <fieldset key={name.clone()} class="one-way" data-cut={is_cut.to_string()}>
+            <legend>{ &name }{ if is_cut { " is cut" } else { "" } }</legend>
+            <Permit action={toggle_action}>
+                <button type="button" class="button" onclick={on_toggle}>
                     { format!("{verb} {name}") }
                 </button>
             </Permit>
-            <Permit action={change(LinkChange::default())}>
-                { span(latency_label, &LATENCIES, way.latency.1, &latency, &on_latency) }
-                { single(format!("Loss {name}"), &CHANCES, loss, &format!("{loss} %"), on_loss) }
+            <Permit action={change_action(LinkChange::default())}>
+                { latency_slider }
+                { loss_slider }
             </Permit>
         </fieldset>
     }
@@ -159,43 +198,37 @@ pub(crate) struct ListProps {
     pub(crate) layout: Rc<Layout>,
     pub(crate) node: NodeId,
     pub(crate) cuts: Vec<(NodeId, NodeId)>,
-    pub(crate) links: Vec<LinkView>,
+    /// The link directions that have their own settings.
+    pub(crate) custom_links: Vec<LinkView>,
     pub(crate) on_open: Callback<Option<Popup>>,
 }
 
-/// The links of a node as a list.
+/// Renders a menu of a node's links. Choosing a link opens its card.
 #[component]
 pub(crate) fn LinkList(props: &ListProps) -> Html {
-    let ListProps { layout, node, cuts, links, on_open } = props;
-    let node = *node;
+    let ListProps { layout, on_open, .. } = props;
+    let node = props.node;
     use_effect_with(node, |_| focus::set(&format!("{PLACE} button")));
-    let Some(card) = layout.node(node) else {
+
+    let Some(card_rect) = layout.node(node) else {
         return html! { <div hidden=true /> };
     };
-    let item = |other: NodeId| {
-        let ways = [(node, other), (other, node)];
-        let state = match ways.map(|way| cuts.contains(&way)) {
-            [true, true] => "cut both ways",
-            [true, false] => "outgoing direction cut",
-            [false, true] => "incoming direction cut",
-            [false, false] if links.iter().any(|link| ways.contains(&(link.from, link.to))) => {
-                "slow or lossy"
-            }
-            [false, false] => "normal",
-        };
-        let opened = Popup::Link(node.min(other), node.max(other));
-        let onclick = on_open.reform(move |_| Some(opened));
+    let (style, _) = beside(layout, card_rect, POPUP_SIZE);
+
+    let peers = layout.nodes.keys().copied().filter(|peer| *peer != node);
+    let menu_item = |peer: NodeId| {
+        let link_popup = Popup::Link(node.min(peer), node.max(peer));
+        let onclick = on_open.reform(move |_| Some(link_popup));
         html! {
-            <button key={other.0} type="button" class="menu-item" {onclick}>
-                { format!("Link to {other}") }
-                <small>{ state }</small>
+            <button key={peer.0} type="button" class="menu-item" {onclick}>
+                { format!("Link to {peer}") }
+                <small>{ link_status(props, peer) }</small>
             </button>
         }
     };
+
     let on_close = on_open.reform(|()| None);
     let on_backdrop = on_close.reform(|_| ());
-    let others = layout.nodes.keys().copied().filter(|other| *other != node);
-    let (style, _) = beside(layout, card, SIZE);
     html! {
         <>
             <div class="menu-back" onclick={on_backdrop} />
@@ -206,8 +239,24 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
                 {style}
                 onkeydown={keys(&on_close)}
             >
-                { for others.map(item) }
+                { for peers.map(menu_item) }
             </div>
         </>
+    }
+}
+
+/// Describes the condition of the link between the list's node and `peer`.
+fn link_status(props: &ListProps, peer: NodeId) -> &'static str {
+    let outgoing = (props.node, peer);
+    let incoming = (peer, props.node);
+    let has_custom_settings =
+        props.custom_links.iter().any(|link| [outgoing, incoming].contains(&(link.from, link.to)));
+
+    match (props.cuts.contains(&outgoing), props.cuts.contains(&incoming)) {
+        (true, true) => "cut both ways",
+        (true, false) => "outgoing direction cut",
+        (false, true) => "incoming direction cut",
+        (false, false) if has_custom_settings => "slow or lossy",
+        (false, false) => "normal",
     }
 }

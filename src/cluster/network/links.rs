@@ -1,10 +1,13 @@
-//! Draws the network's display list under the cards, as SVG elements. Unlike a canvas, they are
-//! part of the first picture and follow forced colors.
+//! Draws the network's links underneath the cards.
+//!
+//! The links use SVG rather than a canvas so that they can be part of the prerendered page and
+//! adapt to the browser's forced colors mode.
 
 use std::rc::Rc;
 
-use kvorum_render::display::stage::{Network, network};
+use kvorum_render::display::stage::{Network, network as display_list};
 use kvorum_render::display::{Item, Paint};
+use kvorum_render::drawing::colors::hue;
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Layout;
 use yew::{Html, Properties, component, html, use_mut_ref};
@@ -17,23 +20,30 @@ pub(crate) struct Props {
     pub(crate) network: Network,
 }
 
+/// Renders the network's links as an SVG image that covers the cluster view.
 #[component]
 pub(crate) fn Links(props: &Props) -> Html {
-    let Props { layout, network: state } = props;
-    // A change of this attribute fades the lines in, while the cards glide to their new places.
-    let parted = use_mut_ref(|| None);
-    if state.is_apart || parted.borrow().is_some() {
-        parted.replace(Some(if state.is_apart { "true" } else { "false" }));
+    let Props { layout, network } = props;
+
+    // Changing `data-parted` fades the links in while the cards glide to their new positions. It's
+    // left unset until the first partition so that the links don't fade in at startup.
+    let parted_attribute = use_mut_ref(|| None);
+    if network.is_apart {
+        parted_attribute.replace(Some("true"));
+    } else if parted_attribute.borrow().is_some() {
+        parted_attribute.replace(Some("false"));
     }
+
     let mut elements = Vec::new();
-    for item in network(layout, state).items {
-        draw(item, &mut elements);
+    for item in display_list(layout, network).items {
+        push_svg_elements(item, &mut elements);
     }
+
     html! {
         <svg
             class="links"
             aria-hidden="true"
-            data-parted={*parted.borrow()}
+            data-parted={*parted_attribute.borrow()}
             width={Fixed(layout.width).to_string()}
             height={Fixed(layout.height).to_string()}
         >
@@ -42,20 +52,23 @@ pub(crate) fn Links(props: &Props) -> Html {
     }
 }
 
-fn draw(item: Item, elements: &mut Vec<Html>) {
+/// Converts an item from the display list to SVG, and appends the result to `elements`.
+fn push_svg_elements(item: Item, elements: &mut Vec<Html>) {
     match item {
         Item::Line { points, stroke, opacity } => {
-            for ends in points.windows(2) {
+            for segment in points.windows(2) {
+                let (x1, y1) = segment[0];
+                let (x2, y2) = segment[1];
                 let dashes =
                     stroke.dashes.map(|[dash, gap]| format!("{} {}", Fixed(dash), Fixed(gap)));
                 elements.push(html! {
                     <line
                         key={elements.len()}
-                        x1={px(ends[0].0)}
-                        y1={px(ends[0].1)}
-                        x2={px(ends[1].0)}
-                        y2={px(ends[1].1)}
-                        stroke={css(stroke.paint)}
+                        x1={px(x1)}
+                        y1={px(y1)}
+                        x2={px(x2)}
+                        y2={px(y2)}
+                        stroke={css_color(stroke.paint)}
                         stroke-width={Fixed(stroke.width).to_string()}
                         opacity={Fixed(opacity).to_string()}
                         stroke-dasharray={dashes}
@@ -63,39 +76,40 @@ fn draw(item: Item, elements: &mut Vec<Html>) {
                 });
             }
         }
-        Item::Rect { place, radius, fill, .. } => elements.push(html! {
+        Item::Rect { place: rect, radius, fill, .. } => elements.push(html! {
             <rect
                 key={elements.len()}
-                x={px(place.left())}
-                y={px(place.top())}
-                width={px(place.width)}
-                height={px(place.height)}
+                x={px(rect.left())}
+                y={px(rect.top())}
+                width={px(rect.width)}
+                height={px(rect.height)}
                 rx={px(radius)}
-                fill={css(fill)}
+                fill={css_color(fill)}
             />
         }),
-        Item::Sign { at: (x, y), sign, own, .. } => elements.push(html! {
+        Item::Sign { at: (x, y), sign, own: paint, .. } => elements.push(html! {
             <g
                 key={elements.len()}
                 transform={format!("translate({} {})", px(x), px(y))}
-                color={css(own)}
+                color={css_color(paint)}
             >
                 { icons::sign(sign, "") }
             </g>
         }),
-        // The network has neither.
+        // The network's display list never contains these.
         Item::Text { .. } | Item::Clip(_) => {}
     }
 }
 
+/// Formats a length in pixels for an SVG attribute.
 fn px(value: f64) -> String {
     format!("{:.1}", Fixed(value))
 }
 
-fn css(paint: Paint) -> String {
+fn css_color(paint: Paint) -> String {
     match paint {
         Paint::Color(color) => color.css().to_string(),
-        Paint::Term(term) => format!("var(--term-{})", kvorum_render::drawing::colors::hue(term)),
+        Paint::Term(term) => format!("var(--term-{})", hue(term)),
         Paint::Token(name) => format!("var(--{name})"),
     }
 }

@@ -1,8 +1,10 @@
-//! The card of a message in flight, with its fields and actions, and the list of all messages in
-//! flight, for users who can't point at one.
+//! The popups for messages in flight.
 //!
-//! The card does not move, so that no button moves away from the pointer. The painter marks its
-//! message and draws a line from the message to the card.
+//! A message's card shows its fields and lets the user drop, deliver, duplicate, or delay it. The
+//! list of all messages is another way to open a card, for users who can't point at a message.
+//!
+//! The card doesn't follow its message, because its buttons would move out from under the pointer.
+//! Instead, the renderer circles the message and draws a line from it to the card.
 
 use std::rc::Rc;
 
@@ -11,6 +13,7 @@ use kvorum_playground::view::MessageDetail;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
 use kvorum_render::format::explanations;
+use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use web_sys::HtmlInputElement;
@@ -35,47 +38,46 @@ pub(crate) struct Props {
     pub(crate) frame: FrameContext,
     pub(crate) layout: Rc<Layout>,
     pub(crate) message: MessageDetail,
-    pub(crate) on_act: Callback<Action>,
+    pub(crate) on_action: Callback<Action>,
     pub(crate) on_close: Callback<()>,
 }
 
-/// Wide enough for the four buttons; the height is the maximum for a message without entries.
-const SIZE: (f64, f64) = (288.0, 366.0);
+/// The card's width and height in pixels. It fits the four buttons and any message without entries.
+const CARD_SIZE: (f64, f64) = (288.0, 366.0);
 
-/// The default delay.
-const DELAY: Duration = Duration::from_millis(50);
+/// The width and height of the area around a message that its card shouldn't cover.
+const MESSAGE_CLEARANCE: (f64, f64) = (36.0, 36.0);
 
-/// The maximum number of messages in the list.
-const MAX_LISTED: usize = 40;
+const DEFAULT_DELAY: Duration = Duration::from_millis(50);
+const MIN_DELAY: Duration = Duration::from_millis(1);
+const MAX_DELAY: Duration = Duration::from_secs(600);
 
+const MAX_LISTED_MESSAGES: usize = 40;
+
+/// Renders the popup that explains a message and lets the user interfere with it.
 #[component]
 pub(crate) fn MessageCard(props: &Props) -> Html {
     let MessageDetail { id, from, to, .. } = &props.message;
     let id = *id;
-    let delay = use_node_ref();
-    let place = use_memo((id, Rc::clone(&props.layout)), |(id, layout)| {
-        let motion = props.frame.look().stage.shown(props.session.traffic());
-        let drawn = props.frame.look().stage.messages(&motion, wants_less_motion());
-        let at = drawn.iter().find(|flying| flying.message.id == *id).map(|flying| flying.at);
-        let (x, y) = at.unwrap_or((layout.width / 2.0, layout.height / 2.0));
-        beside(layout, &Rect::around(x, y, (36.0, 36.0)), SIZE)
-    });
-    let sentence = use_memo(id, |id| {
-        let mut views = props.session.traffic().messages.into_iter().map(|message| message.view);
-        let view = views.find(|message| message.id == *id)?;
-        Some(explanations::message(&props.message, &view))
-    });
-    let (style, anchor) = (place.0.clone(), place.1);
+    let delay_input = use_node_ref();
+
+    // The position and explanation are memoized so that they don't change as the message moves on.
+    let position = use_memo((id, Rc::clone(&props.layout)), |_| card_position(props));
+    let (style, anchor) = (*position).clone();
+    let explanation = use_memo(id, |_| explain_message(props));
+
+    // Have the renderer connect the message to this card for as long as the card is open.
     use_effect_with((id, anchor), {
         let frame = props.frame.clone();
-        move |(message, anchor)| {
-            let mark = Mark { message: *message, anchor: *anchor };
-            frame.change(|rendered| rendered.mark = Some(mark));
+        move |&(message, anchor)| {
+            frame.change(|rendered| rendered.mark = Some(Mark { message, anchor }));
             move || frame.change(|rendered| rendered.mark = None)
         }
     });
-    // The button that had the focus is gone when the message has ended.
+
+    // Focus the first button. Do it again when the message ends, since that removes most buttons.
     use_effect_with((id, props.message.has_ended()), |_| focus::set(&format!("{PLACE} button")));
+
     html! {
         <section
             class="menu fault-card"
@@ -86,20 +88,45 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
             onkeydown={keys(&props.on_close)}
         >
             <h3>{ props.message.title() }<small>{ format!("m{id}: {from} → {to}") }</small></h3>
-            <p id="explanation" class="explanation">{ sentence.as_deref().map(text_with_marks) }</p>
-            { passage(&props.message) }
+            <p id="explanation" class="explanation">
+                { explanation.as_deref().map(text_with_marks) }
+            </p>
+            { delivery_progress(&props.message) }
             { fields(&props.message) }
-            { buttons(props, &delay) }
+            { action_buttons(props, &delay_input) }
         </section>
     }
 }
 
-/// The fields start open for the messages of a user's program.
+/// Positions the card beside its message, or near the center of the view if the message isn't
+/// visible. Returns the card's CSS and the point on its edge that faces the message.
+fn card_position(props: &Props) -> (String, Point) {
+    let Props { session, frame, layout, message, .. } = props;
+    let traffic = frame.look().stage.shown(session.traffic());
+    let visible_messages = frame.look().stage.messages(&traffic, wants_less_motion());
+
+    let (x, y) = match visible_messages.iter().find(|flying| flying.message.id == message.id) {
+        Some(flying) => flying.at,
+        None => (layout.width / 2.0, layout.height / 2.0),
+    };
+    beside(layout, &Rect::around(x, y, MESSAGE_CLEARANCE), CARD_SIZE)
+}
+
+/// Explains the card's message in plain words. Returns `None` if it's no longer in flight.
+fn explain_message(props: &Props) -> Option<String> {
+    let in_flight = props.session.traffic().messages;
+    let message = in_flight.iter().find(|message| message.view.id == props.message.id)?;
+    Some(explanations::message(&props.message, &message.view))
+}
+
+/// Renders a message's fields in a collapsible section, which starts out expanded if the message
+/// comes from a user's program.
 fn fields(message: &MessageDetail) -> Html {
+    let is_from_program = message.data.is_some() || message.text.is_some();
     html! {
-        <details class="message-fields" open={message.data.is_some() || message.text.is_some()}>
+        <details class="message-fields" open={is_from_program}>
             <summary>{ "Fields" }</summary>
-            <dl class="facts">{ for message.rows().iter().map(field) }</dl>
+            <dl class="facts">{ for message.rows().iter().map(field_row) }</dl>
             if let Some(text) = message.text.as_ref().filter(|text| !text.json.is_empty()) {
                 <code class="message-json" translate="no">{ &text.json }</code>
             }
@@ -107,124 +134,132 @@ fn fields(message: &MessageDetail) -> Html {
     }
 }
 
-fn field((name, value): &(String, String)) -> Html {
+fn field_row((name, value): &(String, String)) -> Html {
     html! { <div><dt>{ name }</dt><dd>{ value }</dd></div> }
 }
 
-/// The message's progress bar, which the painter moves.
-fn passage(message: &MessageDetail) -> Html {
-    let arrives = clock_text(message.arrives_at);
-    let end = match &message.lost {
+/// Shows when a message was sent and what will become of it. The progress bar has no value here
+/// because the renderer updates it on every frame.
+fn delivery_progress(message: &MessageDetail) -> Html {
+    let arrival_time = clock_text(message.arrives_at);
+    let status = match &message.lost {
         None if message.has_ended() => "no longer in flight".to_string(),
         None if message.arrives_at == Time::END => "waiting for you to deliver it".to_string(),
-        None if message.is_held() => format!("held until {arrives} at the latest"),
-        None => format!("arrives at {arrives}"),
-        Some(why) => format!("lost in transit: {why}"),
+        None if message.is_held() => format!("held until {arrival_time} at the latest"),
+        None => format!("arrives at {arrival_time}"),
+        Some(reason) => format!("lost in transit: {reason}"),
     };
+
     html! {
         <p class="passage">
             <progress id="message-progress" max="100" aria-label="Delivery progress" />
-            <small>{ format!("sent at {}, {end}", clock_text(message.sent_at)) }</small>
+            <small>{ format!("sent at {}, {status}", clock_text(message.sent_at)) }</small>
         </p>
     }
 }
 
-fn buttons(props: &Props, delay: &NodeRef) -> Html {
+/// Renders the buttons that act on a message. Once it's no longer in flight, only *Close* remains.
+fn action_buttons(props: &Props, delay_input: &NodeRef) -> Html {
     let close = close_button(&props.on_close);
     if props.message.has_ended() {
         return html! { <div class="fault-buttons">{ close }</div> };
     }
+
     let id = MessageId(props.message.id);
-    let mail = move |handling| Action::Mail { which: MessageRef::Numbered(id), handling };
-    let button = |name: &'static str, hint: &'static str, handling| {
-        let onclick = props.on_act.reform(move |_| mail(handling));
+    let button = |label: &'static str, title: &'static str, handling| {
+        let onclick = props.on_action.reform(move |_| message_action(id, handling));
         html! {
-            <Permit action={mail(handling)}>
-                <button type="button" class="button" title={hint} {onclick}>{ name }</button>
+            <Permit action={message_action(id, handling)}>
+                <button type="button" class="button" {title} {onclick}>{ label }</button>
             </Permit>
         }
     };
-    let on_delay = callback((props.on_act.clone(), delay.clone()), move |(on_act, delay), _| {
-        let typed = delay.cast::<HtmlInputElement>().map(|input| input.value());
-        let typed = typed.and_then(|typed| typed.trim().parse().ok());
-        let delay = typed.map_or(DELAY, Duration::from_millis);
-        let delay = delay.clamp(Duration::from_millis(1), Duration::from_secs(600));
-        on_act.emit(mail(MessageAction::Delay(delay)));
-    });
-    let deliver_hint = "Deliver this message immediately, even if it would have been lost";
+    let deliver_title = "Deliver this message immediately, even if it would have been lost";
+
     html! {
         <div class="fault-buttons">
             { button("Drop", "Discard this message so that it never arrives", MessageAction::Drop) }
-            { button("Deliver now", deliver_hint, MessageAction::Deliver) }
+            { button("Deliver now", deliver_title, MessageAction::Deliver) }
             { button("Duplicate", "Send a copy of this message now", MessageAction::Duplicate) }
-            <Permit action={mail(MessageAction::Delay(DELAY))}>
-                <span class="delay">
-                    <button
-                        type="button"
-                        class="button"
-                        title="Delay this message by the time you enter"
-                        onclick={on_delay}
-                    >
-                        { "Delay" }
-                    </button>
-                    <label>
-                        <input
-                            ref={delay}
-                            type="number"
-                            min="1"
-                            max="600000"
-                            value={DELAY.as_millis().to_string()}
-                            aria-label="Delay in milliseconds"
-                        />
-                        { " ms" }
-                    </label>
-                </span>
-            </Permit>
+            { delay_controls(id, delay_input, &props.on_action) }
             { close }
         </div>
     }
 }
 
+/// Renders the *Delay* button and the input for the number of milliseconds.
+fn delay_controls(id: MessageId, input: &NodeRef, on_action: &Callback<Action>) -> Html {
+    let on_delay = callback((on_action.clone(), input.clone()), move |(on_action, input), _| {
+        let delay = read_delay(input).unwrap_or(DEFAULT_DELAY).clamp(MIN_DELAY, MAX_DELAY);
+        on_action.emit(message_action(id, MessageAction::Delay(delay)));
+    });
+
+    html! {
+        <Permit action={message_action(id, MessageAction::Delay(DEFAULT_DELAY))}>
+            <span class="delay">
+                <button
+                    type="button"
+                    class="button"
+                    title="Delay this message by the time you enter"
+                    onclick={on_delay}
+                >
+                    { "Delay" }
+                </button>
+                <label>
+                    <input
+                        ref={input}
+                        type="number"
+                        min="1"
+                        max="600000"
+                        value={DEFAULT_DELAY.as_millis().to_string()}
+                        aria-label="Delay in milliseconds"
+                    />
+                    { " ms" }
+                </label>
+            </span>
+        </Permit>
+    }
+}
+
+/// Reads the delay that the user typed. Returns `None` unless it's a whole number of milliseconds.
+fn read_delay(input: &NodeRef) -> Option<Duration> {
+    let text = input.cast::<HtmlInputElement>()?.value();
+    let millis = text.trim().parse().ok()?;
+    Some(Duration::from_millis(millis))
+}
+
+/// Builds the simulator action that drops, delivers, duplicates, or delays the given message.
+fn message_action(id: MessageId, handling: MessageAction) -> Action {
+    Action::Mail { which: MessageRef::Numbered(id), handling }
+}
+
 #[derive(Properties, PartialEq)]
 pub(crate) struct ListProps {
     pub(crate) session: Session,
-    /// The playground's revision, so that the list is rendered again when the messages may have
-    /// changed.
+    /// The playground's revision. It's only here to trigger a render when the messages may change.
     pub(crate) revision: u64,
     pub(crate) on_open: Callback<Option<Popup>>,
 }
 
-/// The messages in flight as a list, the oldest first.
+/// Renders a menu of the messages in flight, oldest first. Choosing a message opens its card.
 #[component]
 pub(crate) fn MessageList(props: &ListProps) -> Html {
+    let ListProps { session, on_open, .. } = props;
     use_effect_with((), |()| focus::set(&format!("{PLACE} button")));
-    let (playground, on_open) = (props.session.shown(), &props.on_open);
-    let (messages, count) = playground.messages(MAX_LISTED);
-    let now = props.session.now();
-    let item = |message: &MessageDetail| {
-        let MessageDetail { id, from, to, arrives_at, .. } = message;
-        let opened = Popup::Message(*id);
-        let there = span(arrives_at.since(now));
-        let arrival = if *arrives_at == Time::END {
-            format!("m{id}, waiting for you")
-        } else if message.is_held() {
-            format!("m{id}, held for up to another {there}")
-        } else {
-            format!("m{id}, arrives in {there}")
-        };
-        let onclick = on_open.reform(move |_| Some(opened));
-        html! {
-            <button key={*id} type="button" class="menu-item" {onclick}>
-                { format!("{} {from} → {to}", message.title()) }
-                <small>{ arrival }</small>
-            </button>
-        }
+
+    let playground = session.shown();
+    let (messages, total) = playground.messages(MAX_LISTED_MESSAGES);
+    let now = session.now();
+    let items: Html = messages.iter().map(|message| list_item(message, now, on_open)).collect();
+
+    let subtitle = if total == 0 {
+        "No messages are in flight.".to_string()
+    } else if total > MAX_LISTED_MESSAGES {
+        format!("Showing the oldest of {total} messages.")
+    } else {
+        format!("{total} in flight, oldest first.")
     };
-    let words = match count {
-        0 => "No messages are in flight.".to_string(),
-        count if count > MAX_LISTED => format!("Showing the oldest of {count} messages."),
-        count => format!("{count} in flight, oldest first."),
-    };
+
     let on_close = on_open.reform(|()| None);
     let on_close_click = on_close.reform(|_| ());
     html! {
@@ -236,13 +271,38 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
                 aria-label="Messages in flight"
                 onkeydown={keys(&on_close)}
             >
-                <h3>{ "Messages in flight" }<small>{ words }</small></h3>
-                // Beside siblings without keys, Yew would replace the button that has the focus.
-                { messages.iter().map(item).collect::<Html>() }
+                <h3>{ "Messages in flight" }<small>{ subtitle }</small></h3>
+                // The items need their own list. If they shared one with siblings that have no
+                // keys, Yew would replace the focused button.
+                { items }
                 <button type="button" class="menu-item" onclick={&on_close_click}>
                     { "Close" }
                 </button>
             </section>
         </>
+    }
+}
+
+/// Renders a menu item that says when a message will arrive. Clicking it opens the message's card.
+fn list_item(message: &MessageDetail, now: Time, on_open: &Callback<Option<Popup>>) -> Html {
+    let MessageDetail { id, from, to, arrives_at, .. } = message;
+
+    let time_left = span(arrives_at.since(now));
+    let status = if *arrives_at == Time::END {
+        // In manual mode, a message doesn't arrive until the user delivers it.
+        format!("m{id}, waiting for you")
+    } else if message.is_held() {
+        format!("m{id}, held for up to another {time_left}")
+    } else {
+        format!("m{id}, arrives in {time_left}")
+    };
+
+    let card = Popup::Message(*id);
+    let onclick = on_open.reform(move |_| Some(card));
+    html! {
+        <button key={*id} type="button" class="menu-item" {onclick}>
+            { format!("{} {from} → {to}", message.title()) }
+            <small>{ status }</small>
+        </button>
     }
 }

@@ -1,4 +1,8 @@
-//! The views that replace the stage: data, logs, space-time, clients, charts, differences.
+//! Other ways to look at a run, which the user can show in place of the cluster view.
+//!
+//! These are the table of keys and values, the space-time diagram, the clients' operations, the
+//! charts, and the differences between node states. The log view is in
+//! [`crate::cluster::log_table`], because it shares its table with the cluster view.
 
 pub(crate) mod charts;
 pub(crate) mod clients;
