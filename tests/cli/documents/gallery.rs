@@ -8,7 +8,7 @@ use kvorum_raft::Rule;
 use kvorum_render::format::address::{StartOptions, parameter};
 use kvorum_script::recording::Instant;
 
-use super::incidents::broken;
+use super::incidents::{self, broken};
 use super::made::{Part, assert_made, block, blocks, read};
 use super::played::{apply, go, open, play};
 use super::scripts::Incident;
@@ -95,12 +95,11 @@ const WITHOUT_A_RULE: [Rule; 5] = [
 
 #[test]
 fn every_link_of_the_gallery_opens_and_shows_what_is_said() {
-    let sections: [(&str, Vec<Situation>); 5] = [
+    let sections: [(&str, Vec<Situation>); 4] = [
         ("course", OF_THE_COURSE.map(of_the_course).into()),
         ("seeds", BY_SEED.map(by_seed).into()),
         ("stories", BY_THE_RULES.map(story).into()),
         ("rules", WITHOUT_A_RULE.map(famous).into()),
-        ("incidents", Incident::all().iter().map(incident).collect()),
     ];
     let told = |situations: &[Situation]| -> String {
         let told = |it: &Situation| {
@@ -109,7 +108,7 @@ fn every_link_of_the_gallery_opens_and_shows_what_is_said() {
         situations.iter().map(told).collect()
     };
     let parts = sections.each_ref().map(|(name, situations)| -> Part { (name, told(situations)) });
-    assert_made("docs/learn/gallery.md", &parts);
+    assert_made("docs/learn/gallery.md", &[&parts[..], &incidents::tables()].concat());
 
     let written = blocks("docs/learn/gallery.md");
     let links = written.iter().map(|(_, text)| text.trim_end());
@@ -211,23 +210,31 @@ fn famous(rule: Rule) -> Situation {
     }
 }
 
-/// The run without the incident's rules, at the instant at which its script stops.
-fn incident(incident: &Incident) -> Situation {
-    let (runner, _) = incident.play_without(&incident.rules());
-    let cluster = runner.run().cluster();
-    let shown = Instant { events: cluster.events(), at: cluster.now() };
-    let link = format!("#{}", Bookmark::of(&runner).to_fragment());
-    let opened = open(&link).bookmark();
-    assert_eq!(
-        (opened.shown, opened.digest),
-        (shown, Some(cluster.digest())),
-        "{}",
-        incident.name()
-    );
-    Situation {
-        title: incident.title().to_string(),
-        says: incident.field("System").expect("a field `System`"),
-        link,
-        claims: broken(&runner).iter().map(|property| format!("violates {property}")).collect(),
+#[test]
+fn every_incident_has_a_walkthrough_with_the_name_of_its_script() {
+    for incident in Incident::all() {
+        let name = incident.name();
+        assert!(Entry::named(name).is_some(), "?lesson={name} opens nothing");
+    }
+}
+
+/// Each link is to the run without the incident's rules, at the instant at which its script stops.
+#[test]
+fn a_link_to_an_incident_opens_at_its_failure() {
+    for incident in Incident::all() {
+        let (runner, _) = incident.play_without(&incident.rules());
+        let cluster = runner.run().cluster();
+        let shown = Instant { events: cluster.events(), at: cluster.now() };
+        let mut playground = open(&format!("#{}", Bookmark::of(&runner).to_fragment()));
+        let opened = playground.bookmark();
+        assert_eq!(
+            (opened.shown, opened.digest),
+            (shown, Some(cluster.digest())),
+            "{}",
+            incident.name()
+        );
+        for property in broken(&runner) {
+            wait_for(&mut playground, &format!("violates {property}"), incident.title());
+        }
     }
 }

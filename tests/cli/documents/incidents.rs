@@ -1,11 +1,11 @@
 //! Plays `content/incidents/` on our Raft, checks that each script fails as its header says, and
-//! generates the tables of `docs/learn/incidents.md`.
+//! generates the tables of incidents in `docs/learn/gallery.md`.
 
 use std::collections::BTreeSet;
 
 use kvorum_script::Runner;
 
-use super::made::{assert_made, code, table};
+use super::made::{Part, code, table};
 use super::scripts::{Engine, Incident};
 
 fn field(incident: &Incident, name: &str) -> String {
@@ -115,8 +115,8 @@ fn row(incident: &Incident) -> Vec<String> {
     ]
 }
 
-#[test]
-fn the_document_lists_every_incident() {
+/// The gallery's tables, which list every incident and every engine.
+pub(super) fn tables() -> [Part; 3] {
     let mut incidents = Incident::all();
     incidents.sort_by_key(Incident::rules);
     let (by_practice, by_rule): (Vec<_>, Vec<_>) =
@@ -138,10 +138,9 @@ fn the_document_lists_every_incident() {
     };
     let ours = ["Kvorum", "`kvorum run FILE`", &incidents.len().to_string(), ""].map(String::from);
     let engines = [ours.into()].into_iter().chain(Engine::ALL.map(engine));
-    let parts = [
-        ("rules", list("Rule", by_rule)),
+    [
+        ("incident-rules", list("Rule", by_rule)),
         ("practices", list("How to avoid it", by_practice)),
         ("engines", table(&["Engine", "Command", "Runnable scripts", "Missing rules"], engines)),
-    ];
-    assert_made("docs/learn/incidents.md", &parts);
+    ]
 }
