@@ -154,7 +154,7 @@ fn native(
     native.add_program(&program, &programs.join(&program), links)?;
     native.add("LICENSE", &toolbox.root().join("LICENSE"))?;
     // README.txt names the first page, which links to the others.
-    for page in ["class", "handout", "talks", "homework", "course"]
+    for page in ["class", "talks", "homework", "course"]
         .map(|page| format!("docs/teach/{page}.md"))
     {
         native.add(&page, &toolbox.root().join(&page))?;
