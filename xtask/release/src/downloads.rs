@@ -154,9 +154,8 @@ fn native(
     native.add_program(&program, &programs.join(&program), links)?;
     native.add("LICENSE", &toolbox.root().join("LICENSE"))?;
     // README.txt names the first page, which links to the others.
-    for page in ["class", "talks", "homework", "course"]
-        .map(|page| format!("docs/teach/{page}.md"))
-    {
+    for page in ["teach/class", "teach/homework", "teach/course", "reference/lessons"] {
+        let page = format!("docs/{page}.md");
         native.add(&page, &toolbox.root().join(&page))?;
     }
     let licences = licences::page(toolbox, &["kvorum"], target)?;
