@@ -16,7 +16,6 @@ mod made;
 mod plans;
 mod played;
 mod protocols;
-mod questions;
 mod readme;
 #[path = "../../support/incidents/mod.rs"]
 mod scripts;

@@ -4,8 +4,6 @@ const FILE: &str = include_str!("../../../../content/questions.txt");
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommonQuestion {
-    /// The heading above it in the file.
-    pub topic: &'static str,
     pub question: &'static str,
     pub answer: &'static str,
     /// The id of the lesson or story that shows the answer, and its step, from 1, if one does.
@@ -17,17 +15,14 @@ pub struct CommonQuestion {
 impl CommonQuestion {
     pub fn all() -> Vec<Self> {
         let lines: Vec<&str> = FILE.lines().collect();
-        let (mut topic, mut all) = ("", Vec::new());
-        for paragraph in lines.split(|line| line.is_empty()) {
-            match paragraph {
-                [line] if line.starts_with("# ") => topic = &line[2..],
-                _ => all.push(Self::parse(topic, paragraph).expect("a test reads all questions")),
-            }
-        }
-        all
+        lines
+            .split(|line| line.is_empty())
+            .filter(|paragraph| !matches!(paragraph, [heading] if heading.starts_with("# ")))
+            .map(|paragraph| Self::parse(paragraph).expect("a test reads all questions"))
+            .collect()
     }
 
-    fn parse(topic: &'static str, lines: &[&'static str]) -> Option<Self> {
+    fn parse(lines: &[&'static str]) -> Option<Self> {
         let [question, answer, rest @ ..] = lines else { return None };
         let (mut step, mut wordings) = (None, Vec::new());
         for line in rest {
@@ -38,6 +33,6 @@ impl CommonQuestion {
                 wordings.extend(line.strip_prefix("Also: ")?.split("; "));
             }
         }
-        Some(Self { topic, question, answer: answer.strip_prefix("Answer: ")?, step, wordings })
+        Some(Self { question, answer: answer.strip_prefix("Answer: ")?, step, wordings })
     }
 }
