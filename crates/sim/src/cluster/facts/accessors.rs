@@ -1,4 +1,4 @@
-//! The methods with which judges, pages and scripts read a cluster.
+//! The methods that checkers, scripts, and the app use to inspect a cluster.
 
 use kvorum_determinism::digest::{Digest, Digester};
 use kvorum_determinism::rng::Chance;
@@ -7,7 +7,8 @@ use kvorum_program::module::ModuleRef;
 use kvorum_raft::store::{ClientId, Store};
 use kvorum_raft::{Behavior, Config, Index, Node, NodeId, Role, Settings, SharedEntries, count};
 
-use super::blocked::{Blockage, Diagnosis};
+use super::blocked::Blockage;
+use super::diagnosis::Diagnosis;
 use super::fact::Fact;
 use crate::cluster::machine::server::Process;
 use crate::cluster::{
@@ -16,27 +17,27 @@ use crate::cluster::{
 };
 
 impl Cluster {
-    /// The initial size and the seed.
+    /// The size and seed that the cluster was created with.
     pub fn cluster_config(&self) -> ClusterConfig {
         self.cluster_config
     }
 
-    /// The behavior that it was made with.
+    /// The simulation version that the cluster was created with.
     pub fn behavior(&self) -> Behavior {
         self.settings.behavior
     }
 
-    /// The simulated time.
+    /// The current simulated time.
     pub fn now(&self) -> Time {
         self.env.now
     }
 
-    /// How many events were handled.
+    /// The number of events handled so far.
     pub fn events(&self) -> u64 {
         self.events
     }
 
-    /// All machines, in the order of their names.
+    /// All of the simulated machines, ordered by node ID.
     pub fn servers(&self) -> impl ExactSizeIterator<Item = &Server> {
         self.servers.values()
     }
@@ -49,54 +50,58 @@ impl Cluster {
         &self.env.network
     }
 
-    /// The timing and limits of the servers.
+    /// The timeouts, limits, and rules that all of the nodes share.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// Whether any server runs a program instead of our Raft.
+    /// Whether any node runs a program instead of the built-in Raft.
     pub fn has_programs(&self) -> bool {
         self.servers.values().any(|server| server.program.is_some())
     }
 
-    /// The module that the first server runs, if its program is compiled.
+    /// The compiled module that the first node runs, if it runs one.
     pub fn module(&self) -> Option<ModuleRef> {
         self.servers.values().next()?.program.as_ref()?.module()
     }
 
-    /// Whether this run has ever been something else than the default Raft or that of the paper.
+    /// Whether this run has ever departed from standard Raft, for example by turning off a rule or
+    /// losing data on a disk. Both the default rules and the paper's basic protocol are standard.
     pub fn is_modified(&self) -> bool {
         let Settings { rules, lapses, .. } = self.settings;
         !lapses.is_standard() || rules != rules.baseline()
     }
 
-    /// Whether the nodes run Raft as in the paper, apart from other rules that may be off.
+    /// Whether all extensions to the paper's basic protocol are off. Other rules may be off too.
     pub fn is_paper(&self) -> bool {
         self.settings.rules.is_paper()
     }
 
-    /// The background workload.
+    /// The workload that's generating requests in the background, if any.
     pub fn workload(&self) -> Option<&Workload> {
         self.load.workload.as_ref()
     }
 
-    /// How often faults come at random, if they do.
+    /// How often random faults are injected, or `None` if they're turned off.
     pub fn chaos(&self) -> Option<Chance> {
         self.chaos.level
     }
 
-    /// The running leader of the highest term, if there is one.
+    /// The running leader with the highest term, if there is one. If a broken rule has allowed
+    /// several leaders in that term, returns the one with the highest ID.
     pub fn leader(&self) -> Option<NodeId> {
         let running = self.servers.values().filter(|server| server.status() == Status::Running);
-        let leaders = running.filter_map(|server| Some((server.leads()?, server.id())));
-        // Of several with the same term, as broken rules allow, the last.
-        leaders.max().map(|(_, id)| id)
+        let terms_and_leaders = running.filter_map(|server| Some((server.leads()?, server.id())));
+        let (_term, leader) = terms_and_leaders.max()?;
+        Some(leader)
     }
 
-    /// The consensus state of all servers that run; a paused one does not.
+    /// The Raft state of every node that's neither down nor paused.
     pub fn running_nodes(&self) -> impl Iterator<Item = &Node> {
-        let running = |server: &&Server| server.status() == Status::Running;
-        self.servers.values().filter(running).filter_map(Server::node)
+        self.servers
+            .values()
+            .filter(|server| server.status() == Status::Running)
+            .filter_map(Server::node)
     }
 
     /// The latest configuration that any node has applied.
@@ -104,15 +109,27 @@ impl Cluster {
         &self.membership.config
     }
 
-    /// Whether the node's removal is committed. The node may not know yet, and may still run.
+    /// Whether the node's removal from the cluster has been committed. The node may not know that
+    /// yet, and may still be running.
     pub fn is_removed(&self, node: NodeId) -> bool {
-        self.membership.retired.contains(&node)
-            || (node <= self.membership.last_name && !self.servers.contains_key(&node))
+        let is_awaiting_shutdown = self.membership.retired.contains(&node);
+        if is_awaiting_shutdown {
+            return true;
+        }
+
+        // IDs are never reused, so a past ID that has no machine is gone for good.
+        let is_past_id = node <= self.membership.last_name;
+        is_past_id && !self.servers.contains_key(&node)
     }
 
-    /// Why a node is blocked, if there is a visible cause that won't pass by itself.
+    /// Explains why a node can't make progress, if there's a lasting cause that we can identify.
     pub fn blocked(&self, id: NodeId) -> Option<Blockage> {
-        let server = self.servers.get(&id).filter(|_| !self.has_programs())?;
+        let server = self.servers.get(&id)?;
+        // The diagnosis assumes that every node runs the built-in Raft.
+        if self.has_programs() {
+            return None;
+        }
+
         let diagnosis = Diagnosis {
             servers: &self.servers,
             network: &self.env.network,
@@ -120,157 +137,196 @@ impl Cluster {
             leader: self.leader(),
             now: self.env.now,
         };
-        Some(Blockage { node: id, on: diagnosis.of(server)? })
+        let reason = diagnosis.find_reason(server)?;
+        Some(Blockage { node: id, on: reason })
     }
 
-    /// The name for the next new server.
+    /// The ID that the next new node will get.
     pub fn next_node_id(&self) -> NodeId {
         NodeId(self.membership.last_name.0.saturating_add(1))
     }
 
-    /// The named clients that have sent a request.
+    /// The named clients that have sent at least one request.
     pub fn named_clients(&self) -> impl ExactSizeIterator<Item = ClientId> {
         self.clients.named.iter().copied()
     }
 
-    /// Requests that have no answer yet.
+    /// The traces of the requests that are still waiting for a response.
     pub fn request_traces(&self) -> impl Iterator<Item = &RequestTrace> {
         self.clients.pending.values().map(|pending| &pending.request_trace)
     }
 
-    /// Whether a client waits for an answer, and may ask any node for it.
+    /// Whether any pending request is free to try other nodes, rather than being pinned to one.
     pub(crate) fn has_roaming_request(&self) -> bool {
         self.clients.pending.values().any(|pending| !pending.pinned)
     }
 
-    /// Shares the memory of equal logs. Call this on a copy that is stored, such as a keyframe.
+    /// Saves memory by making logs share the entries they have in common. Call this on a copy of
+    /// the cluster that you're going to keep, such as a keyframe.
     pub fn share_logs(&mut self) {
-        let mut known = SharedEntries::default();
+        let mut shared_entries = SharedEntries::default();
         for server in self.servers.values_mut() {
-            server.share_logs(&mut known);
+            server.share_logs(&mut shared_entries);
         }
     }
 
-    /// Stops recording facts and request traces, which speeds up a run that is only judged.
+    /// Stops recording facts and request traces, and discards those recorded so far. This speeds up
+    /// a run when only the checkers' results matter.
     pub fn be_quiet(&mut self) {
         self.env.is_quiet = true;
         self.env.facts = Vec::new();
         self.finished = Vec::new();
     }
 
-    /// Drains the facts recorded so far.
+    /// Removes and returns the facts recorded so far.
     pub fn take_facts(&mut self) -> std::vec::Drain<'_, Fact> {
         self.env.facts.drain(..)
     }
 
-    /// The server events since the last [`Self::forget_deeds`].
+    /// The node events that have occurred since the last call to [`Self::forget_deeds`].
     pub fn server_events(&self) -> &[ServerEvent] {
         &self.server_events
     }
 
-    /// The clients' invocations and completions since the last [`Self::forget_deeds`], in order.
+    /// The invocations and completions of client requests since the last call to
+    /// [`Self::forget_deeds`], in order.
     pub fn calls(&self) -> &[CallEvent] {
         &self.calls
     }
 
-    /// The steps of programs since the last event or action.
+    /// The steps that programs have taken since the last call to [`Self::forget_deeds`].
     pub fn program_steps(&self) -> &[ProgramStep] {
         &self.program_steps
     }
 
-    /// Clears the server events, program steps and client calls that the judges read.
+    /// Clears the node events, program steps, and client calls that were recorded for the checkers,
+    /// so that none of them is checked twice.
     pub fn forget_deeds(&mut self) {
         self.server_events.clear();
         self.program_steps.clear();
         self.calls.clear();
     }
 
-    /// The latest configuration that any node has applied, and its index.
+    /// The latest configuration that any node has applied, along with its log index. The initial
+    /// configuration has no index.
     pub fn committed_config(&self) -> (Option<Index>, &Config) {
         (self.membership.index, &self.membership.config)
     }
 
-    /// The most advanced store of a dead process, if it had applied entries beyond `executed`.
-    /// Those entries stay committed, unless a rule was switched or a disk lost data: then this
-    /// returns `None`.
-    pub fn ended_store(&self, executed: Option<Index>) -> Option<(Index, &Store)> {
-        let (applied, store) = self.ended_store.as_ref().filter(|_| !self.is_modified())?;
-        (Some(*applied) > executed).then_some((*applied, &**store))
+    /// Returns the most up-to-date store of any process that has exited, along with its last
+    /// applied index, provided that it's ahead of `last_applied`.
+    pub fn ended_store(&self, last_applied: Option<Index>) -> Option<(Index, &Store)> {
+        let (store_index, store) = self.ended_store.as_ref()?;
+
+        // In standard Raft, the entries that the process applied stay committed. Once a rule has
+        // been changed or a disk has lost data, they might have been overwritten.
+        if self.is_modified() {
+            return None;
+        }
+        if Some(*store_index) <= last_applied {
+            return None;
+        }
+        Some((*store_index, store.as_ref()))
     }
 
-    /// The store that has applied the most entries, also if its process has ended since, and its
-    /// last index. So it has every acknowledged write. `None` before the first commit.
+    /// Returns the store that has applied the most entries, along with its last applied index, or
+    /// `None` if nothing has been applied yet. Stores of processes that have exited count too, so
+    /// the result contains every acknowledged write.
     pub fn latest_store(&self) -> Option<(Index, &Store)> {
-        let processes = self.servers.values().filter_map(|server| server.process.as_ref());
-        let live =
-            processes.filter_map(|process| Some((process.node.last_applied()?, &process.store)));
-        let ended = self.ended_store.iter().map(|(applied, store)| (*applied, &**store));
-        ended.chain(live).max_by_key(|(applied, _)| *applied)
+        let exited_store =
+            self.ended_store.iter().map(|(last_applied, store)| (*last_applied, store.as_ref()));
+        let live_stores = self.servers.values().filter_map(|server| {
+            let process = server.process.as_ref()?;
+            Some((process.node.last_applied()?, &process.store))
+        });
+
+        exited_store.chain(live_stores).max_by_key(|(last_applied, _)| *last_applied)
     }
 
-    /// When servers take snapshots.
+    /// The policy that determines when nodes take snapshots.
     pub fn snapshots(&self) -> SnapshotPolicy {
         self.snapshots
     }
 
-    /// How long a client session lasts that is not used.
+    /// How long a client session can be idle before it expires.
     pub fn session_lasts(&self) -> Duration {
         self.session_lasts
     }
 
-    /// Takes the requests that ended since they were last taken.
+    /// Removes and returns the traces of the requests that have finished since the last call.
     pub fn take_finished(&mut self) -> std::vec::Drain<'_, RequestTrace> {
         self.finished.drain(..)
     }
 
-    /// A digest of the nodes and the messages in flight: equal runs have equal digests after every
-    /// event. It omits settings that have had no effect yet, such as a rule just switched or a link
-    /// just cut.
+    /// Hashes the state of the nodes and the messages in flight. Identical runs have the same
+    /// digest after every event. A change that hasn't had an effect yet, such as a rule that was
+    /// just turned off or a link that was just cut, doesn't alter the digest.
     pub fn digest(&self) -> Digest {
-        // A large store has long logs, and a server needs the digest for each sync.
-        let digested_entries = if self.is_continued { 1 } else { usize::MAX };
         let mut digester = Digester::new(self.cluster_config.seed);
         digester.number(self.env.now.as_micros()).number(self.events);
-        for (id, server) in &self.servers {
-            digester.number(id.0.into()).number(server.incarnation.into());
-            digester.number(server.paused.into()).number(server.inbox.len() as u64);
-            let on_disk = &server.disk.durable().log;
-            digester.number(count(on_disk.last_index())).number(server.disk.unread_bytes() as u64);
-            digester.number(server.clock.steady(self.env.now).as_micros());
-            digester.number(server.busy_until.as_micros());
-            if let Some(process) = &server.process {
-                digest_process(process, digested_entries, &mut digester);
-            }
-            if let Some(hosted) = &server.hosted {
-                hosted.add_to(&mut digester);
-            }
+
+        // A run that continues from a checkpoint can have very long logs, and the Kvorum server
+        // computes a digest on every sync, so we hash only the last entry of each log.
+        let max_log_entries = if self.is_continued { 1 } else { usize::MAX };
+        for server in self.servers.values() {
+            digest_server(server, self.env.now, max_log_entries, &mut digester);
         }
+
         let mut flights: Vec<&Flight> = self.env.network.flights().collect();
         tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
         for flight in flights {
             digester.number(flight.id.0).number(flight.arrives_at.as_micros());
         }
+
+        // Drawing from a copy of the generator captures its state without affecting the run.
         let mut network_rng = self.env.network.rng().clone();
         digester.number(network_rng.range(0..=u64::MAX));
+
         digester.number(self.clients.pending.len() as u64);
         digester.finish()
     }
 }
 
-fn digest_process(process: &Process, last_entries: usize, digester: &mut Digester) {
+/// Adds a machine and whatever it's running to the digest. Only the last `max_log_entries` entries
+/// of a built-in node's log are included.
+fn digest_server(server: &Server, now: Time, max_log_entries: usize, digester: &mut Digester) {
+    digester.number(server.id.0.into()).number(server.incarnation.into());
+    digester.number(server.paused.into()).number(server.inbox.len() as u64);
+
+    let durable_log = &server.disk.durable().log;
+    digester.number(count(durable_log.last_index())).number(server.disk.unread_bytes() as u64);
+
+    digester.number(server.clock.steady(now).as_micros());
+    digester.number(server.busy_until.as_micros());
+
+    if let Some(process) = &server.process {
+        digest_process(process, max_log_entries, digester);
+    }
+    if let Some(program) = &server.hosted {
+        program.add_to(digester);
+    }
+}
+
+/// Adds a built-in node's Raft state, the last `max_log_entries` entries of its log, and its store
+/// to the digest.
+fn digest_process(process: &Process, max_log_entries: usize, digester: &mut Digester) {
     let node = &process.node;
-    let role = match node.role() {
+    let role_code = match node.role() {
         Role::Follower { .. } => 0,
         Role::Candidate(_) => 1,
         Role::Leader(_) => 2,
     };
-    digester.number(role).number(node.current_term().0);
+    digester.number(role_code).number(node.current_term().0);
     digester.optional(node.voted_for().map(|id| id.0.into()));
     digester.number(count(node.commit_index())).number(count(node.durable_index()));
     digester.number(node.deadline().map_or(0, Time::as_micros));
-    digester.number(count(node.log().base().map(|base| base.index)));
-    for entry in &node.log().entries()[node.log().len().saturating_sub(last_entries)..] {
+
+    let log = node.log();
+    digester.number(count(log.base().map(|base| base.index)));
+    let skipped_entries = log.len().saturating_sub(max_log_entries);
+    for entry in &log.entries()[skipped_entries..] {
         entry.digest_into(digester);
     }
+
     digester.number(process.store.digest().0);
 }

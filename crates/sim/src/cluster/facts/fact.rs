@@ -14,7 +14,7 @@ use kvorum_raft::{MessageKind, NodeId, Note, RefusedVote, Rule};
 
 use super::blocked::Blockage;
 use super::programs::RaftChange;
-use super::requests::{write_answer, write_hop};
+use super::requests::{write_hop, write_response};
 use super::sentences;
 use crate::cluster::actions::action::sides;
 use crate::cluster::{
@@ -23,93 +23,94 @@ use crate::cluster::{
 };
 use crate::counts::{counted, noun};
 
-/// Something that happened at an instant.
+/// Something that happened in the cluster, and when it happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fact {
     pub at: Time,
     pub what: FactKind,
 }
 
-/// The content of a [`Fact`].
+/// What happened in a [`Fact`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FactKind {
-    /// A server did or decided something.
+    /// A node running the built-in Raft did or decided something.
     Server(NodeId, Note),
-    /// The memory of a program has changed.
+    /// The Raft state in a program's memory changed.
     Shifted(NodeId, RaftChange),
-    /// A program logged this text from this source line.
+    /// A program logged `words` from this line of its source code.
     Said { node: NodeId, line: u32, words: Arc<str> },
-    /// A process has printed this line, or Kvorum says this about it.
+    /// A node's process printed a line, or Kvorum has something to report about that process.
     Printed { node: NodeId, words: Arc<str>, is_problem: bool },
     /// A program failed.
     Failed(NodeId, Failure),
     /// A node became blocked.
     Blocked(Box<Blockage>),
-    /// A fault, or the end of one.
+    /// A fault occurred or was repaired.
     Fault(Fault),
-    /// A rule was switched on or off.
+    /// A rule was turned on (`true`) or off (`false`).
     Switched(Rule, bool),
     /// A new node was started.
     Started(NodeId),
-    /// The configuration without the server is committed; it is switched off.
+    /// A node was shut down because its removal from the cluster was committed.
     SwitchedOff(NodeId),
     /// A message was lost.
     Lost { kind: MailKind, from: Endpoint, to: Endpoint, loss: Loss },
-    /// A message was delayed, duplicated or delivered by hand.
+    /// The user dropped, delayed, duplicated, or delivered a message manually.
     Handled { kind: MailKind, from: Endpoint, to: Endpoint, handling: MessageAction },
-    /// A client's request went a step further.
+    /// A client's request took another step, such as being sent, redirected, or appended.
     Request { id: RequestId, client: ClientId, operation: Operation, hop: Hop },
-    /// A client's request ended.
+    /// A client's request finished.
     Answered { id: RequestId, client: ClientId, operation: Operation, answer: Answer },
 }
 
-/// The kinds of all messages.
+/// The type of a message on the network, including messages to and from clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MailKind {
     Raft(MessageKind),
-    /// A program's message whose type is not one of Raft's.
+    /// A program's message that isn't one of Raft's message types.
     Other,
     Request,
     Answer,
 }
 
-/// A fault of the world, or its repair.
+/// A fault in a node, disk, clock, or network link, or the repair of one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The last write to its disk may be torn.
+    /// A node was killed. If `torn` is true, the last write to its disk may be incomplete.
     Killed {
         node: NodeId,
         torn: bool,
     },
-    /// Its disk is empty.
+    /// A node's disk was erased.
     Wiped(NodeId),
-    /// Restarted with `entries` entries on disk, the first `snapshot` of them compacted.
-    /// `recovered` describes the bytes found after the last durable write.
+    /// A node restarted with `entries` entries on its disk, the first `snapshot` of which are in a
+    /// snapshot. `recovered` describes what it found after the last durable write.
     Restarted {
         node: NodeId,
         entries: u64,
         snapshot: u64,
         recovered: DiskRecovery,
     },
-    /// The restart of a node that runs a program; `has_saved` if its disk has saved data.
+    /// A node that runs a program restarted. `has_saved` says whether it found saved data on its
+    /// disk.
     Relaunched {
         node: NodeId,
         has_saved: bool,
     },
     ClockSet(NodeId, ClockChange),
-    /// The disk's state was changed.
+    /// A node's disk became faulty or was repaired.
     DiskSet(NodeId, DiskState),
-    /// The node stopped, because its disk refused a write.
+    /// A node stopped because a write to its disk failed.
     Stopped {
         node: NodeId,
         state: DiskState,
     },
-    /// A crash lost writes that the disk had reported as durable.
+    /// A crash lost writes that the disk had already reported as durable.
     Lied {
         node: NodeId,
         lost: usize,
     },
-    /// A real process exited by itself; `said` is its last output.
+    /// A real process exited on its own. `said` is the last thing it printed.
     Ended {
         node: NodeId,
         said: Arc<str>,
@@ -118,11 +119,13 @@ pub enum Fault {
     Resumed(NodeId),
     Partitioned(Vec<Vec<NodeId>>),
     Healed,
+    /// The link from the first node to the second was cut.
     Cut(NodeId, NodeId),
+    /// The link from the first node to the second was restored.
     Mended(NodeId, NodeId),
 }
 
-/// The category of a fact, for filters and colors.
+/// The category of a fact, which determines how it's filtered and colored in the event log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
     Election,
@@ -136,7 +139,7 @@ pub enum Topic {
 }
 
 impl Topic {
-    /// Its name in files and in the page's markup.
+    /// The name that identifies this topic in files and in the app's HTML.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Election => "election",
@@ -151,6 +154,8 @@ impl Topic {
 }
 
 impl Body {
+    /// The type of this message. A program's message counts as a Raft message if it has one of
+    /// Raft's message types.
     pub fn kind(&self) -> MailKind {
         match self {
             Self::Raft(_) | Self::Program(_) => {
@@ -163,7 +168,7 @@ impl Body {
 }
 
 impl MailKind {
-    /// The paper's name of the message; `request` or `answer` for client traffic.
+    /// The name to show for this message type. Raft's messages use the names from the paper.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Raft(kind) => kind.name(),
@@ -175,51 +180,23 @@ impl MailKind {
 }
 
 impl FactKind {
-    /// The topic of the fact, for filters and colors.
+    /// The topic that determines how this fact is filtered and colored in the event log.
     pub fn topic(&self) -> Topic {
         match self {
-            Self::Server(_, note) => match note {
-                Note::StoodForElection { .. }
-                | Note::AskedForPreVotes { .. }
-                | Note::AnsweredPreVote { .. }
-                | Note::Voted { .. }
-                | Note::GaveVote { .. }
-                | Note::RefusedVote { .. }
-                | Note::CountedVote { .. }
-                | Note::BecameLeader { .. }
-                | Note::SteppedDown { .. }
-                | Note::TransferBegan { .. }
-                | Note::AskedToStand { .. }
-                | Note::TransferEnded { .. } => Topic::Election,
-                Note::Committed { .. } | Note::LearnedCommit { .. } => Topic::Commit,
-                Note::ProposedConfig { .. } | Note::ChangeEnded { .. } => Topic::Membership,
-                Note::ConfirmedRead { .. } => Topic::Client,
-                Note::TookSnapshot { .. }
-                | Note::SendsSnapshot { .. }
-                | Note::GaveUpSnapshot { .. }
-                | Note::InstalledSnapshot { .. }
-                | Note::RefusedSnapshot { .. }
-                | Note::Proposed { .. }
-                | Note::Appended { .. }
-                | Note::Truncated { .. }
-                | Note::Conflicted { .. }
-                | Note::SteppedBack { .. }
-                | Note::IgnoredAnswer { .. }
-                | Note::Persisted { .. } => Topic::Replication,
-            },
+            Self::Server(_, note) => note_topic(note),
             Self::Fault(_) | Self::Lost { .. } | Self::Handled { .. } | Self::Switched(..) => {
                 Topic::Fault
             }
             Self::Shifted(_, change) => change.topic(),
             Self::Said { .. } | Self::Printed { is_problem: false, .. } => Topic::Program,
             Self::Failed(..) | Self::Printed { .. } => Topic::Fault,
-            Self::Blocked(blocked) => blocked.on.topic(),
+            Self::Blocked(blockage) => blockage.on.topic(),
             Self::Started(_) | Self::SwitchedOff(_) => Topic::Membership,
             Self::Request { .. } | Self::Answered { .. } => Topic::Client,
         }
     }
 
-    /// Whether it is a detail that a summary may leave out.
+    /// Whether this fact is routine enough for a summary to leave out.
     pub fn is_detail(&self) -> bool {
         match self {
             Self::Server(_, note) => matches!(
@@ -236,12 +213,13 @@ impl FactKind {
                     | Note::LearnedCommit { .. }
             ),
             Self::Shifted(node, change) => change.is_detail(*node),
+            // A lost message stands out only if the user dropped it.
             Self::Lost { loss, .. } => *loss != Loss::Dropped,
             _ => false,
         }
     }
 
-    /// Whether the fact deserves emphasis: there is a new leader.
+    /// Whether this fact deserves emphasis, which is the case when a node becomes leader.
     pub fn is_headline(&self) -> bool {
         matches!(
             self,
@@ -250,7 +228,7 @@ impl FactKind {
         )
     }
 
-    /// The node that the fact is mainly about.
+    /// The node that this fact is mainly about, if there is one.
     pub fn node(&self) -> Option<NodeId> {
         match self {
             Self::Server(node, _)
@@ -260,7 +238,7 @@ impl FactKind {
             | Self::Said { node, .. }
             | Self::Printed { node, .. }
             | Self::Failed(node, _) => Some(*node),
-            Self::Blocked(blocked) => Some(blocked.node),
+            Self::Blocked(blockage) => Some(blockage.node),
             Self::Fault(
                 Fault::Killed { node, .. }
                 | Fault::Wiped(node)
@@ -279,7 +257,40 @@ impl FactKind {
     }
 }
 
-/// The sentence, without the time.
+/// Returns the event log topic for something that a Raft node did or decided.
+fn note_topic(note: &Note) -> Topic {
+    match note {
+        Note::StoodForElection { .. }
+        | Note::AskedForPreVotes { .. }
+        | Note::AnsweredPreVote { .. }
+        | Note::Voted { .. }
+        | Note::GaveVote { .. }
+        | Note::RefusedVote { .. }
+        | Note::CountedVote { .. }
+        | Note::BecameLeader { .. }
+        | Note::SteppedDown { .. }
+        | Note::TransferBegan { .. }
+        | Note::AskedToStand { .. }
+        | Note::TransferEnded { .. } => Topic::Election,
+        Note::Committed { .. } | Note::LearnedCommit { .. } => Topic::Commit,
+        Note::ProposedConfig { .. } | Note::ChangeEnded { .. } => Topic::Membership,
+        Note::ConfirmedRead { .. } => Topic::Client,
+        Note::TookSnapshot { .. }
+        | Note::SendsSnapshot { .. }
+        | Note::GaveUpSnapshot { .. }
+        | Note::InstalledSnapshot { .. }
+        | Note::RefusedSnapshot { .. }
+        | Note::Proposed { .. }
+        | Note::Appended { .. }
+        | Note::Truncated { .. }
+        | Note::Conflicted { .. }
+        | Note::SteppedBack { .. }
+        | Note::IgnoredAnswer { .. }
+        | Note::Persisted { .. } => Topic::Replication,
+    }
+}
+
+/// Describes what happened in a sentence.
 impl fmt::Display for FactKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -288,16 +299,9 @@ impl fmt::Display for FactKind {
             Self::Said { node, line, words } => write!(f, "{node}, line {line}: {words}"),
             Self::Printed { node, words, .. } => write!(f, "{node}: {words}"),
             Self::Failed(node, failure) => write!(f, "{node}'s program has failed: {failure}."),
-            Self::Blocked(blocked) => blocked.fmt(f),
+            Self::Blocked(blockage) => blockage.fmt(f),
             Self::Fault(fault) => fault.fmt(f),
-            Self::Switched(rule, on) => {
-                let state = match on {
-                    true => "on, so",
-                    false if rule.on_by_default() => "off. Normally,",
-                    false => "off. When it's on,",
-                };
-                write!(f, "The {rule} rule is {state} {}.", rule.about().guards)
-            }
+            Self::Switched(rule, is_on) => write_rule_change(f, *rule, *is_on),
             Self::Started(node) => {
                 write!(f, "{node} starts with an empty disk and waits to join the cluster.")
             }
@@ -311,7 +315,7 @@ impl fmt::Display for FactKind {
                 write!(f, "The {kind} from {from} to {to} ")?;
                 match handling {
                     MessageAction::Drop => write!(f, "is dropped manually."),
-                    MessageAction::Delay(by) => write!(f, "is delayed by {by}."),
+                    MessageAction::Delay(delay) => write!(f, "is delayed by {delay}."),
                     MessageAction::Duplicate => {
                         write!(f, "is duplicated, so two copies are now in flight.")
                     }
@@ -320,7 +324,7 @@ impl fmt::Display for FactKind {
             }
             Self::Request { client, operation, hop, .. } => write_hop(f, *client, operation, hop),
             Self::Answered { client, operation, answer, .. } => {
-                write_answer(f, *client, operation, answer)
+                write_response(f, *client, operation, answer)
             }
         }
     }
@@ -346,8 +350,8 @@ impl fmt::Display for Fault {
             Self::Wiped(node) => {
                 write!(f, "{node}'s disk is wiped, erasing its term, vote, and log.")
             }
-            Self::ClockSet(node, change) => write_clock(f, *node, *change),
-            Self::DiskSet(node, state) => write_disk(f, *node, *state),
+            Self::ClockSet(node, change) => write_clock_change(f, *node, *change),
+            Self::DiskSet(node, state) => write_disk_state(f, *node, *state),
             Self::Stopped { node, state: DiskState::Full } => write!(
                 f,
                 "{node} stops because its disk is full and it must not acknowledge data that it \
@@ -394,17 +398,39 @@ impl fmt::Display for Fault {
     }
 }
 
-fn write_clock(f: &mut fmt::Formatter<'_>, node: NodeId, change: ClockChange) -> fmt::Result {
-    let ClockChange { rate, offset } = change;
+/// Writes the sentence for turning a rule on or off, including a reminder of what the rule does.
+fn write_rule_change(f: &mut fmt::Formatter<'_>, rule: Rule, is_on: bool) -> fmt::Result {
+    let state = if is_on {
+        "on, so"
+    } else if rule.on_by_default() {
+        "off. Normally,"
+    } else {
+        "off. When it's on,"
+    };
+    let effect = rule.about().guards;
+    write!(f, "The {rule} rule is {state} {effect}.")
+}
+
+/// Writes the sentence for a change to the rate of `node`'s clock, its offset, or both.
+fn write_clock_change(
+    f: &mut fmt::Formatter<'_>,
+    node: NodeId,
+    change: ClockChange,
+) -> fmt::Result {
     write!(f, "{node}'s clock")?;
-    rate.iter().try_for_each(|rate| write!(f, " now runs at {rate} times normal speed"))?;
-    let and = if rate.is_some() && offset.is_some() { " and" } else { "" };
-    offset.iter().try_for_each(|by| write!(f, "{and} is off by {by}"))?;
+    if let Some(rate) = change.rate {
+        write!(f, " now runs at {rate} times normal speed")?;
+    }
+    if let Some(offset) = change.offset {
+        let conjunction = if change.rate.is_some() { " and" } else { "" };
+        write!(f, "{conjunction} is off by {offset}")?;
+    }
     write!(f, ".")
 }
 
-fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, state: DiskState) -> fmt::Result {
-    let predicate = match state {
+/// Writes the sentence that announces the new state of `node`'s disk.
+fn write_disk_state(f: &mut fmt::Formatter<'_>, node: NodeId, state: DiskState) -> fmt::Result {
+    let description = match state {
         DiskState::Good => "is accepting writes again",
         DiskState::Full => "is full and can't accept any more writes",
         DiskState::Failing => "is failing, so every fsync returns an error",
@@ -412,37 +438,42 @@ fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, state: DiskState) -> fmt
             "now confirms writes that a crash would erase, so Raft's guarantees no longer hold"
         }
     };
-    write!(f, "{node}'s disk {predicate}.")
+    write!(f, "{node}'s disk {description}.")
 }
 
-/// Writes what a process found on its disk when it started again.
+/// Completes a sentence that begins with `n1 restarts ` by describing what the node found on its
+/// disk.
 fn write_recovery(
     f: &mut fmt::Formatter<'_>,
-    entries: u64,
-    snapshot: u64,
+    entry_count: u64,
+    entries_in_snapshot: u64,
     recovered: DiskRecovery,
 ) -> fmt::Result {
-    match entries {
+    match entry_count {
         0 => write!(f, "with an empty log")?,
-        _ => write!(f, "and loads {} from disk", counted(entries, "entry", "entries"))?,
+        _ => write!(f, "and loads {} from disk", counted(entry_count, "entry", "entries"))?,
     }
-    if snapshot > 0 {
-        write!(f, " ({snapshot} in a snapshot)")?;
+    if entries_in_snapshot > 0 {
+        write!(f, " ({entries_in_snapshot} in a snapshot)")?;
     }
-    match recovered.whole {
+
+    // Writes that were in progress during the crash may have survived, in whole or in part.
+    let intact_writes = recovered.whole;
+    match intact_writes {
         0 => {}
         1 => write!(f, ". Its last write turns out to be intact")?,
-        writes => write!(
+        _ => write!(
             f,
             ". Its last {} turn out to be intact",
-            counted(writes as u64, "write", "writes")
+            counted(intact_writes as u64, "write", "writes")
         )?,
     }
+
     match recovered.torn_bytes {
         0 => write!(f, "."),
-        bytes => {
-            let bytes = counted(bytes as u64, "byte", "bytes");
-            write!(f, ". It discards an incomplete record ({bytes}) at the end.")
+        torn_bytes => {
+            let size = counted(torn_bytes as u64, "byte", "bytes");
+            write!(f, ". It discards an incomplete record ({size}) at the end.")
         }
     }
 }

@@ -1,11 +1,17 @@
-//! A cluster's reports. `fact.rs` has all facts with their sentences, `sentences.rs` the sentences
-//! about the decisions of nodes, `requests.rs` those about clients' requests, `blocked.rs` the
-//! reasons why a node waits, and `simple_sentences.rs` simpler sentences for newcomers.
-//! `accessors.rs` has the methods that read a cluster, and `fields.rs` the fields of messages.
-//! `programs.rs` has the facts about nodes that run a program.
+//! Everything that a cluster reports about itself, and the wording of those reports.
+//!
+//! - `accessors.rs` has the methods for inspecting a cluster.
+//! - `fact.rs` defines the facts that a cluster records as it runs, and `programs.rs` adds the ones
+//!   about nodes that run a program.
+//! - `sentences.rs` describes the decisions of nodes, and `requests.rs` describes client requests.
+//!   `simple_sentences.rs` has simpler wording for newcomers.
+//! - `blocked.rs` lists the reasons why a node can be blocked, and `diagnosis.rs` finds the one
+//!   that applies.
+//! - `fields.rs` lists the fields of a message for display.
 
 pub(super) mod accessors;
 pub(super) mod blocked;
+mod diagnosis;
 pub(super) mod fact;
 pub(super) mod fields;
 pub(super) mod programs;

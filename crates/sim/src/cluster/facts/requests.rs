@@ -1,4 +1,4 @@
-//! The sentences about clients' requests.
+//! The sentences that describe the progress and results of client requests.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 
 use crate::cluster::{Answer, FactKind, Hop, Operation, Postponement};
 
-/// Writes the sentence for one hop of a request.
+/// Writes the sentence for one step in a request's progress, such as being sent or redirected.
 #[inline(never)]
 pub(super) fn write_hop(
     f: &mut fmt::Formatter<'_>,
@@ -18,7 +18,7 @@ pub(super) fn write_hop(
     match hop {
         Hop::Sent { to, attempt } => {
             let sender = if client.is_own() { "You".to_string() } else { client.to_string() };
-            write!(f, "{sender} {}", sending(operation, *to, *attempt))
+            write!(f, "{sender} {}", describe_send(operation, *to, *attempt))
         }
         Hop::Received { by } => write!(f, "{by} receives `{operation}`."),
         Hop::Redirected { by, leader: Some(leader) } => {
@@ -47,6 +47,7 @@ pub(super) fn write_hop(
             )
         }
         Hop::Answered { by } => write!(f, "{by} replies to `{operation}`."),
+        // An operation on a key gets its own wording, because the general one is about membership.
         Hop::Postponed { by, why: Postponement::NewTerm } if operation.key().is_some() => write!(
             f,
             "{by} can't reply to `{operation}` yet. Without a no-op entry, it won't know what's \
@@ -64,14 +65,15 @@ pub(super) fn write_hop(
     }
 }
 
+/// Explains why `node` can't accept `operation` right now.
 fn write_postponed(
     f: &mut fmt::Formatter<'_>,
-    by: NodeId,
+    node: NodeId,
     operation: &Operation,
-    why: Postponement,
+    reason: Postponement,
 ) -> fmt::Result {
-    write!(f, "{by} can't accept `{operation}` yet because ")?;
-    match why {
+    write!(f, "{node} can't accept `{operation}` yet because ")?;
+    match reason {
         Postponement::HandsOver(to) => {
             write!(f, "it's handing over to {to}")?;
         }
@@ -91,61 +93,70 @@ fn write_postponed(
     write!(f, ". The client will retry.")
 }
 
-/// Writes the sentence for an answer. Successful writes, deletes and reads name their key; other
-/// answers are quoted.
+/// Writes the sentence for the result of a request. A successful request on a key reads like `c1
+/// saved ...`, or just `Saved: ...` if it was the user's own. Any other result is quoted.
 #[inline(never)]
-pub(super) fn write_answer(
+pub(super) fn write_response(
     f: &mut fmt::Formatter<'_>,
     client: ClientId,
     operation: &Operation,
-    answer: &Answer,
+    response: &Answer,
 ) -> fmt::Result {
-    match success(operation, answer) {
-        Some((verb, object)) if client.is_own() => {
-            write!(f, "{}{}: `{object}`.", verb[..1].to_ascii_uppercase(), &verb[1..])
+    match describe_success(operation, response) {
+        Some(SuccessPhrase { verb, object }) if client.is_own() => {
+            let (first_letter, rest) = verb.split_at(1);
+            write!(f, "{}{rest}: `{object}`.", first_letter.to_ascii_uppercase())
         }
-        Some((verb, object)) => write!(f, "{client} {verb} `{object}`."),
-        None if client.is_own() => write!(f, "Result of `{operation}`: {answer}."),
-        None => write!(f, "Result of {client}'s `{operation}`: {answer}."),
+        Some(SuccessPhrase { verb, object }) => write!(f, "{client} {verb} `{object}`."),
+        None if client.is_own() => write!(f, "Result of `{operation}`: {response}."),
+        None => write!(f, "Result of {client}'s `{operation}`: {response}."),
     }
 }
 
-/// If a client is the subject of a fact's sentence: that client, and the rest of the sentence. A
-/// class puts a person's name before it.
+/// If a fact's sentence has a client as its subject, returns that client and the rest of the
+/// sentence. This lets the app put a person's name in place of the client's during a class.
 #[inline(never)]
 pub fn client_sentence(fact: &FactKind) -> Option<(ClientId, String)> {
     match fact {
         FactKind::Request { client, operation, hop: Hop::Sent { to, attempt }, .. } => {
-            Some((*client, sending(operation, *to, *attempt)))
+            Some((*client, describe_send(operation, *to, *attempt)))
         }
         FactKind::Answered { client, operation, answer, .. } if !client.is_own() => {
-            let (verb, object) = success(operation, answer)?;
+            let SuccessPhrase { verb, object } = describe_success(operation, answer)?;
             Some((*client, format!("{verb} `{object}`.")))
         }
         _ => None,
     }
 }
 
-fn sending(operation: &Operation, to: NodeId, attempt: u32) -> String {
+/// Describes sending a request, leaving out the subject. Only retries mention the attempt number.
+fn describe_send(operation: &Operation, to: NodeId, attempt: u32) -> String {
     match attempt {
         1 => format!("sent `{operation}` to {to}."),
         _ => format!("sent `{operation}` to {to} (attempt {attempt})."),
     }
 }
 
-/// The verb and the object for a request that has succeeded.
-fn success(operation: &Operation, answer: &Answer) -> Option<(&'static str, String)> {
-    Some(match (operation, answer) {
+/// The words that describe a successful request, such as `saved` and `color = blue`.
+struct SuccessPhrase {
+    verb: &'static str,
+    object: String,
+}
+
+/// Describes a request that wrote, deleted, or read a value. Returns `None` for any other result.
+fn describe_success(operation: &Operation, response: &Answer) -> Option<SuccessPhrase> {
+    let phrase = match (operation, response) {
         (
             Operation::Write(Command::Set { key, value } | Command::Cas { key, new: value, .. }),
             Answer::Outcome(Outcome::Written),
-        ) => ("saved", format!("{key} = {}", Word(value.as_str()))),
+        ) => SuccessPhrase { verb: "saved", object: format!("{key} = {}", Word(value.as_str())) },
         (Operation::Write(Command::Delete { key }), Answer::Outcome(Outcome::Deleted)) => {
-            ("deleted", key.to_string())
+            SuccessPhrase { verb: "deleted", object: key.to_string() }
         }
         (Operation::Read { key, .. }, Answer::Value(Some(value))) => {
-            ("read", format!("{key} = {}", Word(value.as_str())))
+            SuccessPhrase { verb: "read", object: format!("{key} = {}", Word(value.as_str())) }
         }
         _ => return None,
-    })
+    };
+    Some(phrase)
 }

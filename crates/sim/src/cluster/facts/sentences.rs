@@ -1,4 +1,8 @@
-//! The sentences about the actions and decisions of nodes. Each names the cause and the rule.
+//! The sentences that describe what a node did or decided. Each one gives the reason and, where
+//! there is one, cites the section of the paper or thesis.
+//!
+//! The notes are divided by subject among several functions. Each function passes the notes it
+//! doesn't handle on to the next, starting with `write_note` and ending with `write_transfer_note`.
 
 use std::fmt;
 
@@ -9,7 +13,8 @@ use kvorum_raft::{
 
 use crate::counts::{counted, noun};
 
-/// `empty` or `term 2, index 6`.
+/// Displays the position of a log's last entry, as in `term 2, index 6`, or `empty` if there is
+/// none.
 struct LastEntryText(Option<Position>);
 
 impl fmt::Display for LastEntryText {
@@ -21,19 +26,23 @@ impl fmt::Display for LastEntryText {
     }
 }
 
-/// `2 of 3 disks`, or `2 of 3 disks in the old configuration and 3 of 4 in the new one`.
-struct CountOfAll {
+/// Displays a tally out of all voters, as in `2 of 3 disks`. For a joint configuration, it
+/// continues with `in the old configuration and 3 of 4 in the new one`.
+struct ShareOfVoters {
     agreement: Agreement,
-    one: &'static str,
-    many: &'static str,
+    singular: &'static str,
+    plural: &'static str,
 }
 
-impl fmt::Display for CountOfAll {
+impl fmt::Display for ShareOfVoters {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Agreement { new, old } = self.agreement;
-        let first = old.unwrap_or(new);
-        let noun = noun(first.of as u64, self.one, self.many);
-        write!(f, "{} of {} {noun}", first.agree, first.of)?;
+
+        // In a joint configuration, the old voters are listed first.
+        let first_tally = old.unwrap_or(new);
+        let unit = noun(first_tally.of as u64, self.singular, self.plural);
+        write!(f, "{} of {} {unit}", first_tally.agree, first_tally.of)?;
+
         if old.is_some() {
             write!(f, " in the old configuration and {} of {} in the new one", new.agree, new.of)?;
         }
@@ -41,20 +50,23 @@ impl fmt::Display for CountOfAll {
     }
 }
 
-/// `1 of the 2 votes it needs`. A joint configuration adds
-/// `in the old configuration and 1 of 3 in the new one`.
-pub(super) struct CountOfNeeded {
+/// Displays a tally out of the number needed for a quorum, as in `1 of the 2 votes it needs`. For a
+/// joint configuration, it continues with `in the old configuration and 1 of 3 in the new one`.
+pub(super) struct QuorumProgress {
     pub(super) agreement: Agreement,
-    pub(super) one: &'static str,
-    pub(super) many: &'static str,
+    pub(super) singular: &'static str,
+    pub(super) plural: &'static str,
 }
 
-impl fmt::Display for CountOfNeeded {
+impl fmt::Display for QuorumProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Agreement { new, old } = self.agreement;
+
+        // In a joint configuration, the old voters are listed first.
         let QuorumCount { agree, needed, .. } = old.unwrap_or(new);
-        let noun = noun(needed as u64, self.one, self.many);
-        write!(f, "{agree} of the {needed} {noun} it needs")?;
+        let unit = noun(needed as u64, self.singular, self.plural);
+        write!(f, "{agree} of the {needed} {unit} it needs")?;
+
         if old.is_some() {
             let QuorumCount { agree, needed, .. } = new;
             write!(f, " in the old configuration and {agree} of {needed} in the new one")?;
@@ -63,7 +75,8 @@ impl fmt::Display for CountOfNeeded {
     }
 }
 
-/// Writes what a server did or decided, and why, as one plain sentence.
+/// Writes a sentence that explains what `node` did or decided. This function handles proposals,
+/// commits, and reads itself, and passes other notes on.
 pub(in crate::cluster) fn write_note(
     f: &mut fmt::Formatter<'_>,
     node: NodeId,
@@ -90,39 +103,25 @@ pub(in crate::cluster) fn write_note(
             write!(f, "{node} abandons `{ended}` in favor of `{by}` (§6).")
         }
         Note::Committed { last, copies, own_term, on_disk } => {
-            let (one, many) = if *on_disk { ("disk", "disks") } else { ("node", "nodes") };
-            let copies = CountOfAll { agreement: *copies, one, many };
-            let or_not = if *on_disk { "" } else { " (on disk or not)" };
-            let term = if *own_term {
+            let (singular, plural) = if *on_disk { ("disk", "disks") } else { ("node", "nodes") };
+            let copies = ShareOfVoters { agreement: *copies, singular, plural };
+            let disk_caveat = if *on_disk { "" } else { " (on disk or not)" };
+            let term_clause = if *own_term {
                 format!(" and is from {node}'s own term (§5.4.2)")
             } else {
                 ", even though it's from an earlier term (§5.4.2)".to_string()
             };
-            write!(f, "Entry {last} is committed because it's on {copies}{or_not}{term}.")
+            write!(
+                f,
+                "Entry {last} is committed because it's on {copies}{disk_caveat}{term_clause}."
+            )
         }
         Note::LearnedCommit { last } => {
             write!(f, "{node} learns that entry {last} is committed (§5.3).")
         }
-        Note::ConfirmedRead { read_index, by: ReadProof::Lease } => write!(
-            f,
-            "{node} holds a lease, so it can serve reads as of entry {} without contacting other \
-             nodes (thesis §6.4.1).",
-            count(*read_index)
-        ),
-        Note::ConfirmedRead { read_index, by: ReadProof::None } => {
-            write!(
-                f,
-                "{node} serves a read as of entry {} without contacting other nodes, so the result \
-                 may be stale (§8).",
-                count(*read_index)
-            )
+        Note::ConfirmedRead { read_index, by } => {
+            write_confirmed_read(f, node, count(*read_index), by)
         }
-        Note::ConfirmedRead { read_index, by: ReadProof::Round } => write!(
-            f,
-            "A majority confirms that {node} is still the leader, so {node} can serve reads as of \
-             entry {} (§8).",
-            count(*read_index)
-        ),
         Note::IgnoredAnswer { from, round, begun } => write!(
             f,
             "{node} ignores {from}'s reply to heartbeat round {round} because it hasn't started \
@@ -135,6 +134,33 @@ pub(in crate::cluster) fn write_note(
     }
 }
 
+/// Explains why `node` is allowed to serve a read as of `read_index`.
+fn write_confirmed_read(
+    f: &mut fmt::Formatter<'_>,
+    node: NodeId,
+    read_index: u64,
+    proof: &ReadProof,
+) -> fmt::Result {
+    match proof {
+        ReadProof::Lease => write!(
+            f,
+            "{node} holds a lease, so it can serve reads as of entry {read_index} without \
+             contacting other nodes (thesis §6.4.1)."
+        ),
+        ReadProof::None => write!(
+            f,
+            "{node} serves a read as of entry {read_index} without contacting other nodes, so the \
+             result may be stale (§8)."
+        ),
+        ReadProof::Round => write!(
+            f,
+            "A majority confirms that {node} is still the leader, so {node} can serve reads as of \
+             entry {read_index} (§8)."
+        ),
+    }
+}
+
+/// Writes the sentence for a note about an election, and passes other notes on.
 fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) -> fmt::Result {
     match note {
         Note::AskedForPreVotes { term, waited } => write!(
@@ -147,7 +173,7 @@ fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
             write!(f, "{node} would vote for {candidate} in term {term} (thesis §9.6).")
         }
         Note::AnsweredPreVote { candidate, term, refused: Some(why) } => {
-            write_refusal(f, node, "wouldn't vote", *candidate, term.0, why)
+            write_vote_denial(f, node, "wouldn't vote", *candidate, term.0, why)
         }
         Note::StoodForElection { term, transfer: true, .. } => {
             write!(
@@ -165,11 +191,11 @@ fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
              (§5.2).",
             waited.as_micros() / 1_000
         ),
-        Note::Voted { candidate, term, newer: Some(own), .. } => {
+        Note::Voted { candidate, term, newer: Some(own_last), .. } => {
             write!(
                 f,
-                "{node} votes for {candidate} in term {term} even though its own log ({own}) is \
-                 newer, which Raft forbids (§5.4.1)."
+                "{node} votes for {candidate} in term {term} even though its own log ({own_last}) \
+                 is newer, which Raft forbids (§5.4.1)."
             )
         }
         Note::Voted { candidate, term, last, newer: None } => write!(
@@ -182,15 +208,15 @@ fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
             write!(f, "{node} votes for {candidate} in term {term} (§5.2).")
         }
         Note::RefusedVote { candidate, term, why } => {
-            write_refusal(f, node, "doesn't vote", *candidate, term.0, why)
+            write_vote_denial(f, node, "doesn't vote", *candidate, term.0, why)
         }
         Note::CountedVote { from, votes } => {
-            let votes = CountOfNeeded { agreement: *votes, one: "vote", many: "votes" };
+            let votes = QuorumProgress { agreement: *votes, singular: "vote", plural: "votes" };
             let voter = if *from == node { "its own".to_string() } else { format!("{from}'s") };
             write!(f, "{node} counts {voter} vote and now has {votes} (§5.2).")
         }
         Note::BecameLeader { term, votes } => {
-            let votes = CountOfAll { agreement: *votes, one: "vote", many: "votes" };
+            let votes = ShareOfVoters { agreement: *votes, singular: "vote", plural: "votes" };
             write!(f, "{node} becomes leader of term {term} with {votes} (§5.2).")
         }
         Note::SteppedDown { led, term, why } => write_step_down(f, node, *led, *term, why),
@@ -198,33 +224,36 @@ fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
     }
 }
 
-/// Why a server no longer leads, or is no longer a candidate.
+/// Explains why `node` is no longer a leader, or no longer a candidate if `was_leader` is false.
 fn write_step_down(
     f: &mut fmt::Formatter<'_>,
     node: NodeId,
-    led: bool,
+    was_leader: bool,
     term: Term,
-    why: &StepDown,
+    reason: &StepDown,
 ) -> fmt::Result {
-    let what = if led { "steps down as leader" } else { "stops requesting votes" };
-    match why {
+    let action = if was_leader { "steps down as leader" } else { "stops requesting votes" };
+    match reason {
         StepDown::HigherTerm { from } => {
-            write!(f, "{node} {what} because {from} is already in term {term} (§5.1).")
+            write!(f, "{node} {action} because {from} is already in term {term} (§5.1).")
         }
-        StepDown::NewTerm => write!(f, "{node} {what} because it has moved to term {term} (§5.1)."),
+        StepDown::NewTerm => {
+            write!(f, "{node} {action} because it has moved to term {term} (§5.1).")
+        }
         StepDown::LeaderExists(leader) => {
-            write!(f, "{node} {what} because {leader} is the leader of term {term} (§5.2).")
+            write!(f, "{node} {action} because {leader} is the leader of term {term} (§5.2).")
         }
         StepDown::NoQuorum => {
-            write!(f, "{node} {what} because it hasn't heard from a majority (thesis §6.2).")
+            write!(f, "{node} {action} because it hasn't heard from a majority (thesis §6.2).")
         }
         StepDown::Removed => {
-            write!(f, "{node} {what} because it's no longer a member of the cluster (§6).")
+            write!(f, "{node} {action} because it's no longer a member of the cluster (§6).")
         }
-        StepDown::Demoted => write!(f, "{node} {what} because it's no longer a voter (§6)."),
+        StepDown::Demoted => write!(f, "{node} {action} because it's no longer a voter (§6)."),
     }
 }
 
+/// Writes the sentence for a note about replicating the log, and passes other notes on.
 fn write_log_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) -> fmt::Result {
     match note {
         Note::Appended { from, first, last } if first == last => {
@@ -241,10 +270,10 @@ fn write_log_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) -> fmt:
             "{node} deletes entries {first} to {last}, which conflict with the leader's log \
              (§5.3)."
         ),
-        Note::Conflicted { leader, prev, found: Some(found) } => write!(
+        Note::Conflicted { leader, prev, found: Some(own_term) } => write!(
             f,
-            "{node} rejects {leader}'s entries because its own entry {} is from term {found}, not \
-             term {} (§5.3).",
+            "{node} rejects {leader}'s entries because its own entry {} is from term {own_term}, \
+             not term {} (§5.3).",
             prev.index, prev.term
         ),
         Note::Conflicted { leader, prev, found: None } => write!(
@@ -263,6 +292,7 @@ fn write_log_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) -> fmt:
     }
 }
 
+/// Writes the sentence for a note about a snapshot, and passes other notes on.
 fn write_snapshot_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) -> fmt::Result {
     match note {
         Note::TookSnapshot { last, kept } => write!(
@@ -308,6 +338,7 @@ fn write_snapshot_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
     }
 }
 
+/// Writes the sentence for a note about a leadership transfer.
 fn write_transfer_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) -> fmt::Result {
     match note {
         Note::TransferBegan { to } => write!(
@@ -349,7 +380,8 @@ fn write_transfer_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
                 )
             }
         },
-        // The functions above write these. They are listed so that a new note can't be forgotten.
+        // The other functions have already handled these. Listing them instead of using `_` makes
+        // it a compile error to add a note without a sentence.
         Note::AskedForPreVotes { .. }
         | Note::AnsweredPreVote { .. }
         | Note::StoodForElection { .. }
@@ -379,20 +411,22 @@ fn write_transfer_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
     }
 }
 
-fn write_refusal(
+/// Explains why `node` denies `candidate` its vote or pre-vote. `verb` distinguishes the two, and
+/// is either `doesn't vote` or `wouldn't vote`.
+fn write_vote_denial(
     f: &mut fmt::Formatter<'_>,
     node: NodeId,
-    what: &str,
+    verb: &str,
     candidate: NodeId,
     term: u64,
-    why: &RefusedVote,
+    reason: &RefusedVote,
 ) -> fmt::Result {
-    write!(f, "{node} {what} for {candidate} because ")?;
-    match why {
+    write!(f, "{node} {verb} for {candidate} because ")?;
+    match reason {
         RefusedVote::OldTerm { current_term } => {
             write!(f, "it's already in term {current_term} (§5.1).")
         }
-        RefusedVote::VotedFor(own) if *own == node => {
+        RefusedVote::VotedFor(voted_for) if *voted_for == node => {
             write!(f, "it has already voted for itself in term {term} (§5.2).")
         }
         RefusedVote::VotedFor(other) => {

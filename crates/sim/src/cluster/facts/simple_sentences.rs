@@ -1,40 +1,44 @@
-//! Simpler sentences about the facts, for people who have not read the paper: everyday words and no
-//! section numbers.
+//! Simpler descriptions of facts for people who haven't read the paper. They use everyday words and
+//! leave out the section numbers.
 
-use kvorum_raft::{Agreement, NodeId, Note};
+use kvorum_raft::{Agreement, NodeId, Note, QuorumCount};
 
 use super::fact::FactKind;
 
 impl FactKind {
-    /// The sentence for newcomers.
+    /// Describes the fact for newcomers. If there's no simpler wording for it, this is the usual
+    /// sentence without its references to the paper.
     pub fn in_plain_words(&self) -> String {
-        let simple = match self {
-            Self::Server(node, note) => in_everyday_words(*node, note),
-            _ => None,
-        };
-        simple.unwrap_or_else(|| without_sections(&self.to_string()))
+        if let Self::Server(node, note) = self
+            && let Some(sentence) = simple_sentence(*node, note)
+        {
+            return sentence;
+        }
+        strip_citations(&self.to_string())
     }
 }
 
-/// The sentence about the commit of a leader's no-op. A newcomer would look for its data on the
-/// cards.
+/// Describes the commit of a leader's no-op entry for newcomers. It points out that the entry is a
+/// no-op, because they would otherwise look for its data on the cards.
 pub fn no_op_commit_in_plain_words(commit: &FactKind) -> String {
     if let FactKind::Server(_, note) = commit
         && let Note::Committed { last, copies, own_term: true, on_disk: true } = note
-        && is_majority(*copies)
+        && is_simple_majority(*copies)
     {
-        let (agree, of) = (copies.new.agree, copies.new.of);
+        let QuorumCount { agree: copy_count, of: voter_count, .. } = copies.new;
         return format!(
-            "Entry {last}, the leader's no-op, is on {agree} of {of} disks, so it's committed. It \
-             doesn't change any keys."
+            "Entry {last}, the leader's no-op, is on {copy_count} of {voter_count} disks, so it's \
+             committed. It doesn't change any keys."
         );
     }
+
     format!("{} This entry is the leader's no-op.", commit.in_plain_words())
 }
 
-/// Simpler sentences for the most common notes; `None` if the usual sentence is simple enough.
-fn in_everyday_words(node: NodeId, note: &Note) -> Option<String> {
-    Some(match note {
+/// Returns simpler wording for the most common notes, or `None` if the usual sentence should be
+/// used.
+fn simple_sentence(node: NodeId, note: &Note) -> Option<String> {
+    let sentence = match note {
         Note::AskedForPreVotes { .. } => {
             format!(
                 "{node} hasn't heard from a leader for a while, so it checks whether it could win \
@@ -53,7 +57,7 @@ fn in_everyday_words(node: NodeId, note: &Note) -> Option<String> {
         Note::BecameLeader { term, votes } if votes.new.of == 1 && votes.old.is_none() => {
             format!("{node} becomes leader of term {term} because it's the only voter.")
         }
-        Note::BecameLeader { term, votes } if is_majority(*votes) => {
+        Note::BecameLeader { term, votes } if is_simple_majority(*votes) => {
             format!("{node} wins a majority of the votes and becomes leader of term {term}.")
         }
         Note::Proposed { noop: true, position } => {
@@ -69,52 +73,59 @@ fn in_everyday_words(node: NodeId, note: &Note) -> Option<String> {
                 position.index
             )
         }
-        Note::Committed { last, copies, own_term: true, on_disk: true } if is_majority(*copies) => {
-            let (agree, of) = (copies.new.agree, copies.new.of);
+        Note::Committed { last, copies, own_term: true, on_disk: true }
+            if is_simple_majority(*copies) =>
+        {
+            let QuorumCount { agree: copy_count, of: voter_count, .. } = copies.new;
             format!(
-                "Entry {last} is committed now that {agree} of {of} nodes have it on disk, so it \
-                 can no longer be lost."
+                "Entry {last} is committed now that {copy_count} of {voter_count} nodes have it on \
+                 disk, so it can no longer be lost."
             )
         }
         _ => return None,
-    })
+    };
+    Some(sentence)
 }
 
-/// Whether these are more than half of one configuration.
-fn is_majority(agreement: Agreement) -> bool {
+/// Whether the tally is a plain majority, meaning more than half the voters of a configuration that
+/// isn't joint. The simple sentences would be wrong for any other kind of quorum.
+fn is_simple_majority(agreement: Agreement) -> bool {
     agreement.old.is_none() && 2 * agreement.new.agree > agreement.new.of
 }
 
-/// Removes references to the paper or the thesis: ` (§5.2)`, ` (thesis §9.6)`.
-fn without_sections(text: &str) -> String {
-    let mut plain = String::with_capacity(text.len());
+/// Removes citations of the paper or thesis, such as ` (§5.2)` and ` (thesis §9.6)`. Other text in
+/// parentheses is kept.
+fn strip_citations(text: &str) -> String {
+    let mut stripped = String::with_capacity(text.len());
     let mut rest = text;
-    while let Some((before, after)) = rest.split_once(" (") {
-        plain += before;
-        let (inside, end) = after.split_once(')').unwrap_or((after, ""));
-        if !inside.starts_with('§') && !inside.starts_with("thesis §") {
-            plain += " (";
-            rest = after;
-            continue;
+    while let Some((before_open, after_open)) = rest.split_once(" (") {
+        stripped += before_open;
+
+        let (contents, after_close) = after_open.split_once(')').unwrap_or((after_open, ""));
+        let is_citation = contents.starts_with('§') || contents.starts_with("thesis §");
+        if is_citation {
+            rest = after_close;
+        } else {
+            stripped += " (";
+            rest = after_open;
         }
-        rest = end;
     }
-    plain + rest
+    stripped + rest
 }
 
 #[cfg(test)]
 mod tests {
-    use super::without_sections;
+    use super::strip_citations;
 
     #[test]
-    fn only_sections_are_left_out() {
+    fn only_citations_are_stripped() {
         for (text, plain) in [
             ("n1 no longer leads (§5.2).", "n1 no longer leads."),
             ("n1 waits (thesis §4.2.1), and (as n2) asks (§6).", "n1 waits, and (as n2) asks."),
             ("`set a (b` is done.", "`set a (b` is done."),
             ("n1 votes.", "n1 votes."),
         ] {
-            assert_eq!(without_sections(text), plain);
+            assert_eq!(strip_citations(text), plain);
         }
     }
 }
