@@ -1,171 +1,220 @@
-//! Persistent and volatile state: Figure 2, and the thesis's 3.8 and 10.2.1.
+//! What a server keeps on disk, and what happens when it restarts. See Figure 2 of the paper and
+//! sections 3.8 and 10.2.1 of the thesis.
 
 use kvorum_raft::{AppendResult, Effects, Input, Message, Note, Role, Term};
 
 use crate::raft_paper::server::{
-    Server, ask, granted, heartbeat, index, position, result, sent_to,
+    Server, append_result, heartbeat, index, position, request_vote, sent_to, vote_response,
 };
 
-/// Section 8 and 5.4.2: the no-op is committed once a majority has it on disk; the leader counts
-/// its own copy only once its own disk has it (thesis 10.2.1).
+/// Sections 5.4.2 and 8: a new leader's no-op entry is committed once a majority has it on disk.
+/// That applies to the leader's own copy too (thesis 10.2.1).
 #[test]
-fn a_leader_counts_itself_only_when_its_disk_is_done() {
+fn a_leader_counts_its_own_copy_only_once_it_is_on_disk() {
+    // The new leader appends its no-op at index 3.
     let mut server = Server::new(1, 3, 1, &[1, 1]);
-    let effects = server.elect();
+    let effects = server.win_election();
     assert_eq!(effects.messages.len(), 2, "sent while its own write is in progress");
-    server.matched(2, 3);
+
+    // n2's copy is the only one on disk so far.
+    server.receive_ack(2, 3);
     assert_eq!(server.node.commit_index(), None);
+
+    // The leader's copy makes a majority, which also commits entries 1 and 2.
     server.sync();
     assert_eq!(server.node.commit_index(), Some(index(3)), "with it, all before it");
 }
 
-/// Thesis 10.2.1: the leader sends entries while its own write is in progress, and counts itself
-/// only when that is done.
+/// Thesis 10.2.1: the leader sends an entry while it's still writing it, but doesn't count its own
+/// copy until the write finishes.
 #[test]
-fn a_leader_writes_while_it_sends() {
-    let mut server = Server::leader(5);
+fn a_leader_replicates_in_parallel_with_its_own_write() {
+    let mut server = Server::established_leader(5);
+
+    // The same step starts the write and sends entry 2.
     let effects = server.propose();
     assert!(effects.write.is_some() && sent_to(&effects, 2).len() == 1);
-    server.matched(2, 2);
-    server.matched(3, 2);
+
+    // Two followers aren't a majority of five.
+    server.receive_ack(2, 2);
+    server.receive_ack(3, 2);
     assert_eq!(
         server.node.commit_index(),
         Some(index(1)),
         "two of five, and it is not on its own disk"
     );
+
+    // The leader's copy is the third.
     server.sync();
     assert_eq!(server.node.commit_index(), Some(index(2)));
 }
 
-/// Thesis 10.2.1: the leader may commit an entry that only a majority of the others have on disk.
+/// Thesis 10.2.1: an entry is committed once a majority has it on disk, even if the leader isn't
+/// part of that majority.
 #[test]
-fn followers_alone_can_commit() {
-    let mut server = Server::leader(5);
+fn followers_can_commit_an_entry_before_the_leader_saves_it() {
+    let mut server = Server::established_leader(5);
     server.propose();
+
     for follower in [2, 3, 4] {
-        server.matched(follower, 2);
+        server.receive_ack(follower, 2);
     }
+
     assert_eq!(server.node.commit_index(), Some(index(2)));
     assert_eq!(server.node.durable_index(), Some(index(1)), "its own write is still in progress");
 }
 
-/// Figure 2, persistent state: a vote is not forgotten, or there could be two in one term. A
-/// candidate that did not receive it may ask again (section 5.5).
+/// Figure 2, persistent state: a server remembers its vote, or it could vote twice in one term. A
+/// candidate that missed the response can ask again (section 5.5).
 #[test]
 fn a_vote_survives_a_crash() {
-    for term_before in [1, 2] {
-        let mut server = Server::new(1, 3, term_before, &[]);
-        server.receive(2, 2, ask(None));
+    for initial_term in [1, 2] {
+        // n1 votes for n2 in term 2, and then crashes.
+        let mut server = Server::new(1, 3, initial_term, &[]);
+        server.receive(2, 2, request_vote(None));
         server.sync();
         server.crash();
+
+        // After restarting, it denies n3 but repeats its vote for n2.
         assert_eq!(server.node.current_term(), Term(2));
-        assert_eq!(granted(&server.receive(3, 2, ask(None))), Some(false));
-        assert_eq!(granted(&server.receive(2, 2, ask(None))), Some(true));
+        assert_eq!(vote_response(&server.receive(3, 2, request_vote(None))), Some(false));
+        assert_eq!(vote_response(&server.receive(2, 2, request_vote(None))), Some(true));
     }
 }
 
-/// Figure 2, persistent state: an acknowledged entry survives a crash, with the term that the
-/// leader wrote it in. A leader that did not receive the acknowledgement may send it again (section
-/// 5.5).
+/// Figure 2, persistent state: an acknowledged entry survives a crash, and so does the term. A
+/// leader that missed the acknowledgment can send the entry again (section 5.5).
 #[test]
 fn an_acknowledged_entry_survives_a_crash() {
     let mut server = Server::new(2, 3, 1, &[1]);
-    server.append(1, 2, position(1, 1), &[2]);
+    server.receive_append(1, 2, position(1, 1), &[2]);
     let matched = Some(AppendResult::Matched { match_index: Some(index(2)) });
-    assert_eq!(result(&server.sync()), matched);
+    assert_eq!(append_result(&server.sync()), matched);
+
     server.crash();
     assert_eq!((server.node.current_term(), server.log_terms()), (Term(2), vec![1, 2]));
-    let again = server.append(1, 2, position(1, 1), &[2]);
-    assert_eq!((result(&again), again.write), (matched, None));
+
+    // The entry is already on disk, so a retry is acknowledged without another write.
+    let retry = server.receive_append(1, 2, position(1, 1), &[2]);
+    assert_eq!((append_result(&retry), retry.write), (matched, None));
 }
 
-/// Section 5.3: entries replaced by the leader's do not come back.
+/// Section 5.3: when a follower replaces conflicting entries, it removes them from its disk too.
 #[test]
-fn a_replaced_entry_does_not_come_back_after_a_crash() {
+fn deleted_entries_do_not_come_back_after_a_crash() {
     let mut server = Server::new(2, 3, 2, &[1, 2, 2]);
-    server.append(1, 3, position(1, 1), &[3]);
+
+    // The leader of term 3 replaces both entries from term 2 with one of its own.
+    server.receive_append(1, 3, position(1, 1), &[3]);
     server.sync();
+
     server.crash();
     assert_eq!(server.log_terms(), [1, 3]);
 }
 
-/// Figure 2: "updated on stable storage before responding": what a crash can lose was never
-/// acknowledged.
+/// Figure 2: persistent state is "updated on stable storage before responding," so nobody can be
+/// relying on anything that a crash loses.
 #[test]
-fn what_a_crash_loses_was_not_acknowledged() {
+fn a_crash_loses_only_what_was_never_acknowledged() {
     let mut server = Server::new(1, 3, 1, &[]);
-    assert_eq!(granted(&server.receive(2, 2, ask(None))), None);
+
+    // The server crashes before saving its vote, but it hasn't sent the vote either.
+    assert_eq!(vote_response(&server.receive(2, 2, request_vote(None))), None);
     server.crash();
     assert_eq!((server.node.current_term(), server.node.voted_for()), (Term(1), None));
-    assert_eq!(result(&server.append(3, 1, None, &[1])), None);
+
+    // The same goes for a log entry.
+    assert_eq!(append_result(&server.receive_append(3, 1, None, &[1])), None);
     server.crash();
     assert!(server.node.log().is_empty());
 }
 
-/// Thesis 3.8: the commit index need not be on disk. A server learns it again from the leader, and
-/// its state machine starts again with the first entry.
+/// Thesis 3.8: the commit index doesn't have to be saved. A restarted server learns it from the
+/// leader and applies its log again from the beginning.
 #[test]
-fn the_commit_index_may_be_forgotten() {
+fn the_commit_index_is_relearned_after_a_crash() {
     let mut server = Server::new(2, 3, 1, &[1, 1]);
+
+    // The server behaves the same way before and after the crash.
     for _ in 0..2 {
         assert_eq!((server.node.commit_index(), server.node.last_applied()), (None, None));
+
         server.receive(1, 1, heartbeat(position(1, 2), Some(2)));
-        assert_eq!(server.apply(), [1, 2]);
+        assert_eq!(server.apply_committed(), [1, 2]);
+
         server.crash();
     }
 }
 
-/// Section 5.2: servers start as followers, former leaders too. A former leader of a term has voted
-/// for itself in it, is no longer its leader, and learns what is committed by an entry of the next
-/// term (section 5.4.2).
+/// Section 5.2: every server starts as a follower, even a former leader. If it's elected again, it
+/// has to commit an entry from the new term to find out what's committed (section 5.4.2).
 #[test]
-fn a_leader_that_crashes_comes_back_as_a_follower() {
-    let mut server = Server::leader(3);
+fn a_crashed_leader_restarts_as_a_follower() {
+    let mut server = Server::established_leader(3);
+
     server.crash();
     assert!(matches!(server.node.role(), Role::Follower { leader: None }));
     assert_eq!((server.term(), server.node.commit_index()), (2, None));
-    assert_eq!(granted(&server.receive(3, 2, ask(position(9, 9)))), Some(false));
-    server.at(500).elect();
+
+    // It remembers voting for itself in term 2.
+    assert_eq!(vote_response(&server.receive(3, 2, request_vote(position(9, 9)))), Some(false));
+
+    // It wins term 3. A majority has entry 1, but that entry is from term 2.
+    server.at(500).win_election();
     server.sync();
-    server.matched(2, 1);
+    server.receive_ack(2, 1);
     assert_eq!((server.term(), server.node.commit_index()), (3, None), "not by counting");
-    server.matched(2, 2);
+
+    // The no-op from term 3 commits both entries.
+    server.receive_ack(2, 2);
     assert_eq!(server.node.commit_index(), Some(index(2)));
 }
 
-/// Figure 2, persistent state: a candidate's own vote counts once it is on disk, not once an
-/// earlier write is.
+/// Figure 2, persistent state: a candidate's vote for itself counts once that vote is on disk. It
+/// isn't enough for an earlier write to finish.
 #[test]
-fn a_candidate_counts_its_vote_only_when_that_is_on_disk() {
+fn a_candidate_counts_its_own_vote_only_once_it_is_on_disk() {
+    // n1 becomes a candidate while it's still writing an entry.
     let mut server = Server::new(1, 3, 1, &[]);
-    let entry = server.append(2, 1, None, &[1]).write.expect("an entry is to be written");
+    let entry_write =
+        server.receive_append(2, 1, None, &[1]).write.expect("an entry is to be written");
     server.at(500).time_out();
     server.receive(3, 1, Message::PreVoteResponse { vote_granted: true });
     assert_eq!((server.term(), server.node.awaits_disk()), (2, true));
-    server.step(Input::Durable(entry.ticket));
+
+    // Finishing that write leaves it with 0 of the 2 votes it needs.
+    server.step(Input::Durable(entry_write.ticket));
     assert_eq!(server.node.tally(), Some((0, 2)));
+
+    // Now its vote is on disk too.
     server.sync();
     assert_eq!((server.node.tally(), server.node.awaits_disk()), (Some((1, 2)), false));
 }
 
-/// A note reports the durable index whenever it changes, and only then.
+/// A server reports `Note::Persisted` when more of its log reaches the disk, and not for other
+/// writes.
 #[test]
-fn progress_of_the_disk_is_noted_once() {
+fn only_saved_entries_are_reported_as_persisted() {
     let mut server = Server::new(2, 3, 2, &[]);
-    let told = |effects: Effects| {
+    let reports_persisted = |effects: Effects| {
         effects.notes.into_iter().any(|note| matches!(note, Note::Persisted { .. }))
     };
-    server.append(1, 2, None, &[2]);
-    assert!(told(server.sync()));
-    server.at(500).receive(3, 3, ask(position(9, 9)));
-    assert!(!told(server.sync()), "a vote is no entry");
+
+    // Saving an entry is reported.
+    server.receive_append(1, 2, None, &[2]);
+    assert!(reports_persisted(server.sync()));
+
+    // Saving a vote isn't.
+    server.at(500).receive(3, 3, request_vote(position(9, 9)));
+    assert!(!reports_persisted(server.sync()), "a vote is no entry");
 }
 
-/// Effects of one step are not part of the next.
+/// An `Effects` value can be reused, so clearing it must keep one step's effects out of the next.
 #[test]
-fn emptied_effects_are_as_new() {
-    let mut effects = Server::leader(3).propose();
+fn clearing_effects_leaves_nothing_behind() {
+    let mut effects = Server::established_leader(3).propose();
     assert_ne!(effects, Effects::default());
+
     effects.clear();
     assert_eq!(effects, Effects::default());
 }

@@ -1,4 +1,4 @@
-//! Snapshots: the paper's section 7 and Figure 13.
+//! Log compaction and the InstallSnapshot RPC. See section 7 and Figure 13 of the paper.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_raft::{
@@ -6,14 +6,15 @@ use kvorum_raft::{
     Note, Payload, Settings, Snapshot, SnapshotAbort, SnapshotInfo, Term,
 };
 
-use crate::raft_paper::server::{Server, at, config, index, position, result, sent_to};
+use crate::raft_paper::server::{Server, append_result, config, index, position, sent_to, time_at};
 
-fn snapshot(term: u64, number: u64) -> Snapshot {
-    Snapshot::new(position(term, number), config(3), Data::new(*b"the whole store"))
+/// Builds a 15-byte snapshot whose last entry has this term and index.
+fn snapshot(term: u64, last_index: u64) -> Snapshot {
+    Snapshot::new(position(term, last_index), config(3), Data::new(*b"the whole store"))
 }
 
-/// The chunk of a snapshot from `offset` to `end`.
-fn part(snapshot: &Snapshot, offset: usize, end: usize) -> Message {
+/// Builds an InstallSnapshot request that carries the snapshot's bytes from `offset` up to `end`.
+fn chunk(snapshot: &Snapshot, offset: usize, end: usize) -> Message {
     let bytes = snapshot.data.as_bytes();
     Message::InstallSnapshot {
         about: snapshot.about.clone(),
@@ -24,53 +25,60 @@ fn part(snapshot: &Snapshot, offset: usize, end: usize) -> Message {
     }
 }
 
-/// How many bytes a follower reports as received, and whether the snapshot is installed and on its
-/// disk.
-fn received(effects: &Effects) -> (u64, bool) {
+/// Reads a follower's InstallSnapshot response. Returns how many bytes it has received, and whether
+/// the snapshot is installed and on disk.
+fn reported_progress(effects: &Effects) -> (u64, bool) {
     match sent_to(effects, 1)[..] {
         [Message::InstallSnapshotResponse { received, installed, .. }] => (*received, *installed),
         _ => panic!("{effects:?}"),
     }
 }
 
-/// A leader whose log begins after entry 1, and a new server with an empty log, to which the first
-/// chunk of the snapshot was sent.
-fn leader_with_a_newcomer() -> (Server, Effects) {
-    let mut server = Server::leader(3);
+/// Returns a leader that has compacted entry 1 into a 1,500-byte snapshot and then added n4, whose
+/// log is empty. The effects contain the first chunk for n4.
+fn leader_sending_a_snapshot() -> (Server, Effects) {
+    let mut server = Server::established_leader(3);
     let data = Data::new(vec![7; 1_500]);
     server.step(Input::Snapshot { data, keep: 0 });
     assert_eq!((server.node.log().base(), server.node.log().len()), (Some(position(2, 1)), 0));
+
+    // n4 reports that it's missing entry 1, which the leader no longer has in its log.
     server.step(Input::Change(Change::Learn(NodeId(4))));
     let missing =
         AppendResult::Conflict { rejected: index(1), conflict_term: None, first: Index::FIRST };
-    let answer = Message::AppendEntriesResponse { result: missing, round: 0 };
-    let effects = server.receive(4, 2, answer);
+    let rejection = Message::AppendEntriesResponse { result: missing, round: 0 };
+    let effects = server.receive(4, 2, rejection);
     (server, effects)
 }
 
-/// Section 7: a snapshot replaces the log up to an entry; a follower that needs earlier entries
-/// gets the snapshot, in chunks.
+/// Section 7: if a follower needs entries that the leader has compacted, the leader sends its
+/// snapshot instead, one chunk at a time.
 #[test]
-fn a_leader_sends_its_snapshot_for_what_its_log_has_forgotten() {
-    let (mut server, effects) = leader_with_a_newcomer();
+fn a_leader_sends_a_snapshot_in_place_of_compacted_entries() {
+    // The snapshot has 1,500 bytes, and the first chunk holds 1,024 of them.
+    let (mut server, effects) = leader_sending_a_snapshot();
     let Message::InstallSnapshot { offset: 0, done: false, part, .. } = sent_to(&effects, 4)[0]
     else {
         panic!("{effects:?}")
     };
     assert_eq!(part.as_bytes().len(), Settings::default().snapshot_chunk);
+
+    // Acknowledging that chunk brings the second and final one.
     let last = position(2, 1);
-    let answer = |received, installed| Message::InstallSnapshotResponse {
+    let response = |received, installed| Message::InstallSnapshotResponse {
         last,
         received,
         installed,
         round: 0,
     };
-    let effects = server.receive(4, 2, answer(1_024, false));
+    let effects = server.receive(4, 2, response(1_024, false));
     assert!(matches!(
         sent_to(&effects, 4)[0],
         Message::InstallSnapshot { offset: 1_024, done: true, .. }
     ));
-    let effects = server.receive(4, 2, answer(0, true));
+
+    // Once n4 has installed the snapshot, the leader continues with the entry after it.
+    let effects = server.receive(4, 2, response(0, true));
     assert!(matches!(
         sent_to(&effects, 4)[0],
         Message::AppendEntries { prev: Some(prev), entries, .. }
@@ -78,52 +86,71 @@ fn a_leader_sends_its_snapshot_for_what_its_log_has_forgotten() {
     ));
 }
 
-/// Figure 13: chunks arrive in order and are put together; the response waits for the disk; a log
-/// without the snapshot's last entry is discarded.
+/// Figure 13: a follower assembles the chunks in order, and confirms the snapshot once it's on
+/// disk. If its log doesn't contain the snapshot's last entry, it discards the whole log.
 #[test]
-fn a_follower_puts_a_snapshot_together() {
+fn a_follower_assembles_a_snapshot_from_chunks() {
     let mut server = Server::new(2, 3, 2, &[1, 1]);
-    let whole = snapshot(2, 5);
-    assert_eq!(received(&server.receive(1, 2, part(&whole, 0, 6))), (6, false));
-    assert_eq!(received(&server.receive(1, 2, part(&whole, 0, 6))), (6, false), "again");
-    assert_eq!(received(&server.receive(1, 2, part(&whole, 9, 15))), (6, false), "a gap");
-    let effects = server.receive(1, 2, part(&whole, 6, 15));
-    assert_eq!(effects.restore.as_ref(), Some(&whole.data));
+    let full_snapshot = snapshot(2, 5);
+
+    // After the first 6 bytes, it ignores a duplicate and a chunk that would leave a gap.
+    assert_eq!(reported_progress(&server.receive(1, 2, chunk(&full_snapshot, 0, 6))), (6, false));
+    assert_eq!(
+        reported_progress(&server.receive(1, 2, chunk(&full_snapshot, 0, 6))),
+        (6, false),
+        "again"
+    );
+    assert_eq!(
+        reported_progress(&server.receive(1, 2, chunk(&full_snapshot, 9, 15))),
+        (6, false),
+        "a gap"
+    );
+
+    // The last chunk restores the state machine, but the response waits for the disk.
+    let effects = server.receive(1, 2, chunk(&full_snapshot, 6, 15));
+    assert_eq!(effects.restore.as_ref(), Some(&full_snapshot.data));
     assert_eq!(effects.messages, [], "not before it is on disk");
-    assert_eq!(received(&server.sync()), (0, true));
+    assert_eq!(reported_progress(&server.sync()), (0, true));
+
+    // The snapshot has replaced the log, both in memory and on disk.
     let log = server.node.log();
     assert_eq!((log.base(), log.len()), (Some(position(2, 5)), 0));
     assert_eq!(server.node.commit_index(), Some(index(5)));
     let write = effects.write.unwrap();
-    assert_eq!((write.snapshot.as_ref(), write.base), (Some(&whole), Some(position(2, 5))));
+    assert_eq!((write.snapshot.as_ref(), write.base), (Some(&full_snapshot), Some(position(2, 5))));
 }
 
-/// Figure 13, 6: if the log has the snapshot's last entry, the entries after it are kept.
+/// Figure 13, step 6: if the log contains the snapshot's last entry, the entries after it are kept.
 #[test]
-fn what_follows_a_snapshot_is_kept() {
+fn entries_after_a_matching_snapshot_are_kept() {
     let mut server = Server::new(2, 3, 2, &[1, 2, 2]);
-    server.receive(1, 2, part(&snapshot(2, 2), 0, 15));
+
+    // The snapshot covers entries 1 and 2, which leaves entry 3.
+    server.receive(1, 2, chunk(&snapshot(2, 2), 0, 15));
+
     let log = server.node.log();
     assert_eq!((log.last_index(), log.len(), log.is_empty()), (Some(index(3)), 1, false));
 }
 
-/// A snapshot whose checksum does not match is refused, and changes nothing.
+/// A follower rejects a snapshot whose checksum doesn't match, and keeps its own state.
 #[test]
-fn a_damaged_snapshot_is_not_installed() {
+fn a_corrupted_snapshot_is_not_installed() {
     let mut server = Server::new(2, 3, 2, &[1]);
-    let whole = snapshot(2, 5);
-    let about = SnapshotInfo { checksum: Digest(1), ..whole.about.clone() };
-    let damaged = Snapshot { about, ..whole };
-    let effects = server.receive(1, 2, part(&damaged, 0, 15));
+    let full_snapshot = snapshot(2, 5);
+    let about = SnapshotInfo { checksum: Digest(1), ..full_snapshot.about.clone() };
+    let corrupted = Snapshot { about, ..full_snapshot };
+
+    let effects = server.receive(1, 2, chunk(&corrupted, 0, 15));
+
     assert_eq!((effects.restore, server.node.commit_index()), (None, None));
     assert_eq!(server.node.log().len(), 1);
 }
 
-/// A snapshot of entries that are already committed here is not installed, and is answered as
-/// installed.
+/// A follower has no use for a snapshot of entries that it has already committed. It reports the
+/// snapshot as installed anyway, so that the leader moves on.
 #[test]
-fn an_old_snapshot_is_answered_and_not_installed() {
-    let mut server = Server::with(
+fn an_outdated_snapshot_is_acknowledged_but_not_installed() {
+    let mut server = Server::with_disk(
         2,
         3,
         DurableState {
@@ -134,7 +161,9 @@ fn an_old_snapshot_is_answered_and_not_installed() {
         },
     );
     assert_eq!(server.node.last_applied(), Some(index(9)), "a server starts at its snapshot");
-    let effects = server.receive(1, 2, part(&snapshot(2, 5), 0, 15));
+
+    // It has a snapshot up to entry 9, and receives one up to entry 5.
+    let effects = server.receive(1, 2, chunk(&snapshot(2, 5), 0, 15));
     assert!(matches!(
         sent_to(&effects, 1)[..],
         [Message::InstallSnapshotResponse { installed: true, .. }]
@@ -142,72 +171,106 @@ fn an_old_snapshot_is_answered_and_not_installed() {
     assert_eq!(effects.restore, None);
 }
 
-/// Section 7: each server takes its own snapshots of what is committed and applied, with the
-/// configuration of that time. Later entries stay in the log.
+/// Section 7: each server takes its own snapshots. A snapshot covers the entries that have been
+/// applied and records the configuration as of the last one. Later entries stay in the log.
 #[test]
-fn a_snapshot_stands_for_what_is_applied() {
+fn a_snapshot_covers_only_applied_entries() {
+    // Entries 1 and 2 are committed. Entry 3, which adds a fourth voter, isn't.
     let mut server = Server::new(2, 3, 2, &[1, 2]);
-    let added = vec![Entry { term: Term(2), payload: Payload::Config(config(4)) }];
-    let (prev, leader_commit) = (Some(position(2, 2)), Some(index(2)));
-    server.receive(1, 2, Message::AppendEntries { prev, entries: added, leader_commit, round: 1 });
-    let take = || Input::Snapshot { data: Data::new(*b"as of now"), keep: 0 };
-    assert_eq!(server.step(take()).write, None, "nothing is applied yet");
-    server.apply();
-    let snapshot = server.step(take()).write.unwrap().snapshot.unwrap();
+    let config_entry = vec![Entry { term: Term(2), payload: Payload::Config(config(4)) }];
+    let prev = Some(position(2, 2));
+    let leader_commit = Some(index(2));
+    server.receive(
+        1,
+        2,
+        Message::AppendEntries { prev, entries: config_entry, leader_commit, round: 1 },
+    );
+
+    // There's nothing to snapshot until the entries are applied.
+    let take_snapshot = || Input::Snapshot { data: Data::new(*b"as of now"), keep: 0 };
+    assert_eq!(server.step(take_snapshot()).write, None, "nothing is applied yet");
+
+    // The snapshot ends at entry 2, so it has the configuration with three voters.
+    server.apply_committed();
+    let snapshot = server.step(take_snapshot()).write.unwrap().snapshot.unwrap();
     assert_eq!((snapshot.about.last, &snapshot.about.config), (position(2, 2), &config(3)));
+
+    // Entry 3 is still in the log, and still in effect.
     assert_eq!(server.node.log().base(), Some(position(2, 2)));
     assert_eq!((server.node.log().len(), server.node.config()), (1, &config(4)));
 }
 
-/// Section 7: the first entry after a snapshot is checked against the snapshot's last entry.
+/// Section 7: a snapshot records the index and term of its last entry so that the consistency check
+/// works for the first entry after it.
 #[test]
-fn entries_follow_a_snapshot_as_they_follow_an_entry() {
+fn the_consistency_check_uses_the_last_entry_of_the_snapshot() {
     let mut server = Server::new(2, 3, 2, &[]);
-    server.receive(1, 2, part(&snapshot(2, 5), 0, 15));
+    server.receive(1, 2, chunk(&snapshot(2, 5), 0, 15));
     server.sync();
-    let refused = server.append(1, 3, position(3, 5), &[3]);
-    assert!(matches!(result(&refused), Some(AppendResult::Conflict { .. })), "of another term");
-    server.append(1, 3, position(2, 5), &[3]);
+
+    // The snapshot's entry 5 is from term 2, not term 3.
+    let rejected = server.receive_append(1, 3, position(3, 5), &[3]);
+    assert!(
+        matches!(append_result(&rejected), Some(AppendResult::Conflict { .. })),
+        "of another term"
+    );
+
+    // With the right term, the check passes.
+    server.receive_append(1, 3, position(2, 5), &[3]);
     let matched = AppendResult::Matched { match_index: Some(index(6)) };
-    assert_eq!(result(&server.sync()), Some(matched));
+    assert_eq!(append_result(&server.sync()), Some(matched));
 }
 
-/// Section 7: each chunk resets the election timer.
+/// Section 7: every chunk is a sign of life from the leader, so it resets the election timer.
 #[test]
-fn a_part_of_a_snapshot_puts_the_election_off() {
+fn each_snapshot_chunk_resets_the_election_timer() {
     let mut server = Server::new(2, 3, 2, &[1]);
+
     for (millis, offset) in [(100, 0), (200, 5)] {
-        server.at(millis).receive(1, 2, part(&snapshot(2, 5), offset, offset + 5));
+        server.at(millis).receive(1, 2, chunk(&snapshot(2, 5), offset, offset + 5));
+
         let set_at = server.node.election_timer().map(|(set_at, _)| set_at);
-        assert_eq!((server.node.leader(), set_at), (Some(NodeId(1)), Some(at(millis))));
+        assert_eq!((server.node.leader(), set_at), (Some(NodeId(1)), Some(time_at(millis))));
     }
 }
 
-/// Figure 13, 5: a partial snapshot is discarded for a later one.
+/// Figure 13, step 5: a follower discards a partially received snapshot when a newer one starts
+/// arriving.
 #[test]
-fn a_later_snapshot_replaces_one_that_is_coming_in() {
+fn a_newer_snapshot_replaces_a_partial_one() {
     let mut server = Server::new(2, 3, 2, &[1]);
-    let (earlier, later) = (snapshot(2, 5), snapshot(2, 7));
-    server.receive(1, 2, part(&earlier, 0, 6));
+    let earlier = snapshot(2, 5);
+    let later = snapshot(2, 7);
+
+    // It receives 6 bytes of the earlier snapshot.
+    server.receive(1, 2, chunk(&earlier, 0, 6));
     assert_eq!(server.node.incoming_snapshot(), Some((position(2, 5), 6)));
-    server.receive(1, 2, part(&later, 0, 4));
+
+    // Then it starts over with 4 bytes of the later one.
+    server.receive(1, 2, chunk(&later, 0, 4));
     assert_eq!(server.node.incoming_snapshot(), Some((position(2, 7), 4)));
-    server.receive(1, 2, part(&later, 4, 15));
+
+    // The later one is the one that it installs.
+    server.receive(1, 2, chunk(&later, 4, 15));
     assert_eq!(
         (server.node.log().base(), server.node.commit_index()),
         (Some(position(2, 7)), Some(index(7)))
     );
 }
 
-/// Figure 13, 7 and 8: a log with another entry at the snapshot's last index is discarded, on disk
-/// too; the state machine and the configuration are the snapshot's.
+/// Figure 13, steps 7 and 8: if the log has a different entry at the snapshot's last index, the
+/// follower discards the whole log and takes its state and configuration from the snapshot.
 #[test]
-fn a_log_that_conflicts_with_a_snapshot_goes() {
+fn a_log_that_conflicts_with_a_snapshot_is_discarded() {
     let mut server = Server::new(2, 3, 3, &[1, 1, 2, 2]);
-    let whole = Snapshot::new(position(3, 3), config(4), Data::new(*b"the whole store"));
-    let effects = server.receive(1, 3, part(&whole, 0, 15));
-    assert_eq!(effects.restore, Some(whole.data));
+    let full_snapshot = Snapshot::new(position(3, 3), config(4), Data::new(*b"the whole store"));
+
+    // The follower's entry 3 is from term 2, but the snapshot's is from term 3.
+    let effects = server.receive(1, 3, chunk(&full_snapshot, 0, 15));
+    assert_eq!(effects.restore, Some(full_snapshot.data));
     server.sync();
+
+    // The old log is gone from the disk too, so a crash doesn't bring it back.
     for after in ["the disk is done", "a crash"] {
         let log = server.node.log();
         assert_eq!((log.base(), log.len()), (Some(position(3, 3)), 0), "after {after}");
@@ -217,209 +280,278 @@ fn a_log_that_conflicts_with_a_snapshot_goes() {
     }
 }
 
-/// Figure 13, 7: entries of such a log are not on disk any more, whatever was written before.
+/// Figure 13, step 7: once a snapshot has replaced the log, the discarded entries don't count as
+/// being on disk, even if a write of theirs finishes afterward.
 #[test]
-fn what_a_snapshot_has_replaced_is_not_on_disk_any_more() {
+fn entries_discarded_by_a_snapshot_no_longer_count_as_durable() {
+    // The follower starts writing entry 8.
     let mut server = Server::new(2, 3, 2, &[1; 7]);
-    let before =
-        server.append(1, 2, position(1, 7), &[2]).write.expect("an entry is to be written");
-    server.receive(1, 2, part(&snapshot(2, 5), 0, 15));
+    let earlier_write =
+        server.receive_append(1, 2, position(1, 7), &[2]).write.expect("an entry is to be written");
+
+    // A conflicting snapshot up to entry 5 replaces its log.
+    server.receive(1, 2, chunk(&snapshot(2, 5), 0, 15));
     assert_eq!(server.node.durable_index(), Some(index(5)));
-    let effects = server.step(Input::Durable(before.ticket));
+
+    // Then the write of entry 8 finishes.
+    let effects = server.step(Input::Durable(earlier_write.ticket));
     assert_eq!(server.node.durable_index(), Some(index(5)), "entry 8 is gone");
     assert!(!effects.notes.iter().any(|note| matches!(note, Note::Persisted { .. })));
 }
 
-/// Section 7 and 6: a configuration that stays in the log after a snapshot stays in force; one that
-/// is discarded with the log does not.
+/// Sections 6 and 7: a configuration stays in effect if its entry remains in the log after a
+/// snapshot is installed, but not if it's discarded with the log.
 #[test]
-fn a_configuration_is_in_force_as_long_as_it_is_in_the_log() {
-    for (term, in_force) in [(1, config(4)), (2, config(3))] {
+fn a_configuration_after_a_snapshot_applies_only_if_its_entry_is_kept() {
+    for (snapshot_term, expected_config) in [(1, config(4)), (2, config(3))] {
+        // Entry 3 adds a fourth voter.
         let mut server = Server::new(2, 3, 2, &[1, 1]);
         let entries = vec![Entry { term: Term(2), payload: Payload::Config(config(4)) }];
         let prev = Some(position(1, 2));
         let message = Message::AppendEntries { prev, entries, leader_commit: None, round: 1 };
         server.receive(1, 2, message);
         assert_eq!(server.node.config(), &config(4));
-        server.receive(1, 2, part(&snapshot(term, 2), 0, 15));
-        assert_eq!(server.node.config(), &in_force, "a snapshot of term {term}");
+
+        // A snapshot that ends in term 1 matches entry 2. One that ends in term 2 conflicts with
+        // it.
+        server.receive(1, 2, chunk(&snapshot(snapshot_term, 2), 0, 15));
+        assert_eq!(server.node.config(), &expected_config, "a snapshot of term {snapshot_term}");
     }
 }
 
-/// Section 5.5: messages may be duplicated. A duplicate response tells nothing, and is not answered
-/// again; otherwise each copy would be answered forever, and so would the copies of its answers.
+/// Section 5.5: the network can duplicate messages. If the leader sent a chunk for each copy of a
+/// response, the duplicates would keep multiplying for the rest of the transfer.
 #[test]
-fn an_answer_to_a_part_that_comes_again_is_not_answered_again() {
-    let (mut server, _first) = leader_with_a_newcomer();
-    let answer = |received, installed| Message::InstallSnapshotResponse {
+fn a_duplicate_snapshot_response_does_not_trigger_another_message() {
+    let (mut server, _first_chunk) = leader_sending_a_snapshot();
+    let response = |received, installed| Message::InstallSnapshotResponse {
         last: position(2, 1),
         received,
         installed,
         round: 0,
     };
-    let sent = |effects: &Effects| sent_to(effects, 4).len();
-    assert_eq!(sent(&server.receive(4, 2, answer(1_024, false))), 1);
-    assert_eq!(sent(&server.receive(4, 2, answer(1_024, false))), 0, "a copy");
-    assert_eq!(sent(&server.receive(4, 2, answer(0, true))), 1, "what follows");
-    assert_eq!(sent(&server.receive(4, 2, answer(0, true))), 0, "a copy");
+    let sent_count = |effects: &Effects| sent_to(effects, 4).len();
+
+    // Only the first copy of an acknowledgment brings the next chunk.
+    assert_eq!(sent_count(&server.receive(4, 2, response(1_024, false))), 1);
+    assert_eq!(sent_count(&server.receive(4, 2, response(1_024, false))), 0, "a copy");
+
+    // Likewise, only the first report of the installation brings the entries that follow.
+    assert_eq!(sent_count(&server.receive(4, 2, response(0, true))), 1, "what follows");
+    assert_eq!(sent_count(&server.receive(4, 2, response(0, true))), 0, "a copy");
 }
 
-/// Section 7 and 5.5: a lost chunk is sent again; a follower that lost its chunks gets all of them
-/// again.
+/// Sections 5.5 and 7: the leader resends a chunk that isn't acknowledged, and starts over if the
+/// follower loses the chunks that it had.
 #[test]
-fn a_lost_part_of_a_snapshot_is_sent_again() {
-    let (mut server, _lost) = leader_with_a_newcomer();
-    let offset = |effects: &Effects| match sent_to(effects, 4)[..] {
+fn lost_snapshot_chunks_are_resent() {
+    let (mut server, _lost_chunk) = leader_sending_a_snapshot();
+    let sent_offset = |effects: &Effects| match sent_to(effects, 4)[..] {
         [Message::InstallSnapshot { offset, .. }] => *offset,
         _ => panic!("{effects:?}"),
     };
-    assert_eq!(offset(&server.at(60).step(Input::Tick)), 0);
+
+    // The first chunk was lost, so the next heartbeat resends it.
+    assert_eq!(sent_offset(&server.at(60).step(Input::Tick)), 0);
+
+    // The same happens with the second chunk.
     let last = position(2, 1);
-    let has =
+    let response =
         |received| Message::InstallSnapshotResponse { last, received, installed: false, round: 0 };
-    assert_eq!(offset(&server.receive(4, 2, has(1_024))), 1_024);
-    assert_eq!(offset(&server.at(120).step(Input::Tick)), 1_024);
-    assert_eq!(offset(&server.receive(4, 2, has(0))), 0, "it crashed");
+    assert_eq!(sent_offset(&server.receive(4, 2, response(1_024))), 1_024);
+    assert_eq!(sent_offset(&server.at(120).step(Input::Tick)), 1_024);
+
+    // n4 restarts and reports that it has nothing, so the leader goes back to the beginning.
+    assert_eq!(sent_offset(&server.receive(4, 2, response(0))), 0, "it crashed");
 }
 
-/// The chunk that the leader sends to its new server: the snapshot's last index, and the chunk's
-/// offset.
-fn sent_part(effects: &Effects) -> Option<(u64, u64)> {
+/// If the leader sent n4 a chunk, returns the snapshot's last index and the chunk's offset.
+fn sent_chunk(effects: &Effects) -> Option<(u64, u64)> {
     sent_to(effects, 4).into_iter().find_map(|message| match message {
         Message::InstallSnapshot { about, offset, .. } => Some((about.last.index.get(), *offset)),
         _ => None,
     })
 }
 
-/// The new server reports this many bytes of the snapshot up to this index, or that it has
-/// installed it.
-fn has_part(server: &mut Server, last: u64, received: u64, installed: bool) -> Effects {
-    let last = position(2, last);
+/// Delivers n4's response about the snapshot that ends at `last_index`. It says how many bytes n4
+/// has received, or that n4 has installed the snapshot.
+fn receive_snapshot_response(
+    server: &mut Server,
+    last_index: u64,
+    received: u64,
+    installed: bool,
+) -> Effects {
+    let last = position(2, last_index);
     server.receive(4, 2, Message::InstallSnapshotResponse { last, received, installed, round: 0 })
 }
 
-/// The leader commits and applies this many more entries, up to index `last`, and takes a snapshot.
-fn snapshot_after(server: &mut Server, entries: usize, last: u64) -> Effects {
-    server.step(Input::ProposeAll(vec![Data::new(*b"x"); entries]));
+/// Makes the leader commit and apply `entry_count` more entries, ending at `last_index`, and then
+/// take a snapshot.
+fn commit_and_snapshot(server: &mut Server, entry_count: usize, last_index: u64) -> Effects {
+    server.step(Input::ProposeAll(vec![Data::new(*b"x"); entry_count]));
     server.sync();
-    server.matched(2, last);
-    server.apply();
-    assert_eq!(server.node.last_applied(), Some(index(last)));
+    server.receive_ack(2, last_index);
+    server.apply_committed();
+    assert_eq!(server.node.last_applied(), Some(index(last_index)));
+
     server.step(Input::Snapshot { data: Data::new(vec![8; 3_000]), keep: 0 })
 }
 
-/// Section 7: a transfer of a snapshot is completed although the leader takes newer snapshots
-/// meanwhile, and the log keeps the entries after it. When the follower has caught up, the log
-/// keeps no more for it.
+/// Section 7: the leader finishes sending a snapshot even if it takes a newer one in the meantime.
+/// It keeps the entries that follow the older snapshot until the follower has caught up.
 #[test]
-fn a_snapshot_transfer_continues_although_the_leader_takes_newer_ones() {
-    let (mut server, effects) = leader_with_a_newcomer();
-    assert_eq!(sent_part(&effects), Some((1, 0)));
-    let effects = snapshot_after(&mut server, 4, 6);
+fn a_snapshot_transfer_continues_when_the_leader_takes_a_newer_snapshot() {
+    let (mut server, effects) = leader_sending_a_snapshot();
+    assert_eq!(sent_chunk(&effects), Some((1, 0)));
+
+    // The leader takes a snapshot up to entry 6, but keeps sending the one up to entry 1.
+    let effects = commit_and_snapshot(&mut server, 4, 6);
     assert!(!effects.notes.iter().any(|note| matches!(note, Note::GaveUpSnapshot { .. })));
-    assert_eq!(sent_part(&has_part(&mut server, 1, 1_024, false)), Some((1, 1_024)));
-    let effects = has_part(&mut server, 1, 0, true);
+    assert_eq!(
+        sent_chunk(&receive_snapshot_response(&mut server, 1, 1_024, false)),
+        Some((1, 1_024))
+    );
+
+    // After n4 installs it, entries 2 to 6 are still available to send.
+    let effects = receive_snapshot_response(&mut server, 1, 0, true);
     assert!(matches!(
         sent_to(&effects, 4)[0],
         Message::AppendEntries { prev: Some(prev), entries, .. }
             if *prev == position(2, 1) && entries.len() == 5
     ));
     assert_eq!(server.node.log().base(), Some(position(2, 1)));
-    server.matched(4, 6);
-    snapshot_after(&mut server, 4, 10);
+
+    // Once n4 has caught up, the next snapshot compacts the whole log.
+    server.receive_ack(4, 6);
+    commit_and_snapshot(&mut server, 4, 10);
     assert_eq!(server.node.log().base(), Some(position(2, 10)));
 }
 
-/// Section 7: a snapshot transfer is given up when it can't help any more: the follower does not
-/// respond, and the log has compacted the entries after the snapshot. The follower gets the latest
-/// snapshot when it is back.
+/// Section 7: if the follower stops responding, the leader compacts the entries after the snapshot
+/// that it was sending. That snapshot is no longer enough, so it switches to the latest one.
 #[test]
-fn a_snapshot_transfer_without_responses_is_given_up_for_a_newer_one() {
-    let (mut server, _first) = leader_with_a_newcomer();
+fn a_stalled_snapshot_transfer_is_abandoned_for_a_newer_snapshot() {
+    let (mut server, _first_chunk) = leader_sending_a_snapshot();
+
+    // n4 has been silent for longer than an election timeout when the leader compacts its log.
     server.at(400);
-    let effects = snapshot_after(&mut server, 4, 6);
-    let given_up = Note::GaveUpSnapshot {
+    let effects = commit_and_snapshot(&mut server, 4, 6);
+    let abandoned = Note::GaveUpSnapshot {
         follower: NodeId(4),
         last: position(2, 1),
         why: SnapshotAbort::Silent,
     };
-    assert!(effects.notes.contains(&given_up), "{:?}", effects.notes);
+    assert!(effects.notes.contains(&abandoned), "{:?}", effects.notes);
     assert_eq!(server.node.log().base(), Some(position(2, 6)));
-    assert_eq!(sent_part(&server.step(Input::Tick)), Some((6, 0)));
+
+    // The next heartbeat starts sending the snapshot up to entry 6.
+    assert_eq!(sent_chunk(&server.step(Input::Tick)), Some((6, 0)));
 }
 
-/// A leader whose new server has installed the snapshot up to entry 1 too late, and now gets the
-/// one up to entry 6.
-fn leader_with_a_slow_newcomer() -> Server {
-    let (mut server, _first) = leader_with_a_newcomer();
-    snapshot_after(server.at(400), 4, 6);
-    assert_eq!(sent_part(&has_part(&mut server, 1, 0, true)), Some((6, 0)));
+/// Returns a leader that gave up on sending n4 the snapshot up to entry 1, only for n4 to install
+/// it late. The leader is now sending the snapshot up to entry 6.
+fn leader_with_a_slow_follower() -> Server {
+    let (mut server, _first_chunk) = leader_sending_a_snapshot();
+    commit_and_snapshot(server.at(400), 4, 6);
+    assert_eq!(sent_chunk(&receive_snapshot_response(&mut server, 1, 0, true)), Some((6, 0)));
     server
 }
 
-/// Section 7: after a late installation, the log keeps the entries that follow the next snapshot
-/// although the follower is silent. When the follower has caught up, the log keeps no more for it.
+/// Section 7: a follower that installed one snapshot late is probably slow rather than down, so the
+/// leader keeps the entries after the next snapshot even while that follower is silent.
 #[test]
-fn a_log_keeps_entries_for_a_follower_that_installs_slowly() {
-    let mut server = leader_with_a_slow_newcomer();
-    let effects = snapshot_after(server.at(2_000), 4, 10);
+fn a_leader_keeps_entries_for_a_follower_that_installs_slowly() {
+    let mut server = leader_with_a_slow_follower();
+
+    // n4 goes silent again, but this time the leader doesn't give up.
+    let effects = commit_and_snapshot(server.at(2_000), 4, 10);
     assert!(!effects.notes.iter().any(|note| matches!(note, Note::GaveUpSnapshot { .. })));
-    let effects = has_part(&mut server, 6, 0, true);
+
+    // When n4 has installed the snapshot, entries 7 to 10 are still available to send.
+    let effects = receive_snapshot_response(&mut server, 6, 0, true);
     assert!(matches!(
         sent_to(&effects, 4)[0],
         Message::AppendEntries { prev: Some(prev), entries, .. }
             if *prev == position(2, 6) && entries.len() == 4
     ));
-    server.matched(4, 10);
-    snapshot_after(server.at(4_000), 4, 14);
+
+    // Once n4 has caught up, the next snapshot compacts the whole log.
+    server.receive_ack(4, 10);
+    commit_and_snapshot(server.at(4_000), 4, 14);
     assert_eq!(server.node.log().base(), Some(position(2, 14)));
 }
 
-/// Section 7: a slow follower may have crashed. At the limit, the leader stops keeping entries for
-/// it.
+/// Section 7: a follower that seems slow may actually have crashed, so there's a limit to how many
+/// entries the leader keeps for it.
 #[test]
-fn a_log_waits_only_so_long_for_a_slow_follower() {
-    let mut server = leader_with_a_slow_newcomer();
-    let effects = snapshot_after(server.at(2_000), 5_001, 5_007);
+fn a_leader_eventually_stops_keeping_entries_for_a_silent_follower() {
+    let mut server = leader_with_a_slow_follower();
+
+    // The leader would have to keep 5,001 entries, which is one more than the limit.
+    let effects = commit_and_snapshot(server.at(2_000), 5_001, 5_007);
     assert!(effects.notes.iter().any(|note| matches!(note, Note::GaveUpSnapshot { .. })));
     assert_eq!(server.node.log().len(), 5_000);
-    snapshot_after(server.at(4_000), 4, 5_011);
+
+    // From then on, it keeps none.
+    commit_and_snapshot(server.at(4_000), 4, 5_011);
     assert_eq!(server.node.log().len(), 0);
 }
 
-/// Section 7: the entries that the log keeps for a follower are bounded. A snapshot transfer
-/// continues all the same as long as the follower responds, since each one brings it further.
+/// Section 7: the limit on kept entries also applies to a follower that's responding. The transfer
+/// continues anyway, because each snapshot brings the follower closer.
 #[test]
-fn a_log_keeps_only_so_much_for_a_follower_that_catches_up() {
-    let (mut server, _first) = leader_with_a_newcomer();
-    snapshot_after(&mut server, 4_998, 5_000);
+fn a_leader_limits_the_entries_it_keeps_for_a_responsive_follower() {
+    let (mut server, _first_chunk) = leader_sending_a_snapshot();
+
+    // The log grows to the limit of 5,000 entries and no further.
+    commit_and_snapshot(&mut server, 4_998, 5_000);
     assert_eq!(server.node.log().len(), 4_999, "all after entry 1");
-    let effects = snapshot_after(&mut server, 1_002, 6_002);
+    let effects = commit_and_snapshot(&mut server, 1_002, 6_002);
     assert_eq!(server.node.log().len(), 5_000);
     assert!(!effects.notes.iter().any(|note| matches!(note, Note::GaveUpSnapshot { .. })));
-    assert_eq!(sent_part(&has_part(&mut server, 1, 1_024, false)), Some((1, 1_024)));
-    assert_eq!(sent_part(&has_part(&mut server, 1, 0, true)), Some((6_002, 0)), "the latest next");
+
+    // n4 finishes the old snapshot, and then gets the latest one.
+    assert_eq!(
+        sent_chunk(&receive_snapshot_response(&mut server, 1, 1_024, false)),
+        Some((1, 1_024))
+    );
+    assert_eq!(
+        sent_chunk(&receive_snapshot_response(&mut server, 1, 0, true)),
+        Some((6_002, 0)),
+        "the latest next"
+    );
 }
 
-/// Figure 13, 5: a delayed chunk of an earlier snapshot does not undo what was received of a later
-/// one.
+/// Figure 13, step 5: a delayed chunk of an older snapshot doesn't discard what the follower has
+/// received of a newer one.
 #[test]
-fn a_part_of_an_earlier_snapshot_changes_nothing() {
+fn a_delayed_chunk_of_an_older_snapshot_is_ignored() {
     let mut server = Server::new(2, 3, 2, &[1]);
-    let (earlier, later) = (snapshot(2, 5), snapshot(2, 7));
-    server.receive(1, 2, part(&later, 0, 4));
-    let effects = server.receive(1, 2, part(&earlier, 0, 6));
+    let earlier = snapshot(2, 5);
+    let later = snapshot(2, 7);
+    server.receive(1, 2, chunk(&later, 0, 4));
+
+    let effects = server.receive(1, 2, chunk(&earlier, 0, 6));
+
     assert_eq!(effects.messages, []);
     assert_eq!(server.node.incoming_snapshot(), Some((position(2, 7), 4)));
 }
 
-/// Section 7: a snapshot transfer is also given up when the follower turns out to have the
-/// snapshot's entries.
+/// Section 7: the leader stops sending a snapshot if the follower turns out to have the entries
+/// that it covers.
 #[test]
-fn a_snapshot_transfer_is_given_up_when_the_follower_has_those_entries() {
-    let (mut server, _first) = leader_with_a_newcomer();
-    let effects = server.matched(4, 1);
-    let (follower, last, why) = (NodeId(4), position(2, 1), SnapshotAbort::Overtaken);
-    assert!(effects.notes.contains(&Note::GaveUpSnapshot { follower, last, why }));
+fn a_snapshot_transfer_is_abandoned_if_the_follower_has_the_entries() {
+    let (mut server, _first_chunk) = leader_sending_a_snapshot();
+
+    // n4 acknowledges entry 1, which is all that the snapshot contains.
+    let effects = server.receive_ack(4, 1);
+
+    // The leader goes back to sending entries.
+    let abandoned = Note::GaveUpSnapshot {
+        follower: NodeId(4),
+        last: position(2, 1),
+        why: SnapshotAbort::Overtaken,
+    };
+    assert!(effects.notes.contains(&abandoned));
     assert!(matches!(sent_to(&effects, 4)[0], Message::AppendEntries { .. }));
 }
