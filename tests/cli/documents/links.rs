@@ -23,6 +23,7 @@ fn targets(document: &str) -> Vec<String> {
 }
 
 /// The anchors that GitHub gives a document's headings: `What is judged?` is `what-is-judged`.
+/// A renamed heading can keep its old anchor with a line such as `<a id="behaviors"></a>`.
 fn anchors(document: &str) -> BTreeSet<String> {
     let text = read(document);
     let headings = text.lines().filter(|line| line.starts_with('#'));
@@ -30,7 +31,9 @@ fn anchors(document: &str) -> BTreeSet<String> {
         let words = line.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
         words.chars().filter(|c| c.is_alphanumeric() || "-_".contains(*c)).collect()
     };
-    headings.map(anchor).collect()
+    let old_anchors =
+        text.lines().filter_map(|line| line.strip_prefix("<a id=\"")?.strip_suffix("\"></a>"));
+    headings.map(anchor).chain(old_anchors.map(str::to_string)).collect()
 }
 
 /// The Markdown files of the repository's root, and those of `docs/` with its subfolders.
