@@ -155,7 +155,7 @@ fn is_idle(cluster: &Cluster) -> bool {
         // A client that has just timed out still counts as waiting if it will soon try again.
         let will_retry_soon =
             cluster.workload().is_some_and(|workload| workload.every <= PROGRESS_TIMEOUT / 8);
-        return !will_retry_soon && cluster.calls().is_empty() && !cluster.has_roaming_request();
+        return !will_retry_soon && cluster.calls().is_empty() && !cluster.has_unpinned_request();
     }
 
     let leader = cluster.leader().and_then(|id| cluster.server(id)).and_then(Server::node);

@@ -126,7 +126,7 @@ impl Cluster {
         let may_send_soon = |cluster: &mut Self| {
             cluster.hold == Hold::All
                 || cluster.next_time() == Some(cluster.now())
-                || cluster.server(sender).is_some_and(Server::is_at_work)
+                || cluster.server(sender).is_some_and(Server::may_send_soon)
         };
         self.events_until(is_in_flight, may_send_soon)
     }

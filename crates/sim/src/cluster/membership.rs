@@ -21,14 +21,14 @@ pub(super) struct Membership {
     pub(super) index: Option<Index>,
     /// The highest node ID so far. IDs are never reused, because a vote or an acknowledgment from
     /// the earlier node could still be in flight.
-    pub(super) last_name: NodeId,
+    pub(super) highest_id: NodeId,
     /// Nodes that have been removed but not shut down yet.
     pub(super) retired: SortedSet<NodeId>,
 }
 
 impl Membership {
     pub(super) fn new(config: Config, highest_id: NodeId) -> Self {
-        Self { config, index: None, last_name: highest_id, retired: SortedSet::new() }
+        Self { config, index: None, highest_id, retired: SortedSet::new() }
     }
 
     /// Checks that these node IDs are available and that the cluster has room for the nodes.
@@ -44,7 +44,7 @@ impl Membership {
             if *node > MAX_NODE_ID {
                 return Err(ActionError::HighName(*node));
             }
-            if *node <= self.last_name {
+            if *node <= self.highest_id {
                 return Err(ActionError::UsedName(*node));
             }
         }
@@ -90,7 +90,7 @@ impl Membership {
     ) -> Vec<NodeId> {
         let can_shut_down = |node: &NodeId| {
             // A retired node that's in the leader's configuration is about to rejoin.
-            if leader.is_some_and(|leader| leader.counts_on(*node)) {
+            if leader.is_some_and(|leader| leader.has_member(*node)) {
                 return false;
             }
             servers.values().any(|server| can_report_removal(server, *node, network))

@@ -121,17 +121,17 @@ pub struct Cluster {
     settings: Settings,
     snapshots: SnapshotPolicy,
     /// How long a client session can be idle before it expires.
-    session_lasts: Duration,
+    session_timeout: Duration,
     disk_rng: Rng,
     /// The most up-to-date store of any process that has exited, with its last applied index.
-    ended_store: Option<(Index, Arc<Store>)>,
+    latest_dead_store: Option<(Index, Arc<Store>)>,
     /// Completed requests that haven't been collected yet.
     finished: Vec<RequestTrace>,
     /// The starts and ends of client operations, for the checkers.
     calls: Vec<CallEvent>,
     server_events: Vec<ServerEvent>,
     program_steps: Vec<ProgramStep>,
-    decoded: RequestCache,
+    request_cache: RequestCache,
     committed_log: machine::compacted::CommittedLog,
     /// A buffer that's reused between steps to avoid allocating.
     effects: Option<Box<Effects>>,
@@ -181,14 +181,14 @@ impl Cluster {
             hold: Hold::Off,
             settings: Settings::of(behavior),
             snapshots: SnapshotPolicy::default(),
-            session_lasts: DEFAULT_SESSION_TIMEOUT,
+            session_timeout: DEFAULT_SESSION_TIMEOUT,
             disk_rng: Rng::new(cluster_config.seed, DISK_STREAM),
-            ended_store: None,
+            latest_dead_store: None,
             finished: Vec::new(),
             calls: Vec::new(),
             server_events: Vec::new(),
             program_steps: Vec::new(),
-            decoded: RequestCache::default(),
+            request_cache: RequestCache::default(),
             committed_log: Default::default(),
             effects: None,
         };
@@ -262,7 +262,7 @@ impl Cluster {
             Event::Message(slot, id) => NextEvent::Mail(self.env.network.flight(slot, id)?),
             Event::Fsync(node, _) => NextEvent::Fsync(node),
             Event::Inbox(node, _) => {
-                let message = self.servers.get(&node).and_then(Server::waiting_mail);
+                let message = self.servers.get(&node).and_then(Server::next_queued_message);
                 NextEvent::Inbox { node, mail: message }
             }
             Event::ClientTimer(request, _) => NextEvent::ClientTimer(request),
@@ -376,7 +376,7 @@ impl Cluster {
     /// message or its loss, if any.
     fn deliver(&mut self, flight: Flight) -> Option<NodeId> {
         if flight.lost.is_some() {
-            return self.lose(flight);
+            return self.handle_lost_message(flight);
         }
 
         match flight.to {
@@ -399,7 +399,9 @@ impl Cluster {
         self.timers.touched = TouchedNodes::Server(to);
         let server = match self.servers.get_mut(&to) {
             Some(server) if server.status() != Status::Down => server,
-            _ => return self.lose(Flight { lost: Some(Loss::Unreachable), ..flight }),
+            _ => {
+                return self.handle_lost_message(Flight { lost: Some(Loss::Unreachable), ..flight });
+            }
         };
 
         // Track RPCs from other programs, so that a crash can fail the ones that have no reply yet.
@@ -418,11 +420,11 @@ impl Cluster {
         match body {
             // In a mixed cluster, programs also get messages from the built-in Raft.
             Body::Raft(_) if self.is_mixed() && self.runs_program(to) => {
-                self.receive_by_program(to, from, body)
+                self.deliver_to_program(to, from, body)
             }
             Body::Raft(envelope) => self.step_node(to, Input::Receive(envelope)),
             Body::Program(_) | Body::Request(_) if self.runs_program(to) => {
-                self.receive_by_program(to, from, body)
+                self.deliver_to_program(to, from, body)
             }
             Body::Request(request) => self.serve(to, request),
             Body::Program(_) | Body::Answer(_) => None,
@@ -433,14 +435,14 @@ impl Cluster {
     /// handled the result right away.
     fn finish_fsync(&mut self, id: NodeId) -> Option<NodeId> {
         let server = self.servers.get_mut(&id)?;
-        let item = match server.disk.complete(self.env.now) {
-            FsyncResult::Done { last: last_durable_write, next: has_more_writes } => {
-                if has_more_writes {
+        let item = match server.disk.finish_fsync(self.env.now) {
+            FsyncResult::Done { newest_ticket, started_next_fsync } => {
+                if started_next_fsync {
                     server.schedule_fsync(&mut self.env);
                 }
-                InboxItem::Durable(last_durable_write?)
+                InboxItem::Durable(newest_ticket?)
             }
-            FsyncResult::Refused => InboxItem::Refused,
+            FsyncResult::Refused => InboxItem::WriteRejected,
         };
 
         if server.queues_inputs() {
@@ -457,7 +459,7 @@ impl Cluster {
             InboxItem::Mail(flight) => self.receive(id, flight.from, flight.body),
             InboxItem::Durable(ticket) if self.runs_program(id) => self.on_saved(id, ticket),
             InboxItem::Durable(ticket) => self.step_node(id, Input::Durable(ticket)),
-            InboxItem::Refused => Some(self.stop_after_disk_error(id)),
+            InboxItem::WriteRejected => Some(self.stop_after_disk_error(id)),
         }
     }
 
@@ -524,9 +526,9 @@ impl Cluster {
         // Keep the most up-to-date store, so that `latest_store` works even if every node is down.
         if let Some(process) = process
             && let Some(last_applied) = process.node.last_applied()
-            && self.ended_store.as_ref().is_none_or(|(highest, _)| last_applied > *highest)
+            && self.latest_dead_store.as_ref().is_none_or(|(highest, _)| last_applied > *highest)
         {
-            self.ended_store = Some((last_applied, Arc::new(process.store)));
+            self.latest_dead_store = Some((last_applied, Arc::new(process.store)));
         }
 
         if lost_synced_writes > 0 {
@@ -544,7 +546,7 @@ impl Cluster {
         via: Option<NodeId>,
     ) -> RequestId {
         let (id, call) =
-            self.clients.new_call(client, &operation, self.env.now, self.session_lasts);
+            self.clients.new_call(client, &operation, self.env.now, self.session_timeout);
         self.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
 
         let trace = RequestTrace { id, client, operation, hops: Vec::new(), answer: None };
@@ -563,7 +565,7 @@ impl Cluster {
             && matches!(answer, Answer::Changed)
         {
             self.membership.retire(node);
-            self.switch_off_retired();
+            self.shut_down_retired_nodes();
         }
 
         if !self.env.is_quiet {
@@ -580,7 +582,7 @@ impl Cluster {
 
     /// Shuts down the machines of nodes that have been removed from the cluster. A node that can't
     /// learn of its removal yet, because of a partition for example, keeps running.
-    fn switch_off_retired(&mut self) {
+    fn shut_down_retired_nodes(&mut self) {
         let leader = self.leader().and_then(|leader| self.servers.get(&leader));
         for node in
             self.membership.take_ready_for_shutdown(leader, &self.servers, &self.env.network)

@@ -37,9 +37,9 @@ impl Endpoint {
 /// The payload of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
-    /// A message between nodes that run the built-in Raft.
+    /// A message in the built-in Raft's format. In a mixed cluster, a program can be at one end.
     Raft(Envelope),
-    /// A message sent by a node that runs a program.
+    /// A message in a program's own format.
     Program(ProgramValue),
     /// A request from a client to a node.
     Request(ClientRequest),

@@ -229,7 +229,7 @@ impl fmt::Display for Action {
             Self::Restart(node) => write!(f, "restart {node}"),
             Self::Pause(node) => write!(f, "pause {node}"),
             Self::Resume(node) => write!(f, "resume {node}"),
-            Self::Partition(groups) => write!(f, "partition {}", sides(groups)),
+            Self::Partition(groups) => write!(f, "partition {}", format_partition(groups)),
             Self::Heal => write!(f, "heal"),
             Self::Cut { from, to } => write!(f, "cut {from} -> {to}"),
             Self::Mend { from, to } => write!(f, "mend {from} -> {to}"),
@@ -283,7 +283,7 @@ fn format_nodes(nodes: &[NodeId]) -> String {
 }
 
 /// Formats the groups of a partition, such as `n1 n2 | n3`.
-pub(in crate::cluster) fn sides(groups: &[Vec<NodeId>]) -> String {
+pub(in crate::cluster) fn format_partition(groups: &[Vec<NodeId>]) -> String {
     groups.iter().map(|group| format_nodes(group)).collect::<Vec<_>>().join(" | ")
 }
 

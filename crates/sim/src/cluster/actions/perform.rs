@@ -67,7 +67,7 @@ impl Cluster {
             Action::Timeout(node) => self.time_out(*node)?,
             Action::Mail { which, handling } => match Hold::of(action) {
                 Some(hold) => self.set_hold(hold),
-                None => self.handle_mail(*which, *handling)?,
+                None => self.apply_message_action(*which, *handling)?,
             },
             Action::Program { nodes, source } => self.set_program(nodes, source)?,
             Action::Clients(workload) => self.set_workload(*workload)?,
@@ -104,9 +104,10 @@ impl Cluster {
     /// would otherwise replay with different faults.
     fn leader_for_chaos(&self) -> Option<NodeId> {
         let leader = self.leader()?;
+        // Check for a program first, because the app downloads `has_custom_field_names` later.
         let uses_custom_names = self
             .server(leader)
-            .is_some_and(|server| server.program().is_some() && server.has_own_names());
+            .is_some_and(|server| server.program().is_some() && server.has_custom_field_names());
         if uses_custom_names { None } else { Some(leader) }
     }
 
@@ -196,7 +197,7 @@ impl Cluster {
     /// network.
     fn start_new_node(&mut self, node: NodeId) -> Result<(), ActionError> {
         self.membership.check_new(&[node], &self.servers)?;
-        self.membership.last_name = node;
+        self.membership.highest_id = node;
 
         self.servers.insert(node, Server::new(node, Config::default(), self.env.now));
         self.boot(node);
@@ -253,7 +254,7 @@ impl Cluster {
         let server = self.server_mut(node)?;
         server.disk.wipe();
         server.known_committed = None;
-        server.initial = Config::default();
+        server.initial_config = Config::default();
 
         // Raft assumes that durable state is never lost, so stop asserting its invariants.
         self.settings.lapses.add_lost_disk();
@@ -284,8 +285,9 @@ impl Cluster {
         self.require_node(to)?;
         let leader = self.leader().ok_or(ActionError::NoLeader)?;
 
-        let result =
-            self.step_node_and(leader, Input::Transfer(to), |_, effects| effects.transfer.take());
+        let result = self.step_node_and_inspect(leader, Input::Transfer(to), |_, effects| {
+            effects.transfer.take()
+        });
         match result.flatten() {
             Some(Err(refusal)) => Err(ActionError::Refused(refusal)),
             Some(Ok(())) | None => Ok(()),
@@ -421,7 +423,7 @@ impl Cluster {
         self.env.report(FactKind::Fault(Fault::Healed));
 
         // Removed nodes that were cut off can now learn of their removal.
-        self.switch_off_retired();
+        self.shut_down_retired_nodes();
     }
 
     /// Cuts a link in one direction.
@@ -439,7 +441,7 @@ impl Cluster {
         self.env.report(FactKind::Fault(Fault::Mended(from, to)));
 
         // A removed node that was cut off may now be able to learn of its removal.
-        self.switch_off_retired();
+        self.shut_down_retired_nodes();
         Ok(())
     }
 
@@ -461,7 +463,7 @@ impl Cluster {
         if let Some(drift) = timing.drift {
             settings.clock_drift_percent = drift;
         }
-        let session_timeout = timing.session.unwrap_or(self.session_lasts);
+        let session_timeout = timing.session.unwrap_or(self.session_timeout);
 
         let is_valid = settings.election_timeout_min >= MIN_INTERVAL
             && settings.election_timeout_max >= settings.election_timeout_min
@@ -474,7 +476,7 @@ impl Cluster {
         }
 
         self.settings = settings;
-        self.session_lasts = session_timeout;
+        self.session_timeout = session_timeout;
         self.broadcast_settings();
         Ok(())
     }
@@ -498,7 +500,7 @@ impl Cluster {
 
     /// Drops, delays, duplicates, or delivers a message in flight.
     #[inline(never)]
-    fn handle_mail(
+    fn apply_message_action(
         &mut self,
         message: MessageRef,
         action: MessageAction,
@@ -508,7 +510,7 @@ impl Cluster {
         let arrival = match action {
             MessageAction::Drop => {
                 let dropped = self.env.network.drop_message(slot);
-                self.lose(dropped);
+                self.handle_lost_message(dropped);
                 return Ok(());
             }
             MessageAction::Delay(delay) => self.env.network.delay(slot, delay),

@@ -43,7 +43,7 @@ impl Checkpoint {
         machines.sort_by_key(|machine| machine.id);
 
         // A process that has crashed may have applied writes that no running node has yet.
-        let ended_store = match cluster.latest_store() {
+        let latest_dead_store = match cluster.latest_store() {
             Some((applied, store)) if Some(applied) > highest_applied => {
                 Some((applied, snapshots.add_store(store)))
             }
@@ -55,11 +55,11 @@ impl Checkpoint {
             machines,
             members: ConfigRecord::of(&membership.config),
             members_index: membership.index,
-            last_name: membership.last_name,
+            highest_id: membership.highest_id,
             retired: membership.retired.iter().copied().collect(),
             clients: ClientsRecord::of(&cluster.clients, cluster.now()),
             lapses: cluster.settings.lapses,
-            ended_store,
+            latest_dead_store,
         };
 
         let largest_snapshot_bytes = snapshots.data.iter().map(Data::size).max().unwrap_or(0);
@@ -97,7 +97,7 @@ impl SnapshotPool {
 
         Machine {
             id: server.id,
-            initial: ConfigRecord::of(&server.initial),
+            initial_config: ConfigRecord::of(&server.initial_config),
             current_term,
             voted_for,
             snapshot: snapshot.map(|Snapshot { about, data }| SnapshotRef {

@@ -54,14 +54,14 @@ struct State {
     /// The log index of `members`, or `None` for the original configuration.
     members_index: Option<Index>,
     /// The ID that was most recently given to a new machine.
-    last_name: NodeId,
+    highest_id: NodeId,
     /// Nodes that have been removed from the cluster, but whose machines are still there.
     retired: Vec<NodeId>,
     clients: ClientsRecord,
     lapses: Lapses,
     /// The last applied index and snapshot slot of a crashed process's store, if it was ahead of
     /// every running node's.
-    ended_store: Option<(Index, usize)>,
+    latest_dead_store: Option<(Index, usize)>,
 }
 
 /// One machine's disk, and the state of its process.
@@ -69,7 +69,7 @@ struct State {
 struct Machine {
     id: NodeId,
     /// The configuration that applies until the snapshot or the log provides one.
-    initial: ConfigRecord,
+    initial_config: ConfigRecord,
     current_term: Term,
     voted_for: Option<NodeId>,
     snapshot: Option<SnapshotRef>,
@@ -113,7 +113,7 @@ impl Checkpoint {
         let machine_snapshots = self.state.machines.iter().flat_map(|machine| &machine.snapshot);
         let (_last_index, slot) = machine_snapshots
             .map(|snapshot| (snapshot.last.index, snapshot.slot))
-            .chain(self.state.ended_store)
+            .chain(self.state.latest_dead_store)
             .max()?;
         Some(slot)
     }
@@ -137,7 +137,7 @@ impl State {
         (1..=MAX_NODES).contains(&self.machines.len())
             && self.machines.is_sorted_by(|machine, next| machine.id < next.id)
             && self.machines.iter().all(|machine| machine.is_valid(snapshot_count, self.lapses))
-            && self.ended_store.is_none_or(|(_, slot)| slot < snapshot_count)
+            && self.latest_dead_store.is_none_or(|(_, slot)| slot < snapshot_count)
     }
 }
 

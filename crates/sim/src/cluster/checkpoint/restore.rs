@@ -25,7 +25,7 @@ impl Checkpoint {
         cluster.is_continued = true;
         cluster.settings.lapses = state.lapses;
         cluster.clients = state.clients.to_clients();
-        cluster.ended_store = match state.ended_store {
+        cluster.latest_dead_store = match state.latest_dead_store {
             Some((applied, slot)) => Some((applied, Arc::new(self.decode_store(slot)?))),
             None => None,
         };
@@ -42,7 +42,7 @@ impl Checkpoint {
 
         cluster.membership.config = state.members.to_config();
         cluster.membership.index = state.members_index;
-        cluster.membership.last_name = state.last_name;
+        cluster.membership.highest_id = state.highest_id;
         for machine in &state.machines {
             self.resume_process(&mut cluster, machine, run_seed)?;
         }
@@ -73,7 +73,7 @@ impl Checkpoint {
             known_committed: machine.known_committed,
             // Count the machine as having started once, like those in a new cluster.
             incarnation: 1,
-            ..Server::new(machine.id, machine.initial.to_config(), Time::ZERO)
+            ..Server::new(machine.id, machine.initial_config.to_config(), Time::ZERO)
         }
     }
 

@@ -20,7 +20,7 @@ pub(super) fn actions(cluster: &Cluster, store_bytes: usize) -> Vec<Action> {
         election: Some((settings.election_timeout_min, settings.election_timeout_max)),
         heartbeat: Some(settings.heartbeat_interval),
         batch: settings.max_batch.try_into().ok(),
-        session: Some(cluster.session_lasts),
+        session: Some(cluster.session_timeout),
         drift: Some(settings.clock_drift_percent),
     };
     let mut actions = vec![Action::Timing(timing), snapshot_action(store_bytes)];

@@ -81,7 +81,7 @@ pub(super) struct Clients {
     pub(super) pending: SortedMap<RequestId, PendingRequest>,
     sessions: SortedMap<ClientId, Session>,
     /// The number of requests so far, which is also the latest request's ID.
-    pub(super) next_request: u64,
+    pub(super) request_count: u64,
     /// The node that each client believes is the leader.
     believed_leader: SortedMap<ClientId, NodeId>,
     /// The total duration of all earlier runs. Sessions can outlive a run, so their timestamps
@@ -169,7 +169,7 @@ impl Clients {
         now: Time,
         session_timeout: Duration,
     ) -> (RequestId, Call) {
-        self.next_request += 1;
+        self.request_count += 1;
         let call = match operation {
             Operation::Write(command) => {
                 Call::Write(self.new_write(client, command, now, session_timeout))
@@ -179,7 +179,7 @@ impl Clients {
             }
             Operation::Change(change) => Call::Change(change.clone()),
         };
-        (RequestId(self.next_request), call)
+        (RequestId(self.request_count), call)
     }
 
     /// Builds a write request with the next sequence number in the client's session, opening a new
@@ -309,7 +309,7 @@ impl Clients {
         let PendingRequest { target, attempt, .. } = *pending;
         let client = pending.request_trace.client;
         let request = ClientRequest { id, client, attempt, call: pending.call.clone() };
-        self.note(id, Hop::Sent { to: target, attempt }, env);
+        self.record_hop(id, Hop::Sent { to: target, attempt }, env);
         env.send(Endpoint::Client(client), Endpoint::Node(target), Body::Request(request));
     }
 
@@ -385,13 +385,13 @@ impl Clients {
         // The `ONCE` client can't retry after a timeout, because its write may have been appended.
         if env.now >= pending.give_up_at || (attempt_timed_out && client == ClientId::ONCE) {
             let answer = pending.request_trace.operation.timeout_answer();
-            self.note(id, Hop::GaveUp, env);
+            self.record_hop(id, Hop::GaveUp, env);
             return Some(answer);
         }
 
         // The node may be down or cut off, so try a different one.
         if attempt_timed_out {
-            self.note(id, Hop::TimedOut { attempt }, env);
+            self.record_hop(id, Hop::TimedOut { attempt }, env);
             self.believed_leader.remove(&client);
             for _ in 0..nodes_to_advance(servers, id, attempt) {
                 self.target_next_node(id, servers);
@@ -419,7 +419,7 @@ impl Clients {
 
     /// Adds a hop to a request's trace and reports it. Requests from the background workload aren't
     /// traced, and nothing is traced in quiet mode.
-    pub(super) fn note(&mut self, id: RequestId, hop: Hop, env: &mut Environment) {
+    pub(super) fn record_hop(&mut self, id: RequestId, hop: Hop, env: &mut Environment) {
         // This affects retries, so it has to be recorded even when the request isn't traced.
         if matches!(hop, Hop::Appended { .. })
             && let Some(pending) = self.pending.get_mut(&id)
@@ -457,8 +457,10 @@ impl Clients {
         env: &mut Environment,
     ) {
         match reply {
-            Reply::Done(_) => self.note(requester.id, Hop::Answered { by }, env),
-            Reply::Redirect(leader) => self.note(requester.id, Hop::Redirected { by, leader }, env),
+            Reply::Done(_) => self.record_hop(requester.id, Hop::Answered { by }, env),
+            Reply::Redirect(leader) => {
+                self.record_hop(requester.id, Hop::Redirected { by, leader }, env)
+            }
             Reply::Busy => {}
         }
 
@@ -470,7 +472,7 @@ impl Clients {
     /// Marks a request as delivered to a program that can't detect duplicates. Returns `false` if
     /// the request has finished or was already delivered, in which case the caller must drop this
     /// copy so that it isn't executed twice.
-    pub(super) fn deliver_once(&mut self, id: RequestId) -> bool {
+    pub(super) fn try_mark_delivered(&mut self, id: RequestId) -> bool {
         let Some(pending) = self.pending.get_mut(&id) else { return false };
         if pending.is_delivered {
             return false;

@@ -118,7 +118,7 @@ impl Cluster {
         }
 
         // IDs are never reused, so a past ID that has no machine is gone for good.
-        let is_past_id = node <= self.membership.last_name;
+        let is_past_id = node <= self.membership.highest_id;
         is_past_id && !self.servers.contains_key(&node)
     }
 
@@ -143,7 +143,7 @@ impl Cluster {
 
     /// The ID that the next new node will get.
     pub fn next_node_id(&self) -> NodeId {
-        NodeId(self.membership.last_name.0.saturating_add(1))
+        NodeId(self.membership.highest_id.0.saturating_add(1))
     }
 
     /// The named clients that have sent at least one request.
@@ -157,7 +157,7 @@ impl Cluster {
     }
 
     /// Whether any pending request is free to try other nodes, rather than being pinned to one.
-    pub(crate) fn has_roaming_request(&self) -> bool {
+    pub(crate) fn has_unpinned_request(&self) -> bool {
         self.clients.pending.values().any(|pending| !pending.pinned)
     }
 
@@ -214,9 +214,10 @@ impl Cluster {
     }
 
     /// Returns the most up-to-date store of any process that has exited, along with its last
-    /// applied index, provided that it's ahead of `last_applied`.
+    /// applied index, provided that it's ahead of `last_applied`. Returns `None` if the run has
+    /// departed from standard Raft (see [`Self::is_modified`]).
     pub fn ended_store(&self, last_applied: Option<Index>) -> Option<(Index, &Store)> {
-        let (store_index, store) = self.ended_store.as_ref()?;
+        let (store_index, store) = self.latest_dead_store.as_ref()?;
 
         // In standard Raft, the entries that the process applied stay committed. Once a rule has
         // been changed or a disk has lost data, they might have been overwritten.
@@ -233,8 +234,10 @@ impl Cluster {
     /// `None` if nothing has been applied yet. Stores of processes that have exited count too, so
     /// the result contains every acknowledged write.
     pub fn latest_store(&self) -> Option<(Index, &Store)> {
-        let exited_store =
-            self.ended_store.iter().map(|(last_applied, store)| (*last_applied, store.as_ref()));
+        let exited_store = self
+            .latest_dead_store
+            .iter()
+            .map(|(last_applied, store)| (*last_applied, store.as_ref()));
         let live_stores = self.servers.values().filter_map(|server| {
             let process = server.process.as_ref()?;
             Some((process.node.last_applied()?, &process.store))
@@ -250,7 +253,7 @@ impl Cluster {
 
     /// How long a client session can be idle before it expires.
     pub fn session_lasts(&self) -> Duration {
-        self.session_lasts
+        self.session_timeout
     }
 
     /// Removes and returns the traces of the requests that have finished since the last call.
@@ -303,7 +306,7 @@ fn digest_server(server: &Server, now: Time, max_log_entries: usize, digester: &
         digest_process(process, max_log_entries, digester);
     }
     if let Some(program) = &server.hosted {
-        program.add_to(digester);
+        program.digest_into(digester);
     }
 }
 

@@ -16,7 +16,7 @@ use super::blocked::Blockage;
 use super::programs::RaftChange;
 use super::requests::{write_hop, write_response};
 use super::sentences;
-use crate::cluster::actions::action::sides;
+use crate::cluster::actions::action::format_partition;
 use crate::cluster::{
     Answer, Body, ClockChange, DiskRecovery, DiskState, Endpoint, Hop, Loss, MessageAction,
     Operation, RequestId, RoleKind,
@@ -390,7 +390,9 @@ impl fmt::Display for Fault {
                 write!(f, "{node} is paused, so its messages are queued until it resumes.")
             }
             Self::Resumed(node) => write!(f, "{node} resumes."),
-            Self::Partitioned(groups) => write!(f, "The network is split: {}.", sides(groups)),
+            Self::Partitioned(groups) => {
+                write!(f, "The network is split: {}.", format_partition(groups))
+            }
             Self::Healed => write!(f, "All links are restored."),
             Self::Cut(from, to) => write!(f, "The link from {from} to {to} is cut."),
             Self::Mended(from, to) => write!(f, "The link from {from} to {to} is restored."),

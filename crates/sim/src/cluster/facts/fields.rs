@@ -12,7 +12,7 @@ use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, Payload, Positi
 use serde::Serialize;
 
 use crate::cluster::clients::client::Call;
-use crate::cluster::machine::translation::carried_words;
+use crate::cluster::machine::translation::describe_opaque_entry;
 use crate::cluster::{Body, Reply};
 
 /// The value of a message field.
@@ -209,7 +209,7 @@ pub fn what(payload: &Payload) -> String {
         Payload::Command(data) => match Request::decode(data.as_bytes()) {
             Some(request) => request.command.to_string(),
             // If it isn't a request to the built-in store, a program may have written it.
-            None => carried_words(data).unwrap_or_else(|| "unreadable".to_string()),
+            None => describe_opaque_entry(data).unwrap_or_else(|| "unreadable".to_string()),
         },
         Payload::Config(config) => format!("members {config}"),
     }

@@ -59,7 +59,14 @@ impl Cluster {
         let steady_now = server.clock.steady(self.env.now);
 
         server.process = Some(Process {
-            node: Node::start(id, self.settings, server.initial.clone(), durable, rng, steady_now),
+            node: Node::start(
+                id,
+                self.settings,
+                server.initial_config.clone(),
+                durable,
+                rng,
+                steady_now,
+            ),
             store,
             proposals: SortedMap::new(),
             ongoing_changes: Vec::new(),
@@ -70,13 +77,13 @@ impl Cluster {
     /// Passes an input to a node and carries out the effects. Returns the node's ID, or `None` if
     /// it isn't running the built-in Raft.
     pub(in crate::cluster) fn step_node(&mut self, id: NodeId, input: Input) -> Option<NodeId> {
-        self.step_node_and(id, input, |_, _| ())?;
+        self.step_node_and_inspect(id, input, |_, _| ())?;
         Some(id)
     }
 
     /// Like [`Self::step_node`], but calls `inspect` on the effects before carrying them out, and
     /// returns its result.
-    pub(in crate::cluster) fn step_node_and<T>(
+    pub(in crate::cluster) fn step_node_and_inspect<T>(
         &mut self,
         id: NodeId,
         input: Input,
@@ -258,7 +265,7 @@ impl Cluster {
             match &entry.payload {
                 Payload::Noop => responder.finish_proposal(index, term, EntryResult::NotARequest),
                 Payload::Command(data) => {
-                    let execution = self.decoded.execute(data, &mut responder.process.store);
+                    let execution = self.request_cache.execute(data, &mut responder.process.store);
                     assert!(
                         execution.is_some() || decode_opaque_entry(data).is_some(),
                         "entry {index} of {id} must be a request"
@@ -272,7 +279,7 @@ impl Cluster {
                     let config = config.clone();
                     responder.finish_change(index, term, &config);
                     self.membership.commit(index, config);
-                    self.switch_off_retired();
+                    self.shut_down_retired_nodes();
                 }
             }
             self.server_events.push(ServerEvent::Applied { by: id, index, request });

@@ -94,10 +94,10 @@ pub(in crate::cluster) enum FsyncResult {
     /// The disk reports success.
     Done {
         /// The newest write in the fsync. Confirming it also confirms every earlier write.
-        last: Option<Ticket>,
+        newest_ticket: Option<Ticket>,
         /// Whether more writes were waiting, so that another fsync has started. If so, the caller
         /// must schedule its completion, or the disk will stay busy forever.
-        next: bool,
+        started_next_fsync: bool,
     },
     /// The disk is full or failing, so none of the writes became durable.
     Refused,
@@ -197,15 +197,15 @@ impl Disk {
     /// Queues a write behind all earlier ones.
     ///
     /// Returns `true` if the disk was idle and has started an fsync. The caller must then arrange
-    /// to call [`Self::complete`] after [`Self::next_fsync_latency`]. Otherwise, the write waits
-    /// for the running fsync to finish, and there's nothing to schedule.
+    /// to call [`Self::finish_fsync`] after [`Self::next_fsync_latency`]. Otherwise, the write
+    /// waits for the running fsync to finish, and there's nothing to schedule.
     pub(in crate::cluster) fn submit(&mut self, now: Time, write: Write) -> bool {
         self.waiting.push_back(write);
         self.try_start_fsync(now)
     }
 
     /// Finishes the running fsync, and starts the next one if any writes are waiting.
-    pub(in crate::cluster) fn complete(&mut self, now: Time) -> FsyncResult {
+    pub(in crate::cluster) fn finish_fsync(&mut self, now: Time) -> FsyncResult {
         // The failed writes stay in `syncing`, which blocks further fsyncs until the node stops.
         // Otherwise, a later write could become durable without the ones that it builds on.
         if !self.state.takes_writes() {
@@ -222,7 +222,7 @@ impl Disk {
 
         // This comes last because the next fsync can't start until `syncing` is empty.
         let started_next_fsync = self.try_start_fsync(now);
-        FsyncResult::Done { last: newest_ticket, next: started_next_fsync }
+        FsyncResult::Done { newest_ticket, started_next_fsync }
     }
 
     /// Makes cached writes durable, oldest first so that the log has no gaps. An honest disk
@@ -249,7 +249,7 @@ impl Disk {
         // The tail starts with the cached writes, so each intact record in it is one fewer
         // confirmed write lost. Checking for an empty tail keeps an ordinary crash from waiting
         // for the decoder, which the app downloads later.
-        let intact_writes = if self.tail.is_empty() { 0 } else { whole_records(&self.tail) };
+        let intact_writes = if self.tail.is_empty() { 0 } else { count_intact_records(&self.tail) };
         let lost_writes = self.write_cache.len().saturating_sub(intact_writes);
         self.lost_writes += lost_writes as u64;
 
@@ -323,7 +323,7 @@ impl Disk {
 
 /// Counts the intact records at the start of `tail`.
 #[inline(never)]
-fn whole_records(tail: &[u8]) -> usize {
+fn count_intact_records(tail: &[u8]) -> usize {
     let mut unread = tail;
     let mut count = 0;
     while let Ok((_, rest)) = wal::decode(unread) {

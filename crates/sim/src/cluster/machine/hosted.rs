@@ -108,7 +108,7 @@ impl ProgramProcess {
     }
 
     /// Adds the state that later steps depend on to the cluster's digest.
-    pub(in crate::cluster) fn add_to(&self, digester: &mut Digester) {
+    pub(in crate::cluster) fn digest_into(&self, digester: &mut Digester) {
         digester.number(self.source.digest().0);
         if let Some(memory) = &self.memory {
             memory.add_to(digester);
@@ -201,7 +201,7 @@ impl Cluster {
         let is_clearing_backlog =
             !server.inbox.is_empty() && !matches!(step.event, Event::Timer { .. });
         if step.failed.is_none() && !is_clearing_backlog {
-            step.failed = hosted.flood_guard.check(&step, self.clients.next_request);
+            step.failed = hosted.flood_guard.check(&step, self.clients.request_count);
         }
 
         match step.failed.clone() {
@@ -400,7 +400,7 @@ impl Cluster {
     /// Delivers a message or client request to a program. Returns the node's ID, or `None` if the
     /// message was ignored.
     #[inline(never)]
-    pub(in crate::cluster) fn receive_by_program(
+    pub(in crate::cluster) fn deliver_to_program(
         &mut self,
         id: NodeId,
         sender: Endpoint,
@@ -433,7 +433,7 @@ impl Cluster {
     fn serve_by_program(&mut self, node_id: NodeId, request: ClientRequest) -> Option<NodeId> {
         let ClientRequest { id, client, attempt, call } = request;
         let requester = Requester { client, id, attempt };
-        self.clients.note(id, Hop::Received { by: node_id }, &mut self.env);
+        self.clients.record_hop(id, Hop::Received { by: node_id }, &mut self.env);
 
         let operation = match call {
             Call::Write(write) => ClientOp::Write(write.command),
@@ -450,7 +450,7 @@ impl Cluster {
         let hosted = self.servers.get_mut(&node_id)?.hosted.as_mut()?;
         let is_maelstrom = hosted.source.module().is_some_and(|module| module.part == Part::LinKv);
         if is_maelstrom && matches!(operation, ClientOp::Write(_)) {
-            let is_first_copy = self.clients.deliver_once(id);
+            let is_first_copy = self.clients.try_mark_delivered(id);
             if !is_first_copy {
                 return Some(node_id);
             }

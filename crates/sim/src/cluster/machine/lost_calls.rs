@@ -56,7 +56,7 @@ impl Cluster {
 
     /// Reports a lost message. If it was part of an RPC, this also notifies the caller, and returns
     /// the caller's ID if it handled the notice right away.
-    pub(in crate::cluster) fn lose(&mut self, flight: Flight) -> Option<NodeId> {
+    pub(in crate::cluster) fn handle_lost_message(&mut self, flight: Flight) -> Option<NodeId> {
         self.env.report_lost(&flight);
 
         let Body::Program(message) = &flight.body else { return None };
@@ -96,6 +96,6 @@ impl Cluster {
             server.enqueue(InboxItem::Mail(notice), &mut self.env);
             return None;
         }
-        self.receive_by_program(caller_id, callee, body)
+        self.deliver_to_program(caller_id, callee, body)
     }
 }

@@ -73,12 +73,20 @@ impl Responder<'_> {
     ) {
         let Position { term, index } = position;
         self.process.proposals.insert(index, Proposal { term, requester, change });
-        self.clients.note(requester.id, Hop::Appended { by: self.node_id, position }, self.env);
+        self.clients.record_hop(
+            requester.id,
+            Hop::Appended { by: self.node_id, position },
+            self.env,
+        );
     }
 
     /// Makes a client wait for a membership change that can't start until `learner` has caught up.
     pub(super) fn await_learner(&mut self, learner: NodeId, requester: Requester, change: Change) {
-        self.clients.note(requester.id, Hop::AwaitsLearner { by: self.node_id, learner }, self.env);
+        self.clients.record_hop(
+            requester.id,
+            Hop::AwaitsLearner { by: self.node_id, learner },
+            self.env,
+        );
         let term = self.process.node.current_term();
         self.process.ongoing_changes.push(Proposal { term, requester, change: Some(change) });
     }
@@ -101,7 +109,7 @@ impl Responder<'_> {
             }
             EntryResult::NotARequest => return self.redirect(proposal.requester),
         };
-        self.clients.note(proposal.requester.id, hop, self.env);
+        self.clients.record_hop(proposal.requester.id, hop, self.env);
         self.reply(proposal.requester, Reply::Done(answer));
     }
 
@@ -128,7 +136,7 @@ impl Responder<'_> {
         self.finish_proposal(index, term, EntryResult::Executed(Answer::Changed));
         for Proposal { requester, .. } in completed {
             let hop = Hop::Committed { by: self.node_id, position: Position { term, index } };
-            self.clients.note(requester.id, hop, self.env);
+            self.clients.record_hop(requester.id, hop, self.env);
             self.reply(requester, Reply::Done(Answer::Changed));
         }
     }

@@ -23,7 +23,7 @@ impl Cluster {
     ) -> Option<NodeId> {
         let ClientRequest { id, client, attempt, call } = request;
         let requester = Requester { client, id, attempt };
-        self.clients.note(id, Hop::Received { by: node_id }, &mut self.env);
+        self.clients.record_hop(id, Hop::Received { by: node_id }, &mut self.env);
 
         match call {
             Call::Write(write) => {
@@ -60,7 +60,7 @@ impl Cluster {
         let wall_time = self.servers.get(&node_id)?.clock.calendar(self.env.now);
         Some(Stamp {
             at: (wall_time + self.clients.epoch).as_micros(),
-            session_lasts: self.session_lasts.as_micros(),
+            session_lasts: self.session_timeout.as_micros(),
             once: self.settings.rules.on(Rule::DuplicateSuppression),
         })
     }
@@ -106,9 +106,13 @@ impl Cluster {
             let has_no_entry_in_term = node.awaits_write();
             if has_no_entry_in_term {
                 let hop = Hop::Postponed { by: node_id, why: Postponement::NewTerm };
-                self.clients.note(requester.id, hop, &mut self.env);
+                self.clients.record_hop(requester.id, hop, &mut self.env);
             } else if node.settings().rules.on(Rule::ReadConfirmation) && !can_use_lease {
-                self.clients.note(requester.id, Hop::Confirming { by: node_id }, &mut self.env);
+                self.clients.record_hop(
+                    requester.id,
+                    Hop::Confirming { by: node_id },
+                    &mut self.env,
+                );
             }
         }
 
@@ -118,15 +122,16 @@ impl Cluster {
     /// Proposes a write. If the node accepts it, the client waits until its entry is applied.
     fn serve_write(&mut self, node_id: NodeId, requester: Requester, data: Data) -> Option<NodeId> {
         // Register the client before the effects are carried out, in case they apply the entry.
-        let refusal = self.step_node_and(node_id, Input::Propose(data), |cluster, effects| {
-            match effects.proposed.take()? {
-                Ok(position) => {
-                    cluster.responder(node_id)?.await_entry(position, requester, None);
-                    None
+        let refusal =
+            self.step_node_and_inspect(node_id, Input::Propose(data), |cluster, effects| {
+                match effects.proposed.take()? {
+                    Ok(position) => {
+                        cluster.responder(node_id)?.await_entry(position, requester, None);
+                        None
+                    }
+                    Err(refusal) => Some(refusal),
                 }
-                Err(refusal) => Some(refusal),
-            }
-        })?;
+            })?;
 
         self.record_decision(node_id, requester, None, refusal.as_ref());
         if let Some(refusal) = refusal {
@@ -145,7 +150,7 @@ impl Cluster {
     ) -> Option<NodeId> {
         let mut refusal = None;
         let mut superseded = Vec::new();
-        self.step_node_and(node_id, Input::Change(change.clone()), |cluster, effects| {
+        self.step_node_and_inspect(node_id, Input::Change(change.clone()), |cluster, effects| {
             let Some(mut responder) = cluster.responder(node_id) else { return };
             superseded = responder.take_superseded(&effects.notes);
             match effects.change.take() {
@@ -200,14 +205,14 @@ impl Cluster {
             Refusal::NotLeader { leader } => Reply::Redirect(leader),
             Refusal::Transferring { to } => {
                 let hop = Hop::Postponed { by: node_id, why: Postponement::HandsOver(to) };
-                self.clients.note(requester.id, hop, &mut self.env);
+                self.clients.record_hop(requester.id, hop, &mut self.env);
                 Reply::Busy
             }
             Refusal::ChangeInProgress => {
                 if let Some(process) = self.process_mut(node_id) {
                     let hop =
                         Hop::Postponed { by: node_id, why: process.why_change_is_postponed() };
-                    self.clients.note(requester.id, hop, &mut self.env);
+                    self.clients.record_hop(requester.id, hop, &mut self.env);
                 }
                 Reply::Busy
             }
@@ -224,7 +229,7 @@ impl Cluster {
         let Some(process) = self.process_mut(node_id) else { return };
         process.reads.insert(requester.id, PendingRead { target: ReadTarget::NoChange, requester });
 
-        self.clients.note(requester.id, Hop::Confirming { by: node_id }, &mut self.env);
+        self.clients.record_hop(requester.id, Hop::Confirming { by: node_id }, &mut self.env);
         self.step_node(node_id, Input::Read(ReadId(requester.id.0), ReadMode::ReadIndex));
     }
 }

@@ -24,7 +24,7 @@ use crate::cluster::{BlockedOn, Flight, Hold, Postponement, RequestId};
 pub struct Server {
     pub(in crate::cluster) id: NodeId,
     /// The cluster's original configuration. This is empty if the node was added later or wiped.
-    pub(in crate::cluster) initial: Config,
+    pub(in crate::cluster) initial_config: Config,
     pub(in crate::cluster) disk: Disk,
     pub(in crate::cluster) clock: Clock,
     /// How long the CPU takes to handle one input.
@@ -64,7 +64,7 @@ pub(in crate::cluster) enum InboxItem {
     /// The disk has confirmed every write up to and including this one.
     Durable(Ticket),
     /// The disk has rejected a write.
-    Refused,
+    WriteRejected,
 }
 
 /// The in-memory state of a node that runs the built-in Raft. A crash destroys it.
@@ -154,7 +154,7 @@ impl Server {
     pub(in crate::cluster) fn new(id: NodeId, initial_config: Config, now: Time) -> Self {
         Self {
             id,
-            initial: initial_config,
+            initial_config,
             disk: Disk::new(Disk::FSYNC),
             clock: Clock::default(),
             cpu: Duration::ZERO,
@@ -207,7 +207,7 @@ impl Server {
     /// Whether the running program's role or term can't be found under its default field name,
     /// which comes from the Raft paper.
     #[inline(never)]
-    pub(in crate::cluster) fn has_own_names(&self) -> bool {
+    pub(in crate::cluster) fn has_custom_field_names(&self) -> bool {
         let Some(memory) = self.memory() else { return false };
         let paper_layout = StateLayout::default();
         paper_layout.role(memory, self.id).is_none() || paper_layout.term(memory).is_none()
@@ -232,7 +232,7 @@ impl Server {
     }
 
     /// Whether this node is up and its current configuration includes `member`.
-    pub(in crate::cluster) fn counts_on(&self, member: NodeId) -> bool {
+    pub(in crate::cluster) fn has_member(&self, member: NodeId) -> bool {
         self.node().is_some_and(|node| node.config().contains(member))
     }
 
@@ -350,7 +350,7 @@ impl Server {
 
     /// Whether the node may soon send messages without any further input, because a released timer
     /// is about to fire or an fsync is about to finish.
-    pub(in crate::cluster) fn is_at_work(&self) -> bool {
+    pub(in crate::cluster) fn may_send_soon(&self) -> bool {
         self.released_timer.is_some() || self.disk.is_syncing()
     }
 
@@ -432,10 +432,10 @@ impl Server {
     }
 
     /// The next item in the inbox, if it's a message.
-    pub(in crate::cluster) fn waiting_mail(&self) -> Option<&Flight> {
+    pub(in crate::cluster) fn next_queued_message(&self) -> Option<&Flight> {
         match self.inbox.front()? {
             InboxItem::Mail(flight) => Some(flight),
-            InboxItem::Durable(_) | InboxItem::Refused => None,
+            InboxItem::Durable(_) | InboxItem::WriteRejected => None,
         }
     }
 

@@ -46,7 +46,7 @@ pub(super) fn decode_opaque_entry(data: &Data) -> Option<ProgramValue> {
 /// Describes a program's log entry that a built-in node has stored without interpreting it. An
 /// operation on a key reads like `get color`, and anything else appears as the program wrote it.
 #[inline(never)]
-pub(in crate::cluster) fn carried_words(data: &Data) -> Option<String> {
+pub(in crate::cluster) fn describe_opaque_entry(data: &Data) -> Option<String> {
     let entry = decode_opaque_entry(data)?;
     let op_field = |name| entry.get("op")?.get(name)?.as_str();
 
