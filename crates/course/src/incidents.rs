@@ -1,7 +1,7 @@
 //! Public failures of Raft systems, retold as the scripts of `content/incidents/`.
 //!
 //! A script begins with its title, and with fields such as `# Rule: no-op`, which
-//! `docs/dev/content.md` lists. As written, a script passes. It shows its failure once the rules
+//! `docs/dev/recipes.md` lists. As written, a script passes. It shows its failure once the rules
 //! that it names are switched off. The page plays its story instead.
 
 use kvorum_raft::Rule;

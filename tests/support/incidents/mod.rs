@@ -1,6 +1,6 @@
 //! The scripts of `content/incidents/`, as the tests of every engine read them.
 //!
-//! A script begins with its title, and with fields such as `# Rule: no-op`; `docs/dev/content.md`
+//! A script begins with its title, and with fields such as `# Rule: no-op`; `docs/dev/recipes.md`
 //! lists them. Which engines play it follows from its commands.
 
 #![allow(dead_code, reason = "the tests of each engine use a part of it")]
