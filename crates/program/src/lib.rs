@@ -89,7 +89,6 @@ impl Source {
     }
 
     /// Where the program keeps Raft's state. The first call runs the program to find out.
-    #[inline(never)]
     pub fn layout(&self) -> &Layout {
         let find = || self.module().map_or_else(|| layout::discover(self), Layout::of_module);
         self.0.layout.get_or_init(|| Box::new(find()))

@@ -171,7 +171,6 @@ fn is_interesting(flight: &Flight, cluster: &Cluster, has_workload: bool) -> boo
 
 /// Like `is_interesting`, for a program's message. Acknowledgments and messages of unknown types
 /// may be heartbeats, so they count only while the user is waiting for a response.
-#[inline(never)]
 fn is_interesting_program_message(flight: &Flight, cluster: &Cluster, has_workload: bool) -> bool {
     match Shape::of(&flight.body) {
         Shape::VoteRequest | Shape::VoteGranted | Shape::VoteRefused | Shape::Handover => true,

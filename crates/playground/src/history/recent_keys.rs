@@ -25,7 +25,6 @@ struct Row {
 impl RecentKeys {
     /// Marks a key as the most recently used one in the layout for every card size. If the key has
     /// no row yet and the layout is full, it replaces the least recently used key.
-    #[inline(never)]
     pub fn record(&mut self, key: &Key) {
         self.use_count += 1;
 

@@ -305,7 +305,6 @@ fn log_position(position: Option<Position>) -> LogPosition {
 
 /// Extracts the data for the label of a manual request or its reply. Returns `None` for a
 /// workload's requests, because there are too many of them to read.
-#[inline(never)]
 fn content_of_client(cluster: &Cluster, body: &Body) -> Option<MessageContent> {
     let (request_id, reply) = match body {
         Body::Request(request) => (request.id, None),

@@ -24,7 +24,6 @@ impl Playground {
     }
 
     /// The timers and messages that the user can release, or `None` unless all of them are held.
-    #[inline(never)]
     pub fn held_events(&self) -> Option<HeldEvents> {
         if !self.is_by_hand() {
             return None;

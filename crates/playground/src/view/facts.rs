@@ -193,13 +193,11 @@ impl MessageFacts {
 }
 
 /// Describes a client's request, truncating it if it's long.
-#[inline(never)]
 fn request_label(operation: &Operation) -> String {
     excerpt(operation, MAX_REQUEST_CHARS)
 }
 
 /// Summarizes the outcome of a request in a word or two. The lessons quote these words.
-#[inline(never)]
 pub fn brief_answer(answer: &Answer) -> String {
     let label = match answer {
         Answer::Outcome(Outcome::Written) => "saved",
@@ -215,7 +213,6 @@ pub fn brief_answer(answer: &Answer) -> String {
 }
 
 /// Summarizes a node's reply to a client in a few words.
-#[inline(never)]
 pub fn reply_label(reply: &Reply) -> String {
     match reply {
         Reply::Done(answer) => brief_answer(answer),

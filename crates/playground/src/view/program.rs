@@ -126,7 +126,6 @@ impl Write for BoundedWriter {
 
 /// Returns the `type` field of a program's message, shortened to fit on one line. Returns `None` if
 /// the field is missing, empty, or not a string.
-#[inline(never)]
 pub fn type_of(message: &ProgramValue) -> Option<String> {
     const MAX_TYPE_CHARS: usize = 40;
 

@@ -86,7 +86,6 @@ impl Store {
 
     /// Restores a store from a snapshot. The bytes are untrusted, so this also checks that the keys
     /// are sorted and unique and that every key and value is within the size limits.
-    #[inline(never)]
     pub fn restore(bytes: &[u8]) -> Result<Self, SnapshotError> {
         let encoded = verify_header(bytes)?;
         let Content::<(Key, Value)> { entries, sessions } =

@@ -154,7 +154,6 @@ fn direction(list: &mut DisplayList, link: &LinkView, latency: Duration, ends: (
 }
 
 /// The mark of a link that is cut in one direction: red up to a bar.
-#[inline(never)]
 fn barrier(list: &mut DisplayList, start: Point, end: Point) {
     for ends in message_path::barrier_lines(start, end) {
         list.segment(ends, Stroke::new(Color::Fault, 2.25), 1.0);

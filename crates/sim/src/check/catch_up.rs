@@ -142,7 +142,6 @@ impl LaggingFollower {
 
     /// Detects a follower whose disk is so slow that each snapshot is out of date by the time it's
     /// installed. If that has gone on for too long, returns the time when it began.
-    #[inline(never)]
     fn stuck_on_snapshots_since(
         &mut self,
         now: Time,

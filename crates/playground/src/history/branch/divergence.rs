@@ -16,7 +16,6 @@ const MAX_ACTION_GROWTH_BYTES: usize = 8;
 impl BranchHistory {
     /// Records that the replay diverges from the recording at this event, unless it's already known
     /// to diverge earlier.
-    #[inline(never)]
     pub(crate) fn mark_diverged(&mut self, event: u64) {
         if let Some(known_event) = self.differs_from {
             self.differs_from = Some(known_event.min(event));
@@ -40,7 +39,6 @@ impl BranchHistory {
 
     /// Rewrites an action's recorded event count to match the replay, and marks the branch as
     /// diverged.
-    #[inline(never)]
     pub(super) fn move_action(&mut self, index: usize, actual_events: u64) {
         let actions = &mut self.recording.actions;
         let recorded_events = actions[index].when.events;

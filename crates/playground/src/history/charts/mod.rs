@@ -222,7 +222,6 @@ impl ChartCounters {
 
     /// Counts a change in the Raft state of a node that runs a program. Appends and commits count
     /// only on a leader, because its followers merely repeat them.
-    #[inline(never)]
     fn record_program_change(&mut self, node: NodeId, change: RaftChange, at: RunPosition) {
         match change {
             RaftChange::Became { stance: RoleKind::Leader, term } => {

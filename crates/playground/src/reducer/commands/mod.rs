@@ -68,7 +68,6 @@ impl Playground {
 
     /// Executes a step that doesn't involve waiting, and prints its result. If the step sends a
     /// request that a script should wait for, returns the request's ID.
-    #[inline(never)]
     fn execute(&mut self, step: Step) -> Result<Option<RequestId>, Problem> {
         // Some steps have to let a few events happen first. For example, a message can't be dropped
         // before it has been sent.
@@ -356,7 +355,6 @@ impl Playground {
 
     /// If a lesson is waiting for a fixed duration that ends by `until`, and no events remain
     /// before then, skips to the end of the wait and pauses. Returns whether the wait ended.
-    #[inline(never)]
     pub(crate) fn end_timed_wait(&mut self, until: Time) -> bool {
         let Some(wait) = &self.context.lesson_wait else { return false };
         let is_fixed_duration = matches!(wait.what, WaitTarget::End);

@@ -95,7 +95,6 @@ impl Playground {
     }
 
     /// Undoes the last action by starting a new branch just before it.
-    #[inline(never)]
     pub(crate) fn undo(&mut self) -> Result<(), Problem> {
         let last_action = self.history().last_undo_step(&self.context.run.playback);
         let action_index = last_action.ok_or(Problem::NothingToUndo)?;

@@ -76,7 +76,6 @@ impl Remarks {
         }
     }
 
-    #[inline(never)]
     fn on_divergence_at(&mut self, event: u64) {
         let event = grouped(event);
         let text = format!(

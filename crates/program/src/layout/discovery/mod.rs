@@ -34,7 +34,6 @@ struct Discovery {
     samples: Samples,
 }
 
-#[inline(never)]
 pub(crate) fn discover(source: &Source) -> Layout {
     let budget = Cell::new(MAX_STEPS);
     let Some(mut rig) = Rig::start(source, &budget) else { return Layout::default() };

@@ -362,7 +362,6 @@ impl Finding {
 
     /// Builds the report that users see, including the source lines and a summary of the node's
     /// memory.
-    #[inline(never)]
     fn to_wrong_step(&self) -> WrongStep {
         let step = &self.step;
         let Mistake { misstep, blame } = &self.mistake;
