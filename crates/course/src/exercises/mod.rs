@@ -38,7 +38,7 @@ pub struct Exercise {
     /// From weak to strong.
     pub hints: [&'static str; 3],
     pub remember: &'static str,
-    /// An estimate, for somebody who knows JavaScript and the first eight lessons.
+    /// An estimate, for somebody who knows JavaScript and has taken the relevant lessons.
     pub minutes: usize,
     /// `easy`, `medium` or `hard`.
     pub difficulty: &'static str,
