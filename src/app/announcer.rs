@@ -40,7 +40,11 @@ impl Announcer {
         if self.jump_count == cluster.jumps() {
             let important =
                 new_lines.filter(|line| Self::is_important(line.topic(), line.is_detail()));
-            self.listen(important.map(LogLine::sentence), &view.summary, &view.request_traces);
+            self.queue_updates(
+                important.map(LogLine::sentence),
+                &view.summary,
+                &view.request_traces,
+            );
         } else {
             self.jump_count = cluster.jumps();
             if let Some(last_skipped) = new_lines.next_back() {
@@ -52,12 +56,12 @@ impl Announcer {
             self.queue = vec![format!("Now at {now} of {end}.")];
         }
 
-        self.speak(now_ms);
+        self.announce(now_ms);
     }
 
     /// Queues announcements for new events, a change of leader, and new responses. Only the last
     /// few are kept, so that the screen reader doesn't fall behind the cluster.
-    pub(crate) fn listen(
+    pub(crate) fn queue_updates(
         &mut self,
         sentences: impl Iterator<Item = Sentence>,
         summary: &Summary,
@@ -123,7 +127,7 @@ impl Announcer {
 
     /// Announces the queued sentences, unless the last announcement was too recent. Returns the
     /// text of the live region either way.
-    pub(crate) fn speak(&mut self, now_ms: f64) -> &str {
+    pub(crate) fn announce(&mut self, now_ms: f64) -> &str {
         let is_due = now_ms - self.announced_at_ms >= Self::MIN_INTERVAL_MS;
         if is_due && !self.queue.is_empty() {
             let text = self.queue.drain(..).collect::<Vec<_>>().join(" ");

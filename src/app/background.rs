@@ -94,7 +94,7 @@ impl Background {
 fn start_upkeep(session: Session) -> IdleLoop {
     let is_needed = {
         let session = session.clone();
-        move || session.page().needs_upkeep()
+        move || session.state().needs_upkeep()
     };
     let on_tick = move |now_ms| session.send(Event::Upkeep(now_ms));
 
@@ -124,7 +124,7 @@ fn go_back(session: &Session) -> bool {
         return true;
     }
 
-    let practice_view = session.page().practice.view;
+    let practice_view = session.state().practice.view;
     if practice_view != PracticeView::Closed {
         let is_watching = practice_view == PracticeView::Watching;
         session.send(if is_watching { PracticeEvent::Continue } else { PracticeEvent::Exit });
@@ -132,7 +132,7 @@ fn go_back(session: &Session) -> bool {
     }
 
     let is_guided = matches!(
-        session.page().activity,
+        session.state().activity,
         Activity::Tour(_) | Activity::Lesson(_) | Activity::Challenge(_)
     );
     if !is_guided {
@@ -141,7 +141,7 @@ fn go_back(session: &Session) -> bool {
 
     session.send(GuideRequest::Leave);
     // If the lesson replaced the user's own cluster, bring that cluster back.
-    if session.page().offers_way_back() {
+    if session.state().can_go_back() {
         session.send(Shortcut::Back);
     }
     true
@@ -205,7 +205,7 @@ fn on_deferred_loaded(session: &Session, app: &Scope<App>) {
     files::open_homework(session);
     spawn_local(files::open_packed(session.clone()));
 
-    if session.page().lists_runs() {
+    if session.state().lists_runs() {
         // Cache the app for offline use, and render a notice when a new version is ready.
         offline::begin(app.callback(|()| Message::Refresh));
         if page::has("meta[name=kvorum-lab]") {
@@ -247,7 +247,7 @@ impl FrameLoop {
         };
 
         let session = handles.session.clone();
-        let is_needed = move || session.page().needs_ticks();
+        let is_needed = move || session.state().needs_ticks();
         let on_frame = move |now_ms| frame_loop.on_frame(now_ms);
         IdleLoop::start(Schedule::Frames, Box::new(is_needed), Box::new(on_frame))
     }

@@ -43,7 +43,7 @@ impl CaptionLine<'_> {
         };
 
         let question = self.why_question();
-        let explanation = appearance.reason();
+        let explanation = appearance.short_answer_text();
         let send_question = |to_event: fn(NodeId, Question) -> Event| {
             let session = session.clone();
             let question = question.clone();
@@ -109,12 +109,12 @@ impl CaptionLine<'_> {
         let state = self.state;
         let ViewCache { view, nodes, .. } = self.view_cache;
         let Activity::Free { offers_tour } = state.activity else { return None };
-        if state.shows_code() {
+        if state.is_editor_open() {
             return None;
         }
 
         // A lecturer needs only the demonstrations, not the suggestions for newcomers.
-        let is_lecture = state.appearance.screen.projector && !state.hub.is_aside();
+        let is_lecture = state.appearance.screen.projector && !state.server.is_detached();
         let offers_tour = offers_tour && !is_lecture && is_untouched(&view.cuts, nodes);
 
         let demonstration_step = self.demonstration_step();
@@ -141,7 +141,7 @@ impl CaptionLine<'_> {
                 {demonstration}
                 {offers_tour}
                 has_violation={view.summary.violation.is_some() && state.observation().is_none()}
-                offers_way_back={!is_lecture && state.offers_way_back()}
+                can_go_back={!is_lecture && state.can_go_back()}
             />
         })
     }
@@ -151,7 +151,7 @@ impl CaptionLine<'_> {
         // One of the suggestions sets the key `city`. That write doesn't suit a program that speaks
         // Maelstrom's protocol, and it must not end up in a cluster's real data.
         let observed_system = self.state.observation().map(|observation| observation.system());
-        let allows_example_write = !self.state.hub.shows_store()
+        let allows_example_write = !self.state.server.shows_store()
             && observed_system
                 .is_none_or(|system| system != System::Program && !system.is_endpoints());
 
@@ -182,8 +182,8 @@ impl CaptionLine<'_> {
     /// cluster `is_idle`, so that it doesn't distract from the captions.
     fn demonstration_to_offer(&self, is_idle: bool) -> Option<Demonstration> {
         // The leader's menu and the *Why?* explanation have their own buttons with the same names.
-        let is_offered_elsewhere = matches!(self.state.main_view.opened, Some(Popup::Menu(_)))
-            || self.state.appearance.reason().is_some();
+        let is_offered_elsewhere = matches!(self.state.main_view.popup, Some(Popup::Menu(_)))
+            || self.state.appearance.short_answer_text().is_some();
         if !self.state.offers_demonstrations() || is_offered_elsewhere {
             return None;
         }
@@ -204,7 +204,7 @@ impl CaptionLine<'_> {
             return None;
         }
 
-        if appearance.reason().is_some() {
+        if appearance.short_answer_text().is_some() {
             Some(caption.reason_subject(&self.view_cache.nodes))
         } else {
             Some(caption.subject.clone())

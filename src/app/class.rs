@@ -21,11 +21,11 @@ impl App {
     /// Describes what the user is looking at, so that a class or a second window can show the same.
     #[inline(never)]
     pub(super) fn host_focus(&self) -> HostFocus {
-        let state = self.session().page();
+        let state = self.session().state();
         let guide_content = self.guide.shown();
 
         // Highlight the nodes that have a popup open, or else the ones that the lesson is about.
-        let highlighted_nodes = match state.main_view.opened {
+        let highlighted_nodes = match state.main_view.popup {
             Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => vec![node],
             Some(Popup::Link(from, to)) => vec![from, to],
             Some(Popup::Messages | Popup::Message(_)) | None => guide::subject(guide_content).nodes,
@@ -48,7 +48,7 @@ impl App {
             named: highlighted_nodes,
             pointed: None,
             sentence: caption,
-            refuses_requests: !state.can_be_left(),
+            refuses_requests: !state.can_hand_over_run(),
             board: state.board_view().map(BoardView::for_followers),
             played_board: state.played_board().map(String::from),
         }
@@ -70,7 +70,7 @@ impl App {
         }
 
         let class_with_question =
-            state.hub.class().cloned().filter(|hosted| hosted.class.question.is_some());
+            state.server.class().cloned().filter(|hosted| hosted.class.question.is_some());
         match (class_with_question, guide_content) {
             (Some(class), None) => html! { <HostQuestion {class} {session} /> },
             (class, _) => html! {
@@ -81,7 +81,7 @@ impl App {
                     score={state.score()}
                     is_paused={!state.playground.is_playing()}
                     {session}
-                    has_second_window={state.windows.is_open()}
+                    has_second_window={state.second_window.is_open()}
                 />
             },
         }
@@ -90,7 +90,7 @@ impl App {
     /// Renders the host's *Class* button. It shows how many participants are present and, while a
     /// question is open, how many of them have answered.
     pub(super) fn class_button(&self, state: &AppState) -> Html {
-        let Some(hosted) = state.hub.class() else {
+        let Some(hosted) = state.server.class() else {
             return html! { <span hidden=true /> };
         };
 

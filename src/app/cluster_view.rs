@@ -5,7 +5,7 @@ use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
 use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref, use_state_eq};
 
 use crate::cluster::area::{self, ClusterArea};
-use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs, use_throttled};
+use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs_message, use_throttled};
 use crate::features::course::guide::TableNeeds;
 use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::main_view::{CardPart, MainViewMessage, Popup};
@@ -30,7 +30,7 @@ pub(super) struct Props {
 #[component]
 pub(super) fn ClusterView(props: &Props) -> Html {
     let container = use_node_ref();
-    let size = use_state_eq(|| props.area.unmeasured);
+    let size = use_state_eq(|| props.area.initial_size);
     use_size(&container, size.setter());
 
     let view = &props.area.view;
@@ -45,7 +45,8 @@ pub(super) fn ClusterView(props: &Props) -> Html {
 
     // Update the table less often under a workload, unless the captions are following one of the
     // user's requests. In that case, the table has to keep up with them.
-    let is_busy = view.settings.workload_clients > 0 && !view.is_paused && !view.has_request;
+    let is_busy =
+        view.settings.workload_clients > 0 && !view.is_paused && !view.has_pending_request;
     let latest_logs = if shows_table { table_data(&props.area) } else { Logs::default() };
     let logs = use_throttled(latest_logs, shows_table && is_busy);
 
@@ -72,7 +73,7 @@ fn fit_log_panel(props: &Props, (width, height): (i32, i32), rows: usize) -> Opt
         return None;
     }
 
-    let has_logs = no_logs(&props.area.view.nodes).is_none();
+    let has_logs = no_logs_message(&props.area.view.nodes).is_none();
     has_logs.then_some(panel)
 }
 
@@ -96,8 +97,8 @@ fn log_panel(
 ) -> Html {
     let area = &props.area;
     let is_collapsed = props.is_table_collapsed;
-    let font = if area.is_projector { PROJECTOR_FONT_SIZE } else { FONT_SIZE };
-    let sizes = Sizes { row: panel.row_height, font };
+    let font_size = if area.is_projector { PROJECTOR_FONT_SIZE } else { FONT_SIZE };
+    let sizes = Sizes { row_height: panel.row_height, font_size };
 
     // The button is the same element in both states, so that it keeps the focus when clicked.
     html! {

@@ -78,7 +78,7 @@ fn on_keydown(event: &KeyboardEvent, Handles { session, keys, .. }: &Handles) {
     let shortcut = keys.look().shortcut_of(&press, focus);
 
     // Practice mode hides the cluster and the lesson, so keys must not act on them.
-    if session.page().practice.is_open() && !is_escape {
+    if session.state().practice.is_open() && !is_escape {
         if let Some(shortcut) = shortcut.filter(|shortcut| shortcut.works_in_practice()) {
             event.prevent_default();
             session.send(shortcut);
@@ -125,7 +125,7 @@ fn guide_request(key: &str, focus: Focus, session: &Session) -> Option<GuideRequ
     }
 
     let request = guide::remote_key(key)?;
-    accepts_remote(&session.page()).then_some(request)
+    accepts_remote(&session.state()).then_some(request)
 }
 
 /// Handles the Escape key by leaving the text field or closing the topmost popup, sheet, or notice.
@@ -133,7 +133,7 @@ fn on_escape(focus: Focus, session: &Session) {
     // On narrow screens, the side panels open as sheets that cover the cluster.
     let has_sheet = has_sheets()
         && page::is_displayed(".sheet-button")
-        && session.page().panels.sheet.is_some();
+        && session.state().panels.sheet.is_some();
     if focus == Focus::Text && !has_sheet {
         // Leave the text field, so that shortcuts work again.
         focus::set(".stage");
@@ -141,7 +141,7 @@ fn on_escape(focus: Focus, session: &Session) {
     }
 
     // The new version notice is the only one that isn't part of the app's state.
-    let shows_new_version = session.page().notice().is_none() && page::has(".notice[data-tone]");
+    let shows_new_version = session.state().notice().is_none() && page::has(".notice[data-tone]");
     if shows_new_version {
         offline::postpone_new_version();
     }
@@ -151,7 +151,7 @@ fn on_escape(focus: Focus, session: &Session) {
 /// Whether a presenter's remote is active. During a lecture, it works even in a challenge or a text
 /// field, but not while the code editor is open.
 fn accepts_remote(state: &AppState) -> bool {
-    state.is_lecturing() && !state.shows_code()
+    state.is_lecturing() && !state.is_editor_open()
 }
 
 /// Whether the key is a digit that was pressed during a lesson. The user probably meant to answer a

@@ -25,9 +25,9 @@ use crate::app::view_switcher::{self, ViewSwitcher};
 use crate::app::{App, projector};
 use crate::browser::{deferred, offline};
 use crate::cluster::area::{self, ClusterArea};
-use crate::cluster::faults::Controls;
-use crate::cluster::faults::held::Held;
-use crate::cluster::props::{MarkedNodes, Overlay, StageView};
+use crate::cluster::faults::FaultsDrawer;
+use crate::cluster::faults::held::ManualModePanel;
+use crate::cluster::props::{ClusterSnapshot, MarkedNodes, Overlay};
 use crate::cluster::requests::bar::RequestBar;
 use crate::cluster::requests::draft::example_overwrites;
 use crate::cluster::requests::traces::RequestTraces;
@@ -69,7 +69,7 @@ impl App {
         let screen = &state.appearance.screen;
         let view_mode = state.main_view.view_mode;
         let guide_content = self.guide.shown();
-        let follows_host = state.follows();
+        let follows_host = state.is_mirror();
         let needs_consent = state.asks_for_consent();
         let notice = self.current_notice(state);
         let menu = Menu::of(state);
@@ -87,10 +87,10 @@ impl App {
                 data-request={(state.panels.sheet == Some(Sheet::Request)).then_some("")}
                 data-only={screen.only_drawer()}
                 data-projector={screen.projector.then_some("")}
-                data-mode={screen.mode_of_styles()}
+                data-mode={screen.css_mode()}
                 data-lesson={has_lesson_layout.then_some("")}
-                data-code={(self.has_editor && state.shows_code()).then_some("")}
-                data-view={view_mode.is_stage().then_some("stage")}
+                data-code={(self.has_editor && state.is_editor_open()).then_some("")}
+                data-view={view_mode.is_cluster().then_some("stage")}
                 data-embed={screen.embed.clone()}
                 data-guided={guide_kind}
                 data-tour={guide::act(guide_content)}
@@ -151,7 +151,7 @@ impl App {
         let view = &self.view_cache.view;
         // Hide the progress bar while we're asking for permission to run a shared run's code.
         let job_progress = if state.asks_for_consent() { None } else { view.progress };
-        let is_editor_loading = state.shows_code() && !self.has_editor;
+        let is_editor_loading = state.is_editor_open() && !self.has_editor;
 
         html! {
             <Notices
@@ -159,7 +159,7 @@ impl App {
                 {notice}
                 {job_progress}
                 script_progress={view.script}
-                is_loading={state.is_waiting() || is_editor_loading}
+                is_loading={state.has_pending_user_events() || is_editor_loading}
                 on_save={self.on_save.clone()}
             />
         }
@@ -173,7 +173,8 @@ impl App {
             latest.as_ref().and_then(|latest| last_node(state.shown().request(latest.id)?));
 
         // The example request must not overwrite a store's real data.
-        let is_example_harmful = state.hub.shows_store() && example_overwrites(&state.playground);
+        let is_example_harmful =
+            state.server.shows_store() && example_overwrites(&state.playground);
 
         html! {
             <RequestBar
@@ -183,9 +184,9 @@ impl App {
                 {latest_node}
                 is_paused={!view.clock.playing && !state.appearance.has_caption()}
                 has_programs={view.summary.has_programs}
-                has_options={state.appearance.screen.has_request_panel()}
+                expands_if_wide={state.appearance.screen.has_request_panel()}
                 is_loaded={deferred::is_loaded()}
-                {is_example_harmful}
+                example_overwrites={is_example_harmful}
             />
         }
     }
@@ -202,7 +203,7 @@ impl App {
                 speed={view.clock.speed}
                 past={view.clock.past}
                 span={self.handles.frame.span()}
-                is_own={state.can_code()}
+                is_own={state.is_editor_available()}
                 has_base={state.playground.base().is_some() && state.observation().is_none()}
             />
         }
@@ -224,17 +225,17 @@ impl App {
             return None;
         }
 
-        Some(Notice::news("A new version of Kvorum is available.").offering(Offer::NewVersion))
+        Some(Notice::info("A new version of Kvorum is available.").with_offer(Offer::NewVersion))
     }
 
     /// Renders the header, which shows the cluster's status and the main menu.
     fn header(&self, state: &AppState, menu: Menu) -> Html {
         let view = &self.view_cache.view;
         let observed = state.observed();
-        let partition_sizes: Vec<usize> = view.sides.iter().map(Vec::len).collect();
+        let side_sizes: Vec<usize> = view.sides.iter().map(Vec::len).collect();
         let unpolled_nodes = self.view_cache.nodes.iter().filter(|node| is_unasked(node)).count();
-        let shows_past = view.clock.past && !state.hub.shows_store();
-        let store_status = if state.hub.is_store() { state.store_status() } else { None };
+        let shows_past = view.clock.past && !state.server.shows_store();
+        let store_status = if state.server.is_store() { state.store_status() } else { None };
 
         html! {
             <Header
@@ -242,16 +243,16 @@ impl App {
                 summary={view.summary.clone()}
                 violated={self.view_cache.violated_property}
                 engine={observed.as_ref().map(|observed| observed.engine.clone())}
-                sides={partition_sizes}
+                {side_sizes}
                 chaos={view.network.chaos}
                 past={shows_past.then_some(view.clock.end)}
                 screen={state.appearance.screen.clone()}
-                is_own={state.can_code()}
+                is_own_cluster={state.is_editor_available()}
                 shows_data={state.main_view.view_mode == ViewMode::Data}
                 {menu}
                 store={store_status}
-                unasked={unpolled_nodes}
-                nodes={self.view_cache.nodes.len()}
+                not_contacted={unpolled_nodes}
+                node_count={self.view_cache.nodes.len()}
                 heading={state.practice.is_open().then(|| practice::heading(state))}
             >
                 if state.practice.is_open() { { practice::exit_button(self.session()) } }
@@ -311,28 +312,28 @@ impl App {
         let subject = self.subject(state);
         let marked = MarkedNodes {
             selected: state.panels.inspected(),
-            named: highlighted_nodes(state, &subject),
+            highlighted: highlighted_nodes(state, &subject),
             tallies: self.view_cache.tallies.clone(),
         };
 
         // A popup that lists messages has to render whenever the cluster changes. Other popups get
         // a constant revision, so that Yew can skip them.
-        let popup = state.main_view.opened;
+        let popup = state.main_view.popup;
         let lists_messages = popup.is_some_and(Popup::wants_a_pause);
         let revision = if lists_messages { state.shown().revision() } else { 0 };
 
         area::Props {
             session: self.session().clone(),
             frame: self.handles.frame.clone(),
-            unmeasured: self.initial_cluster_size,
-            view: StageView::new(view, nodes, requests, card_keys.clone(), subject)
+            initial_size: self.initial_cluster_size,
+            view: ClusterSnapshot::new(view, nodes, requests, card_keys.clone(), subject)
                 .with_failed_checks(failed_checks),
             marked,
             overlay: Overlay { opened: popup, revision },
             has_inspector: !screen.shows_only_the_stage(),
             has_log_table: false,
             is_projector: screen.projector,
-            leads_back: view.summary.has_programs && state.can_code(),
+            offers_back_to_raft: view.summary.has_programs && state.is_editor_available(),
             callbacks: self.cluster_callbacks.clone(),
         }
     }
@@ -351,7 +352,7 @@ impl App {
     fn manual_controls(&self, state: &AppState, menu: Menu) -> Html {
         if state.practice.is_watching() {
             watch_bar(state, self.session())
-        } else if menu.is_by_hand {
+        } else if menu.is_manual_mode {
             self.held_events_bar(state)
         } else {
             html! { <div hidden=true /> }
@@ -362,7 +363,7 @@ impl App {
     #[inline(never)]
     fn held_events_bar(&self, state: &AppState) -> Html {
         let events = state.playground.held_events().unwrap_or_default();
-        html! { <Held session={self.session().clone()} {events} /> }
+        html! { <ManualModePanel session={self.session().clone()} {events} /> }
     }
 
     /// Renders the *Faults* panel.
@@ -371,7 +372,7 @@ impl App {
         let view = &self.view_cache.view;
 
         html! {
-            <Controls
+            <FaultsDrawer
                 session={self.session().clone()}
                 network={view.network}
                 nodes={self.view_cache.node_ids()}
@@ -412,7 +413,7 @@ impl App {
             session: self.session().clone(),
             pool: self.runtime.pool.clone(),
             on_sync: self.runtime.on_editor_sync.clone(),
-            is_shown: state.shows_code(),
+            is_shown: state.is_editor_open(),
             follows: state.appearance.screen.projector,
             progress: self.guide.progress.clone(),
             solutions: self.guide.solutions.clone(),

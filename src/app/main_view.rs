@@ -107,7 +107,7 @@ fn logs_view(
 
     let content = match (open_board, state.played_board()) {
         // Someone who's following the host gets no toolbar.
-        (Some(board), _) if state.follows() => return html! { <FollowedBoard {board} /> },
+        (Some(board), _) if state.is_mirror() => return html! { <FollowedBoard {board} /> },
         (Some(board), _) => html! { <BlackboardView session={session.clone()} {board} /> },
         // The cluster was created from a blackboard, so show its logs in the same form.
         (None, Some(board)) => return played::alone(board, &view_cache.nodes, &session),

@@ -71,7 +71,7 @@ pub(crate) struct Props {
     pub(crate) saves_runs: bool,
     /// The width and height to assume for the cluster view until it has been measured.
     #[prop_or_default]
-    pub(crate) stage: (i32, i32),
+    pub(crate) initial_cluster_size: (i32, i32),
 }
 
 pub(crate) struct App {
@@ -137,7 +137,7 @@ impl Component for App {
             window_title: String::new(),
             has_panels: false,
             has_editor: false,
-            initial_cluster_size: ctx.props().stage,
+            initial_cluster_size: ctx.props().initial_cluster_size,
             runtime,
             handles,
         };
@@ -160,7 +160,7 @@ impl Component for App {
         }
 
         // Record what's on screen for a class or a second window that's following this tab.
-        if self.session().page().is_followed() {
+        if self.session().state().is_followed() {
             self.runtime.connections.focus.replace(self.host_focus());
         }
         true
@@ -176,7 +176,7 @@ impl Component for App {
     }
 
     fn view(&self, _ctx: &Context<Self>) -> Html {
-        let state = self.session().page();
+        let state = self.session().state();
         let permission: PermissionContext = state.shown().permission().cloned();
 
         html! {
@@ -200,7 +200,7 @@ impl App {
     /// Passes the cluster's new events on to the event log and to screen readers.
     fn publish_new_events(&mut self) {
         let session = &self.handles.session;
-        if session.page().is_live() {
+        if session.state().is_live() {
             self.held_messages.follow(session);
         }
 
@@ -211,10 +211,10 @@ impl App {
 
     /// Brings everything that's derived from the app's state up to date for the next render.
     fn refresh(&mut self) {
-        self.guide.look();
+        self.guide.refresh();
 
         {
-            let state = self.handles.session.page();
+            let state = self.handles.session.state();
             self.view_cache.update(&state);
             self.sounds.update(state.shown(), self.view_cache.leader(), page::now());
         }
@@ -227,21 +227,21 @@ impl App {
     /// Starts rendering the panels and the editor once they're needed, and requests the deferred
     /// module that contains their code.
     fn enable_needed_parts(&mut self) {
-        let state = self.handles.session.page();
+        let state = self.handles.session.state();
 
         // A class needs the dialogs even while they're closed, because they count its answers.
         let needs_panels = state.panels.dialog.is_some()
             || !state.appearance.screen.shows_only_the_stage()
-            || state.hub.class().is_some();
+            || state.server.class().is_some();
         if needs_panels {
             self.has_panels = true;
         }
-        if state.shows_code() && deferred::is_loaded() {
+        if state.is_editor_open() && deferred::is_loaded() {
             self.has_editor = true;
         }
 
         // Even if nothing needs the module yet, start loading it once the first election is over.
-        let shows_other_view = !state.main_view.view_mode.is_stage();
+        let shows_other_view = !state.main_view.view_mode.is_cluster();
         if self.has_panels || shows_other_view || self.view_cache.leader().is_some() {
             deferred::ask();
         }
@@ -249,7 +249,7 @@ impl App {
 
     /// Shows the title of the simulated run in the window's title bar, if it has changed.
     fn update_window_title(&mut self) {
-        let state = self.handles.session.page();
+        let state = self.handles.session.state();
         let is_simulated = state.observation().is_none();
         let title = if is_simulated { state.playground.introduction().title() } else { "" };
 
@@ -261,9 +261,9 @@ impl App {
 
     /// Tells the frame loop which view is showing and how to draw the timeline.
     fn update_frame_context(&self) {
-        let state = self.session().page();
+        let state = self.session().state();
         let screen = &state.appearance.screen;
-        let shows_cluster = state.main_view.view_mode.is_stage();
+        let shows_cluster = state.main_view.view_mode.is_cluster();
         let clock = self.view_cache.view.clock;
         let span = state.timeline.span(clock.now, clock.end);
 
@@ -276,8 +276,8 @@ impl App {
 
         self.handles.frame.change(|frame| {
             frame.span = span;
-            frame.has_view = !shows_cluster;
-            frame.tells_story = has_simple_timeline;
+            frame.shows_other_view = !shows_cluster;
+            frame.has_simple_timeline = has_simple_timeline;
         });
     }
 }

@@ -123,8 +123,10 @@ fn offer_button(
         Offer::Checks => {
             ("Checks", "See how and why the property was violated", on_click(show_checks))
         }
-        Offer::BeginTalk => ("Run it", "", on_click(start_walkthrough)),
-        Offer::Store => ("Show the store", "", on_click(|session| session.send(Shortcut::Back))),
+        Offer::StartWalkthrough => ("Run it", "", on_click(start_walkthrough)),
+        Offer::ReturnToStore => {
+            ("Show the store", "", on_click(|session| session.send(Shortcut::Back)))
+        }
         Offer::RepairStore => {
             ("Bring it back online", "", on_click(|session| session.send(Event::RepairStore)))
         }
@@ -203,7 +205,7 @@ fn describe_script(ScriptProgress { line, lines }: ScriptProgress) -> Progress {
 /// Dismisses the notice that's showing.
 fn dismiss(session: &Session) {
     // If the app's state has no notice, the one on screen must be announcing a new version.
-    if session.page().notice().is_none() {
+    if session.state().notice().is_none() {
         offline::postpone_new_version();
     }
     session.send(Event::Dismiss);

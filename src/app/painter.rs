@@ -20,7 +20,7 @@ use crate::browser::style_changes::StyleChanges;
 use crate::browser::{deferred, page};
 use crate::cluster::animation::detail_scheduler::Detail;
 use crate::cluster::animation::renderer::{
-    ClusterRenderer, DrawContext, Interaction, OTHER_STAGE_PREFIX,
+    ClusterRenderer, DrawContext, Interaction, OTHER_VIEW_PREFIX,
 };
 use crate::features::diagrams::charts::Veil;
 use crate::features::diagrams::clients::OperationsRenderer;
@@ -81,7 +81,7 @@ impl Painter {
             clock_millis: None,
             cluster: ClusterRenderer::new("stage-canvas", ""),
             traffic: None,
-            other_cluster: ClusterRenderer::new("other-canvas", OTHER_STAGE_PREFIX),
+            other_cluster: ClusterRenderer::new("other-canvas", OTHER_VIEW_PREFIX),
             other_traffic: None,
             timeline_strip: strip::Strip::default(),
             timeline_thumb: ScrubberThumb::default(),
@@ -102,7 +102,7 @@ impl Painter {
         self.draw_messages(now_ms);
 
         // The diagrams' code is in the deferred module, so we can't call it until that has loaded.
-        let may_show_diagram = self.handles.frame.look().has_view && deferred::is_loaded();
+        let may_show_diagram = self.handles.frame.look().shows_other_view && deferred::is_loaded();
         if may_show_diagram {
             self.draw_diagrams();
         }
@@ -122,10 +122,10 @@ impl Painter {
     fn draw_messages(&mut self, now_ms: f64) {
         // Copy what we need from the last render, so that it isn't borrowed while we draw.
         let rendered = self.handles.frame.look();
-        let area = rendered.stage.clone();
+        let area = rendered.cluster.clone();
         let other_area = rendered.other.clone();
         let highlight = self.handles.pointer.highlight();
-        let interaction = Interaction { mark: rendered.mark, line: rendered.line, lit: highlight };
+        let interaction = Interaction { mark: rendered.mark, line: rendered.line, highlight };
         drop(rendered);
 
         let session = &self.handles.session;
@@ -133,7 +133,7 @@ impl Painter {
             document: &self.document,
             palette: &self.palette,
             now_ms,
-            is_still: self.prefers_reduced_motion,
+            prefers_reduced_motion: self.prefers_reduced_motion,
         };
 
         let traffic = Rc::new(area.shown(session.traffic()));
@@ -142,10 +142,10 @@ impl Painter {
 
         self.other_traffic = None;
         let Some(other_area) = other_area else { return };
-        let Some(traffic) = session.page().other_traffic() else { return };
+        let Some(traffic) = session.state().other_traffic() else { return };
 
         // The second cluster shares the highlight, but the user can't interact with it.
-        let interaction = Interaction { lit: highlight, ..Interaction::default() };
+        let interaction = Interaction { highlight, ..Interaction::default() };
         let traffic = Rc::new(other_area.shown(traffic));
         self.other_cluster.draw_messages(&context, &traffic, &other_area, interaction);
         self.other_traffic = Some(traffic);
@@ -154,13 +154,13 @@ impl Painter {
     /// Makes the browser compile the drawing code ahead of time by drawing some sample traffic. The
     /// user never sees it, because we draw a real frame over it before the browser paints.
     pub(crate) fn warm_up(&mut self, sample_traffic: Traffic) {
-        let area = self.handles.frame.look().stage.clone();
+        let area = self.handles.frame.look().cluster.clone();
         let now_ms = page::now();
         let context = DrawContext {
             document: &self.document,
             palette: &self.palette,
             now_ms,
-            is_still: false,
+            prefers_reduced_motion: false,
         };
         let traffic = Rc::new(area.shown(sample_traffic));
         self.cluster.draw_messages(&context, &traffic, &area, Interaction::default());
@@ -176,7 +176,7 @@ impl Painter {
 
         match detail {
             Detail::Strip => {
-                let state = session.page();
+                let state = session.state();
                 self.timeline_strip.draw(document, &self.palette, &state, &timeline_scale());
             }
             Detail::Slider => {
@@ -184,10 +184,10 @@ impl Painter {
             }
             Detail::Rings => {
                 if let Some(traffic) = &self.traffic {
-                    self.cluster.turn_rings(document, traffic);
+                    self.cluster.update_timer_rings(document, traffic);
                 }
                 if let Some(traffic) = &self.other_traffic {
-                    self.other_cluster.turn_rings(document, traffic);
+                    self.other_cluster.update_timer_rings(document, traffic);
                 }
             }
             Detail::Clock => self.set_clock(session.now()),
@@ -208,8 +208,8 @@ impl Painter {
         let Some(palette) = self.color_probes.as_ref().map(Probes::read) else { return };
         if *self.palette != palette {
             self.palette = Rc::new(palette);
-            self.cluster.forget_colors();
-            self.other_cluster.forget_colors();
+            self.cluster.clear_sprites();
+            self.other_cluster.clear_sprites();
         }
     }
 

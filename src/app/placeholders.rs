@@ -39,7 +39,7 @@ pub(super) fn side_placeholder(panels: &Panels) -> Html {
 /// Renders a *Loading* dialog, which appears if the user opens a dialog before its code has loaded.
 pub(super) fn dialog_placeholder(session: &Session, panels: &Panels) -> Html {
     let on_close = closer(session);
-    let opening = panels.dialog.is_some().then_some(panels.opening);
+    let opening = panels.dialog.is_some().then_some(panels.dialog_generation);
 
     html! {
         <Dialog class="dialog small" title="Loading" {opening} on_close={&on_close}>

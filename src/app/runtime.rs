@@ -53,7 +53,7 @@ impl Runtime {
         session.send(Event::Start);
 
         let show_cluster = session.sender().reform(|()| MainViewMessage::View(ViewMode::Cluster));
-        let observes_real_cluster = session.page().is_live();
+        let observes_real_cluster = session.state().is_live();
         let runtime = Rc::new(Self {
             handles: handles.clone(),
             app: app.clone(),
@@ -112,7 +112,7 @@ impl Runtime {
             Effect::EnterGuide => history::enter_lesson(),
             Effect::LeaveGuide => move_focus_out_of_guide(),
             Effect::Popup(change) => self.on_popup_change(change),
-            Effect::Point(item) => self.handles.pointer.point(item),
+            Effect::Highlight(item) => self.handles.pointer.point(item),
             Effect::SyncEditor => self.sync_editor(),
             Effect::NextTheme => {
                 THEME.choose_next();
@@ -126,8 +126,8 @@ impl Runtime {
             Effect::LoadDeferred { is_awaited: true } => deferred::load_or_retry(),
             Effect::LoadDeferred { is_awaited: false } => deferred::ask(),
             Effect::LoadEngine => program_loader::load_engine(session),
-            Effect::FetchModules { needed, of_branches } => {
-                program_loader::fetch_modules(session, needed, of_branches);
+            Effect::FetchModules { needed, for_all_branches } => {
+                program_loader::fetch_modules(session, needed, for_all_branches);
             }
             Effect::Search(program, weakness) => {
                 self.pool.begin_for_program(&program, &weakness.search())
@@ -135,7 +135,7 @@ impl Runtime {
 
             Effect::OpenStorage(lookup) => self.storage.clone().open(lookup),
             Effect::Save(run) => self.storage.clone().save(run),
-            Effect::Tidy(new) => self.storage.clone().tidy(new),
+            Effect::PruneSavedRuns(new) => self.storage.clone().tidy(new),
             Effect::Backup(runs) => backup::write(&runs),
 
             Effect::Connect => connections.connect(session),
@@ -159,10 +159,10 @@ impl Runtime {
                 }
             }
 
-            Effect::FindTalk(position) => stored::resume(&session, position),
+            Effect::FindWalkthrough(position) => stored::resume(&session, position),
             Effect::BeginsLesson(lesson) => guide::note_beginning(&session, lesson.as_ref()),
-            Effect::LinkTalk(text) => stored::link(&text),
-            Effect::KeepTalk(walkthrough) => stored::keep(&session, &walkthrough),
+            Effect::LinkWalkthrough(text) => stored::link(&text),
+            Effect::SaveWalkthrough(walkthrough) => stored::keep(&session, &walkthrough),
             Effect::SavePracticeResponse(set, position, response) => {
                 practice_responses::save(&self.handles.practice_responses, set, position, response);
             }
@@ -183,7 +183,7 @@ fn move_focus_out_of_guide() {
 fn write_to_storage(key: StorageKey, value: Option<String>) {
     match value {
         None => page::session_remove(key.name()),
-        Some(value) if key.is_of_tab() => page::session_set(key.name(), &value),
+        Some(value) if key.is_per_tab() => page::session_set(key.name(), &value),
         Some(value) => {
             let _ = page::local_set(key.name(), &value);
         }

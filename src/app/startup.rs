@@ -16,7 +16,8 @@ pub(super) fn read_context(saves_runs: bool) -> StartupContext {
 
     // A restarted server opens a new tab, which picks up where the old tab left off. This has to
     // happen before we read the URL and the storage, because it restores both.
-    let is_new_host = saves_runs && matches!(role, Role::Host { is_back: false, .. });
+    let is_new_host =
+        saves_runs && matches!(role, Role::Host { was_host_before_reload: false, .. });
     let continues_lost_tab = is_new_host && lost_tab::adopt();
 
     let mut context = StartupContext { role, saves_runs, ..read_url_and_storage() };
@@ -32,7 +33,7 @@ pub(super) fn read_context(saves_runs: bool) -> StartupContext {
 
     let runs_own_cluster = matches!(context.role, Role::Alone | Role::Host { .. });
     if saves_runs && runs_own_cluster && !context.asks_for_content {
-        context.is_first = page::record_first_visit();
+        context.is_first_visit = page::record_first_visit();
     }
     context
 }
@@ -41,7 +42,7 @@ pub(super) fn read_context(saves_runs: bool) -> StartupContext {
 /// anything. The other fields get their default values.
 fn read_url_and_storage() -> StartupContext {
     let read_stored = |(key, name): (StorageKey, &str)| {
-        if key.is_of_tab() { page::session_get(name) } else { page::local_get(name) }
+        if key.is_per_tab() { page::session_get(name) } else { page::local_get(name) }
     };
 
     StartupContext {
@@ -65,8 +66,8 @@ fn role_for_server() -> Role {
         ServerKind::Nothing | ServerKind::Real => Role::Alone,
         ServerKind::Hub => Role::Host {
             token: String::new(),
-            is_back: false,
-            is_early: dev_server::hub_comes_later(),
+            was_host_before_reload: false,
+            is_server_starting: dev_server::hub_comes_later(),
         },
         ServerKind::Class => role_in_class(),
     }
@@ -84,8 +85,8 @@ fn role_in_class() -> Role {
     match page::session_get(TOKEN_KEY) {
         Some(token) => Role::Host {
             token,
-            is_back: token_from_url.is_none(),
-            is_early: dev_server::hub_comes_later(),
+            was_host_before_reload: token_from_url.is_none(),
+            is_server_starting: dev_server::hub_comes_later(),
         },
         None => Role::Participant { window: None },
     }
@@ -98,5 +99,5 @@ pub(crate) fn starts_without_deferred() -> bool {
         && !page::has_parameter(FOLLOW_PARAMETER)
         // A fragment with `=` is a link to shared content, which only the deferred module can read.
         && page::fragment().is_none_or(|fragment| !fragment.contains('='))
-        && read_url_and_storage().is_plain()
+        && read_url_and_storage().can_start_without_deferred()
 }

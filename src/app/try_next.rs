@@ -27,7 +27,7 @@ pub(crate) struct Props {
     /// Whether this is a first visit, and the user hasn't done anything yet.
     pub(crate) offers_tour: bool,
     /// Whether the user's cluster has been replaced and can be brought back.
-    pub(crate) offers_way_back: bool,
+    pub(crate) can_go_back: bool,
     /// Whether one of Raft's properties has been violated.
     pub(crate) has_violation: bool,
 }
@@ -42,7 +42,7 @@ pub(crate) fn is_untouched(cuts: &[(NodeId, NodeId)], nodes: &[Rc<NodeView>]) ->
 #[component]
 pub(crate) fn TryNext(props: &Props) -> Html {
     let permission = use_context::<PermissionContext>().flatten();
-    if props.offers_way_back {
+    if props.can_go_back {
         return back_button(&props.session);
     }
 

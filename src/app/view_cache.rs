@@ -53,7 +53,7 @@ impl ViewCache {
         }
 
         // Keep showing a caption for as long as its *Why?* explanation is open.
-        if let Some(caption) = state.appearance.explained() {
+        if let Some(caption) = state.appearance.explained_caption() {
             self.beat = Some(caption.clone());
         }
     }

@@ -134,7 +134,7 @@ fn more_views_list(props: &Props) -> Html {
         Callback::from(move |event: Event| switch_to_chosen_view(&event, views, &session));
 
     let is_available = |view: &&ViewOption| match &props.observed {
-        Some(cluster) => view.mode.refuses(cluster.source, cluster.system).is_none(),
+        Some(cluster) => view.mode.unavailable_reason(cluster.source, cluster.system).is_none(),
         None => true,
     };
     let option = |&ViewOption { name, description, .. }: &ViewOption| {

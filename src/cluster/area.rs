@@ -22,14 +22,14 @@ use crate::cluster::callouts::callouts;
 use crate::cluster::cards::card::Card;
 use crate::cluster::cards::explanation::Explanation;
 use crate::cluster::cards::menu::{self, Menu};
-use crate::cluster::cards::staggered_updates::{Content, use_staggered_updates};
+use crate::cluster::cards::staggered_updates::{CardContent, use_staggered_updates};
 use crate::cluster::clients::{ClientControls, clients};
 use crate::cluster::gestures::{Gesture, GestureContext, Sides, use_gestures};
 use crate::cluster::network::link_card::{Direction, LinkCard, LinkList};
 use crate::cluster::network::links::Links;
 use crate::cluster::network::message_card::{MessageCard, MessageList};
 use crate::cluster::placement::{Placement, use_placement};
-use crate::cluster::props::{ClusterCallbacks, MarkedNodes, Overlay, StageView};
+use crate::cluster::props::{ClusterCallbacks, ClusterSnapshot, MarkedNodes, Overlay};
 use crate::model::layout::main_view::Popup;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
@@ -38,16 +38,16 @@ use crate::ui::session::Session;
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
-    pub(crate) view: StageView,
+    pub(crate) view: ClusterSnapshot,
     pub(crate) marked: MarkedNodes,
     pub(crate) overlay: Overlay,
     pub(crate) callbacks: ClusterCallbacks,
     /// Whether the inspector is available, so that clicking a card's name can open it.
     pub(crate) has_inspector: bool,
     /// Whether to offer *Back to Raft*, because the nodes run a program that the user can leave.
-    pub(crate) leads_back: bool,
+    pub(crate) offers_back_to_raft: bool,
     /// The width and height to assume until the view has been measured.
-    pub(crate) unmeasured: (i32, i32),
+    pub(crate) initial_size: (i32, i32),
     /// Whether the log table is visible, so that the cards don't need to show their logs.
     pub(crate) has_log_table: bool,
     /// On a projector, readable cards matter more than long paths for the messages.
@@ -63,9 +63,9 @@ pub(crate) fn ClusterArea(props: &Props) -> Html {
     // Lay out the cards, and share their positions with the animation loop.
     let container = use_node_ref();
     let prefers_readable_cards = props.has_log_table || props.is_projector;
-    let placement = use_placement(&container, view, props.unmeasured, prefers_readable_cards);
+    let placement = use_placement(&container, view, props.initial_size, prefers_readable_cards);
     let layout = Rc::clone(&placement.layout);
-    frame.change(|rendered| rendered.stage = placement.animation_data(view));
+    frame.change(|rendered| rendered.cluster = placement.animation_data(view));
 
     let latest_contents =
         view.nodes.iter().cloned().zip(view.store_rows(&layout, props.has_log_table)).collect();
@@ -149,7 +149,7 @@ fn corner_buttons(props: &Props, layout: &Layout, on_action: &Callback<Action>) 
             rects={layout.buttons()}
             suggested_partition={view.suggested_partition()}
             has_cut_links={!view.network.cuts.is_empty()}
-            offers_back_to_raft={props.leads_back}
+            offers_back_to_raft={props.offers_back_to_raft}
             on_action={on_action.clone()}
         />
     }
@@ -178,7 +178,7 @@ fn popup(
                 membership={view.membership(id)}
                 has_leader={view.network.leader.is_some()}
                 {layout}
-                on_act={on_action}
+                {on_action}
                 on_inspect={callbacks.on_inspect.clone()}
                 {on_open}
                 {on_close}
@@ -262,7 +262,7 @@ fn splits_cluster(sides: &Sides) -> bool {
 /// into several `sides`, each card is labeled with the letter of its side.
 fn cards(
     props: &Props,
-    contents: Vec<Content>,
+    contents: Vec<CardContent>,
     placement: &Placement,
     sides: &[Vec<NodeId>],
     on_action: &Callback<Action>,
@@ -273,8 +273,8 @@ fn cards(
     let is_partitioned = sides.len() > 1;
     let shows_logs = !props.has_log_table && layout.density != Density::Compact;
 
-    let card = |(node, store): Content| {
-        let place = *layout.node(node.id)?;
+    let card = |(node, store): CardContent| {
+        let rect = *layout.node(node.id)?;
         let side = if is_partitioned {
             sides.iter().position(|side| side.contains(&node.id))
         } else {
@@ -284,8 +284,8 @@ fn cards(
             <Card
                 key={node.id.0}
                 node={Rc::clone(&node)}
-                {place}
-                shift={placement.partition_offset(node.id)}
+                {rect}
+                partition_offset={placement.partition_offset(node.id)}
                 density={layout.density}
                 has_inspector={props.has_inspector}
                 has_log_table={props.has_log_table}
@@ -295,10 +295,10 @@ fn cards(
                 membership={view.membership(node.id)}
                 side={side.map(side_letter)}
                 selected={marked.selected == Some(node.id)}
-                named={marked.named.contains(&node.id)}
+                highlighted={marked.highlighted.contains(&node.id)}
                 tally={marked.tallies.iter().find(|tally| tally.node == node.id).copied()}
                 menu_open={overlay.opened == Some(Popup::Menu(node.id))}
-                on_act={on_action.clone()}
+                on_action={on_action.clone()}
                 on_menu={on_toggle_menu.clone()}
                 on_click={callbacks.on_card_click.clone()}
                 on_inspect={callbacks.on_inspect.clone()}

@@ -8,7 +8,7 @@ use kvorum_render::geometry::clients::{MIN_WIDTH_FOR_TEXT, MIN_WIDTH_FOR_TWO, TA
 use kvorum_render::geometry::layout::{Layout, Rect};
 use yew::{Callback, Html, html};
 
-use crate::cluster::props::StageView;
+use crate::cluster::props::ClusterSnapshot;
 use crate::ui::session::Session;
 use crate::ui::widgets::icons::{self, icon};
 use crate::ui::widgets::request_trace::tone;
@@ -24,7 +24,7 @@ pub(super) struct ClientControls<'a> {
 
 /// Renders the *You* and *Clients* boxes. With `controls`, *You* is a button for sending a request.
 pub(super) fn clients(
-    view: &StageView,
+    view: &ClusterSnapshot,
     layout: &Layout,
     controls: Option<ClientControls<'_>>,
 ) -> Html {
@@ -36,7 +36,7 @@ pub(super) fn clients(
     };
     let client_name = |client| match controls {
         _ if client == MessageEnd::You => "You".to_string(),
-        Some(controls) => controls.session.page().client_name(client),
+        Some(controls) => controls.session.state().client_name(client),
         None => client.to_string(),
     };
 

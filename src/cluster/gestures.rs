@@ -203,8 +203,8 @@ impl GestureTracker {
     fn hit_test(&self, point: Point, radius: f64) -> Gesture {
         let GestureContext { session, frame, layout, links } = &self.context;
 
-        let traffic = frame.look().stage.shown(session.traffic());
-        let messages = frame.look().stage.messages(&traffic, wants_less_motion());
+        let traffic = frame.look().cluster.shown(session.traffic());
+        let messages = frame.look().cluster.messages(&traffic, wants_less_motion());
         if let Some(id) = message_at(&messages, layout, point, radius) {
             return Gesture::ClickMessage(id);
         }

@@ -9,8 +9,8 @@ use kvorum_render::geometry::{Point, sides};
 use yew::{NodeRef, use_memo, use_state_eq};
 
 use crate::browser::deferred;
-use crate::cluster::props::StageView;
-use crate::ui::frame_context::StageOutput;
+use crate::cluster::props::ClusterSnapshot;
+use crate::ui::frame_context::AnimationData;
 use crate::ui::widgets::size::use_size;
 
 /// The positions of the cards and clients in a cluster view.
@@ -26,8 +26,8 @@ pub(super) struct Placement {
 
 impl Placement {
     /// Returns what the animation loop needs to draw messages between these cards.
-    pub(super) fn animation_data(&self, view: &StageView) -> StageOutput {
-        StageOutput {
+    pub(super) fn animation_data(&self, view: &ClusterSnapshot) -> AnimationData {
+        AnimationData {
             layout: self.layout.clone(),
             cracks: self.cracks.clone(),
             data: view.message_emphasis(),
@@ -67,7 +67,7 @@ struct ClientNeeds {
 
 impl ClientNeeds {
     /// Returns `None` if there are no requests to show, in which case the boxes can stay small.
-    fn of(view: &StageView) -> Option<Self> {
+    fn of(view: &ClusterSnapshot) -> Option<Self> {
         if view.last_requests.iter().all(Option::is_none) {
             return None;
         }
@@ -85,7 +85,7 @@ impl ClientNeeds {
 #[yew::hook]
 pub(super) fn use_placement(
     container: &NodeRef,
-    view: &StageView,
+    view: &ClusterSnapshot,
     initial_size: (i32, i32),
     prefers_readable_cards: bool,
 ) -> Rc<Placement> {

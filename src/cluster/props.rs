@@ -22,12 +22,12 @@ use crate::cluster::cards::log_blocks::MAX_BLOCKS;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::{MainViewMessage, Popup};
 use crate::model::layout::panels::PanelMessage;
-use crate::ui::frame_context::StageData;
+use crate::ui::frame_context::MessageEmphasis;
 use crate::ui::session::Session;
 
 /// A snapshot of everything that the cluster view shows about a cluster.
 #[derive(Clone, PartialEq)]
-pub(crate) struct StageView {
+pub(crate) struct ClusterSnapshot {
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) network: Network,
     /// The network's settings, which apply to every link that doesn't override them.
@@ -45,13 +45,13 @@ pub(crate) struct StageView {
     /// The keys to show on the cards.
     keys: Option<CardKeys>,
     /// Whether a manual request is waiting for its reply.
-    pub(crate) has_request: bool,
+    pub(crate) has_pending_request: bool,
     /// Whether the cluster is playing with too many nodes for anyone to follow individual entries.
     is_busy: bool,
     pub(crate) is_paused: bool,
 }
 
-impl StageView {
+impl ClusterSnapshot {
     const MIN_NODES_WHEN_BUSY: usize = 10;
 
     /// Takes a snapshot of a cluster. The nodes are passed separately because the caller has moved
@@ -98,7 +98,7 @@ impl StageView {
             network: Network::of(view, &all_nodes),
             settings: view.network,
             committed: view.committed.clone(),
-            has_request: requests.iter().any(|request| request.answer.is_none()),
+            has_pending_request: requests.iter().any(|request| request.answer.is_none()),
             is_paused: !view.clock.playing,
             is_busy: view.clock.playing && nodes.len() >= Self::MIN_NODES_WHEN_BUSY,
         }
@@ -176,8 +176,8 @@ impl StageView {
     }
 
     /// Returns the data that the renderer uses to decide which messages should stand out.
-    pub(crate) fn message_emphasis(&self) -> StageData {
-        StageData { has_request: self.has_request, spelled_out: self.subject.message }
+    pub(crate) fn message_emphasis(&self) -> MessageEmphasis {
+        MessageEmphasis { has_request: self.has_pending_request, spelled_out: self.subject.message }
     }
 
     /// Returns the sides of the partition that the *Split network* button would create.
@@ -192,7 +192,7 @@ pub(crate) struct MarkedNodes {
     /// The node that the inspector shows.
     pub(crate) selected: Option<NodeId>,
     /// The nodes that the current caption is about.
-    pub(crate) named: Vec<NodeId>,
+    pub(crate) highlighted: Vec<NodeId>,
     /// The counts to show on nodes that are collecting votes or acknowledgments.
     pub(crate) tallies: Vec<Tally>,
 }

@@ -21,7 +21,7 @@ use crate::cluster::cards::card::Card;
 use crate::cluster::clients::clients;
 use crate::cluster::network::links::Links;
 use crate::cluster::placement::{Placement, use_placement};
-use crate::cluster::props::StageView;
+use crate::cluster::props::ClusterSnapshot;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -241,7 +241,7 @@ struct Props {
 #[component]
 fn ReadOnlyCluster(props: &Props) -> Html {
     let OtherBranch { view, nodes, requests } = &props.branch;
-    let view = StageView::new(view, nodes, requests, None, Subject::default());
+    let view = ClusterSnapshot::new(view, nodes, requests, None, Subject::default());
 
     let container = use_node_ref();
     let initial_size = (0, 0);
@@ -285,21 +285,21 @@ fn ReadOnlyCluster(props: &Props) -> Html {
 /// Renders a node's card in the second cluster view, or `None` if it has no position yet.
 fn read_only_card(
     props: &Props,
-    view: &StageView,
+    view: &ClusterSnapshot,
     placement: &Placement,
     node: &Rc<NodeView>,
     store: StoreRows,
 ) -> Option<Html> {
     let layout = &placement.layout;
-    let place = *layout.node(node.id)?;
+    let rect = *layout.node(node.id)?;
     let side = props.branch.view.sides.iter().position(|side| side.contains(&node.id));
 
     Some(html! {
         <Card
             key={node.id.0}
             node={Rc::clone(node)}
-            {place}
-            shift={placement.partition_offset(node.id)}
+            {rect}
+            partition_offset={placement.partition_offset(node.id)}
             {store}
             notes={view.notes(node.id)}
             membership={view.membership(node.id)}

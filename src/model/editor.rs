@@ -94,7 +94,7 @@ impl Editor {
     }
 
     /// Keeps the editor from replacing `run` until the user edits the program or asks to run it.
-    pub(super) fn keep_run(&mut self, run: RunId) {
+    pub(super) fn protect_run(&mut self, run: RunId) {
         self.protected_run = Some(run);
     }
 
@@ -113,21 +113,22 @@ impl Editor {
 impl AppState {
     /// Whether the editor is available. Programs can only run on the user's own simulated cluster,
     /// and not in a lesson, a class, or an embedded view.
-    pub(crate) fn can_code(&self) -> bool {
-        let is_guided = self.activity.is_course() || self.follows();
+    pub(crate) fn is_editor_available(&self) -> bool {
+        let is_guided = self.activity.is_course() || self.is_mirror();
         !is_guided && self.appearance.screen.embed.is_none() && self.observation().is_none()
     }
 
     /// Whether the editor is on screen.
-    pub(crate) fn shows_code(&self) -> bool {
-        self.appearance.screen.mode == Mode::Code && self.can_code()
+    pub(crate) fn is_editor_open(&self) -> bool {
+        self.appearance.screen.mode == Mode::Code && self.is_editor_available()
     }
 
     /// Whether the editor is on screen, and both the run and the JavaScript engine have loaded.
     pub(crate) fn is_editor_ready(&self) -> bool {
-        let is_run_ready =
-            self.playground.opening_id().is_none() && !self.is_loading() && !self.is_waiting();
-        is_run_ready && self.shows_code() && self.programs.engine() == LoadState::Loaded
+        let is_run_ready = self.playground.opening_id().is_none()
+            && !self.is_loading()
+            && !self.has_pending_user_events();
+        is_run_ready && self.is_editor_open() && self.programs.engine() == LoadState::Loaded
     }
 
     /// Whether the editor may run its program automatically, which replaces the run on screen.
@@ -155,8 +156,9 @@ impl AppState {
                 self.editor.forget_preview();
             }
             EditorEvent::File(text) => {
-                self.editor.file = self.can_code().then(|| normalize_line_endings(&text));
-                self.open_code();
+                self.editor.file =
+                    self.is_editor_available().then(|| normalize_line_endings(&text));
+                self.open_editor();
             }
             EditorEvent::FileTaken => self.editor.file = None,
             EditorEvent::ShowModule => self.open_module_code(),
@@ -166,7 +168,7 @@ impl AppState {
     /// Notifies the editor component if anything that it depends on has changed.
     #[inline(never)]
     pub(super) fn reconcile_editor(&mut self) {
-        if !self.shows_code() {
+        if !self.is_editor_open() {
             self.editor.is_edited = false;
             self.editor.synced_inputs = None;
             return;
@@ -201,7 +203,7 @@ impl AppState {
             return;
         }
 
-        self.build(Exercise::named(&name).map(|exercise| exercise.id));
+        self.select_exercise(Exercise::named(&name).map(|exercise| exercise.id));
         if self.editor.exercise.is_none() {
             self.show_problem(format!(
                 "There's no exercise called “{name}”. Choose a number from 1 to 8."
@@ -213,7 +215,7 @@ impl AppState {
     /// it can be restored when the editor closes.
     fn start_preview(&mut self, program: Program, cluster: Option<ClusterConfig>) {
         // The user may have closed the editor while it was loading.
-        if !self.shows_code() {
+        if !self.is_editor_open() {
             return;
         }
 
@@ -248,10 +250,10 @@ impl AppState {
 
     /// Reacts to the user entering or leaving *Code* mode. Entering protects the current run from
     /// being replaced, and leaving ends any preview.
-    pub(super) fn follow_code(&mut self) {
+    pub(super) fn on_code_mode_change(&mut self) {
         if self.appearance.screen.mode == Mode::Code {
             let (shown_run, opening_run) = self.run_ids();
-            self.editor.keep_run(opening_run.unwrap_or(shown_run));
+            self.editor.protect_run(opening_run.unwrap_or(shown_run));
         } else if self.editor.preview.is_some() {
             self.end_preview();
         }
@@ -266,8 +268,8 @@ impl AppState {
     }
 
     /// Opens the editor, or explains why it isn't available.
-    pub(super) fn open_code(&mut self) {
-        if self.can_code() {
+    pub(super) fn open_editor(&mut self) {
+        if self.is_editor_available() {
             self.set_mode(Mode::Code);
         } else {
             self.show_notice(Notice::refusal(
@@ -277,7 +279,7 @@ impl AppState {
     }
 
     /// Closes the editor and returns to the mode that was active before it.
-    pub(super) fn close_code(&mut self) {
+    pub(super) fn close_editor(&mut self) {
         if self.appearance.screen.mode == Mode::Code {
             self.set_mode(self.appearance.before_code);
         }
@@ -285,20 +287,20 @@ impl AppState {
 
     /// Leaves any exercise and, if the editor is available, shows the run's Go module in it.
     pub(super) fn open_module_code(&mut self) {
-        self.build(None);
-        if self.can_code() {
-            self.open_code();
+        self.select_exercise(None);
+        if self.is_editor_available() {
+            self.open_editor();
         }
     }
 
     /// Opens a *Build it* exercise, which ends any lesson. Pass `None` to leave the exercise.
-    pub(super) fn build(&mut self, exercise_id: Option<&'static str>) {
+    pub(super) fn select_exercise(&mut self, exercise_id: Option<&'static str>) {
         self.editor.exercise = exercise_id.map(String::from);
         self.store(StorageKey::Exercise, Some(exercise_id.unwrap_or_default().to_string()));
 
         if exercise_id.is_some() {
-            self.ask_guide(GuideRequest::Leave);
-            self.open_code();
+            self.run_guide_request(GuideRequest::Leave);
+            self.open_editor();
         }
     }
 
@@ -307,8 +309,8 @@ impl AppState {
     #[inline(never)]
     pub(super) fn start_counterexample_search(&mut self, weakness: &'static Weakness) {
         // Leave any exercise or lesson.
-        self.build(None);
-        self.ask_guide(GuideRequest::Leave);
+        self.select_exercise(None);
+        self.run_guide_request(GuideRequest::Leave);
 
         let source = Source::new(Example::program(weakness.example).unwrap_or_default());
         let program = Program { nodes: Vec::new(), source };
@@ -319,8 +321,8 @@ impl AppState {
             return self.show_problem(error);
         }
 
-        self.open_code();
-        if self.can_code() {
+        self.open_editor();
+        if self.is_editor_available() {
             self.emit(Effect::Search(program, weakness));
             self.focus(".workbench-search > button");
         }

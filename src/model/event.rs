@@ -159,7 +159,7 @@ impl Event {
 
     /// Whether this event always needs a render. The other events arrive too often for that, so
     /// their handlers request a render when they need one.
-    pub(super) fn is_visible(&self) -> bool {
+    pub(super) fn always_needs_render(&self) -> bool {
         use Event::{Background, Deferred, Start, Storage, Tick, Upkeep, Visibility, Work};
         use Event::{Hub, Observed, Participant, Window};
 
@@ -187,7 +187,7 @@ pub(crate) enum Effect {
     LeaveGuide,
     Popup(PopupChange),
     /// Highlights this item in every view, as if the pointer were over it.
-    Point(Option<Highlight>),
+    Highlight(Option<Highlight>),
     /// Tells the editor that the run, exercise, or file has changed.
     SyncEditor,
     NextTheme,
@@ -207,7 +207,7 @@ pub(crate) enum Effect {
     /// Fetches the Go modules that the current branch needs, and then those for the other branches.
     FetchModules {
         needed: Vec<Digest>,
-        of_branches: Vec<Digest>,
+        for_all_branches: Vec<Digest>,
     },
     /// Searches for a counterexample that exposes this weakness in a program.
     Search(Program, &'static Weakness),
@@ -218,7 +218,7 @@ pub(crate) enum Effect {
     /// Writes a run to the database. The runtime responds with [`StorageEvent::Written`].
     Save(Rc<StoredRun>),
     /// Deletes idle runs and the oldest runs, except for the one with this ID.
-    Tidy(String),
+    PruneSavedRuns(String),
     /// Replaces the backup, which is moved into the database the next time the app starts.
     Backup(Vec<Rc<StoredRun>>),
 
@@ -247,13 +247,13 @@ pub(crate) enum Effect {
 
     /// Finds the walkthrough that this tab was in before a reload. Without a position, it finds the
     /// one in the URL.
-    FindTalk(Option<GuidePosition>),
+    FindWalkthrough(Option<GuidePosition>),
     /// A lesson is starting, so any other walkthrough has to be removed from the URL. This is
     /// `None` if what's starting isn't a lesson, such as a recording.
     BeginsLesson(Option<Lesson>),
-    KeepTalk(Rc<Talk>),
+    SaveWalkthrough(Rc<Talk>),
     /// Puts the walkthrough with this text in the URL.
-    LinkTalk(String),
+    LinkWalkthrough(String),
     /// Saves the response to the problem at this index in an assigned set.
     SavePracticeResponse(ProblemSet, usize, Response),
 }

@@ -22,7 +22,7 @@ pub(crate) struct Item {
     /// A few words beside the title, such as a rule's name or a system and year.
     pub(crate) label: String,
     /// A description in a sentence or two.
-    pub(crate) about: String,
+    pub(crate) description: String,
     /// The URL of the report that an incident is based on.
     pub(crate) source: Option<String>,
     pub(crate) scene: Scene,
@@ -78,7 +78,7 @@ impl Topic {
     }
 
     /// The introduction at the top of this topic's page.
-    pub(crate) fn about(self) -> &'static str {
+    pub(crate) fn description(self) -> &'static str {
         match self {
             Self::Counterexamples => {
                 "Why does Raft need each of its rules? In these short walkthroughs, you predict \
@@ -132,7 +132,7 @@ fn counterexamples() -> Vec<Item> {
             Item {
                 title: counterexample.title(),
                 label: format!("{with_or_without} {rule}"),
-                about: summary.to_string(),
+                description: summary.to_string(),
                 source: None,
                 scene: Scene::Counterexample(rule),
                 shortcut: Shortcut::Course(lesson_id),
@@ -147,7 +147,7 @@ fn incidents() -> Vec<Item> {
         .map(|incident| Item {
             title: incident.title(),
             label: incident.system(),
-            about: incident.report(),
+            description: incident.report(),
             source: Some(incident.source()),
             scene: Scene::Incident(incident),
             shortcut: Shortcut::Course(incident.id),
@@ -164,7 +164,7 @@ fn protocols() -> Vec<Item> {
         Some(Item {
             title: protocol.title,
             label: format!("weakness: {}", weakness.words),
-            about: lesson.about().to_string(),
+            description: lesson.about().to_string(),
             source: None,
             scene: Scene::Course(lesson),
             shortcut: Shortcut::Course(lesson.id),
@@ -174,7 +174,7 @@ fn protocols() -> Vec<Item> {
     let comparison = Item {
         title: "Compare them with Raft",
         label: "table".to_string(),
-        about:
+        description:
             "See what a write costs in each protocol and what happens when a node or link fails."
                 .to_string(),
         source: None,
@@ -190,7 +190,7 @@ fn exercises() -> Vec<Item> {
         .map(|exercise| Item {
             title: exercise.title,
             label: format!("exercise {}", exercise.number),
-            about: exercise.missing.to_string(),
+            description: exercise.missing.to_string(),
             source: None,
             scene: Scene::Exercise(exercise),
             shortcut: Shortcut::Exercise(exercise.id),

@@ -23,18 +23,18 @@ impl AppState {
     /// [`Event::Tick`]s and drawing frames until some other event arrives.
     pub(crate) fn needs_ticks(&self) -> bool {
         let is_running = self.playground.is_playing() || self.playground.is_busy();
-        let has_pending_work = self.has_work()
+        let has_pending_work = self.has_challenge_work()
             || self.upcoming.next.is_some()
-            || !self.waiting.is_empty()
+            || !self.pending_events.is_empty()
             || self.awaits_program()
             || self.is_loading();
 
         // Stopping the timers by mistake would hang the app, so don't risk it in these modes.
         let is_unusual_mode = !matches!(self.origin, Origin::Own | Origin::Shared(_))
             || self.participant.is_some()
-            || self.hub.is_store()
-            || self.hub.class().is_some()
-            || self.windows.is_open();
+            || self.server.is_store()
+            || self.server.class().is_some()
+            || self.second_window.is_open();
 
         is_running
             || has_pending_work
@@ -45,6 +45,6 @@ impl AppState {
     /// Whether [`Event::Upkeep`] has to continue. The timeouts and retries of the connection to a
     /// Kvorum server depend on it, even while the cluster is paused.
     pub(crate) fn needs_upkeep(&self) -> bool {
-        self.hub.exists() || self.needs_ticks()
+        self.server.exists() || self.needs_ticks()
     }
 }

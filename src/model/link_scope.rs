@@ -65,10 +65,10 @@ impl LinkScope {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkBase {
     pub(crate) address: String,
-    pub(crate) reach: LinkScope,
+    pub(crate) scope: LinkScope,
     /// The public address exactly as the user typed it. This is `None` if the app is already on a
     /// public host, where the user doesn't need to provide one.
-    pub(crate) typed: Option<String>,
+    pub(crate) typed_address: Option<String>,
 }
 
 impl LinkBase {
@@ -76,29 +76,31 @@ impl LinkBase {
     /// address that the user `typed` replaces it. `app_address` is `None` in the standalone file.
     pub(crate) fn new(app_address: Option<&str>, has_server: bool, typed: String) -> Self {
         let address = app_address.unwrap_or(FILE_ADDRESS).to_string();
-        let reach = match LinkScope::of(&address) {
+        let scope = match LinkScope::of(&address) {
             // A Kvorum server is temporary, so its address doesn't count as public.
             LinkScope::Everybody if has_server => LinkScope::ThisNetwork,
-            reach => reach,
+            scope => scope,
         };
-        if reach == LinkScope::Everybody {
-            return Self { address, reach, typed: None };
+        if scope == LinkScope::Everybody {
+            return Self { address, scope, typed_address: None };
         }
 
         match parse_web_address(&typed) {
-            Some(address) => Self { reach: LinkScope::of(&address), address, typed: Some(typed) },
-            None => Self { address, reach, typed: Some(typed) },
+            Some(address) => {
+                Self { scope: LinkScope::of(&address), address, typed_address: Some(typed) }
+            }
+            None => Self { address, scope, typed_address: Some(typed) },
         }
     }
 
     /// Whether an iframe would point at a Kvorum server on this computer, which rejects embedding.
     pub(crate) fn blocks_frames(&self, has_server: bool) -> bool {
-        has_server && self.reach == LinkScope::ThisComputer
+        has_server && self.scope == LinkScope::ThisComputer
     }
 
     /// Whether the user typed something that isn't a valid web address.
-    pub(crate) fn has_mistake(&self) -> bool {
-        let Some(typed) = &self.typed else { return false };
+    pub(crate) fn has_invalid_address(&self) -> bool {
+        let Some(typed) = &self.typed_address else { return false };
         !typed.trim().is_empty() && parse_web_address(typed).is_none()
     }
 }
@@ -127,7 +129,7 @@ mod tests {
 
     #[test]
     fn a_link_reaches_as_far_as_its_address() {
-        for (own, has_hub, reach) in [
+        for (own, has_hub, scope) in [
             ("http://localhost:8080/", true, ThisComputer),
             ("http://127.0.0.1/k/", false, ThisComputer),
             ("http://[::1]:8080/", false, ThisComputer),
@@ -136,7 +138,7 @@ mod tests {
             ("https://localhost.example.org/", false, Everybody),
         ] {
             let base = LinkBase::new(Some(own), has_hub, String::new());
-            assert_eq!((&*base.address, base.reach), (own, reach));
+            assert_eq!((&*base.address, base.scope), (own, scope));
         }
     }
 
@@ -152,7 +154,7 @@ mod tests {
 
     #[test]
     fn a_typed_address_counts_if_it_is_one_of_a_website() {
-        for (typed, address, reach) in [
+        for (typed, address, scope) in [
             (" example.org/k/?seed=1#run=1.a", "https://example.org/k/", Everybody),
             ("http://LOCALHOST:1/", "http://LOCALHOST:1/", ThisComputer),
             ("file:///home/ada/k.html", FILE_ADDRESS, Nobody),
@@ -161,8 +163,8 @@ mod tests {
         ] {
             let base = LinkBase::new(None, false, typed.into());
             assert_eq!(
-                (&*base.address, base.reach, base.has_mistake()),
-                (address, reach, reach == Nobody)
+                (&*base.address, base.scope, base.has_invalid_address()),
+                (address, scope, scope == Nobody)
             );
         }
     }

@@ -17,9 +17,9 @@
 //! | `Origin` | `run/origin.rs` | Where the run on screen came from |
 //! | `Activity` | `guide/activity.rs` | What the user is doing with that run |
 //! | `Connection` | `class/` | Whether a participant is still following the class |
-//! | `Player` | `hub/` | Who is running the server's cluster |
+//! | `RunOwner` | `hub/` | Who is running the server's cluster |
 //!
-//! Starting a new run resets the first two to `Origin::Own` and `Activity::Free`. `Player` is
+//! Starting a new run resets the first two to `Origin::Own` and `Activity::Free`. `RunOwner` is
 //! separate from `Origin` because a tab can display a trace while it continues to run the server's
 //! cluster.
 
@@ -46,7 +46,7 @@ use kvorum_playground::{Playground, RunId, branch_to_compare};
 use kvorum_render::format::sentences::sentence;
 
 use crate::features::blackboard::state::Blackboard;
-use crate::features::class::state::Windows;
+use crate::features::class::state::SecondWindow;
 use crate::features::course::homework::state::HomeworkState;
 use crate::features::practice::state::{Practice, PracticeView};
 use crate::features::timeline::state::Timeline;
@@ -77,7 +77,7 @@ const MAX_RANDOM_SEED: u64 = 999_999;
 /// other code to read its fields directly.
 pub(crate) struct AppState {
     /// The URL, server, and stored values that the app started with.
-    pub(crate) visit: StartupContext,
+    pub(crate) startup: StartupContext,
     pub(crate) playground: Playground,
     /// Where the run on screen came from.
     origin: Origin,
@@ -100,7 +100,7 @@ pub(crate) struct AppState {
     pub(crate) practice: Practice,
     notice: Option<Notice>,
     /// The events that can't be handled yet, in order. See [`run::pending_events`].
-    waiting: Vec<Event>,
+    pending_events: Vec<Event>,
     /// The event that the user was last asked to confirm. See [`run::confirmation`].
     unconfirmed_event: Option<Event>,
     /// Whether the deferred module has loaded. It contains the code that isn't needed for the app's
@@ -108,10 +108,10 @@ pub(crate) struct AppState {
     pub(crate) has_deferred: bool,
     pub(crate) programs: Programs,
     saving: Saving,
-    pub(crate) hub: ServerSession,
+    pub(crate) server: ServerSession,
     /// Present if this tab follows a class's host or another window.
     participant: Option<Participant>,
-    pub(crate) windows: Windows,
+    pub(crate) second_window: SecondWindow,
     /// Generates new seeds and IDs.
     rng: Rng,
     /// The time of the last [`Event::Upkeep`].
@@ -142,7 +142,7 @@ impl AppState {
     /// Handles an event without queuing it. If HTTP clients use this run and the event could harm
     /// them, the user has to confirm it first.
     fn handle(&mut self, event: Event) {
-        if !self.hub.is_served_here() {
+        if !self.server.is_served_here() {
             self.dispatch(event);
         } else if let Some(harmless_event) = self.require_confirmation(event) {
             self.dispatch(harmless_event);
@@ -151,7 +151,7 @@ impl AppState {
 
     /// Passes an event to the part of the model that's responsible for it.
     fn dispatch(&mut self, event: Event) {
-        if event.is_visible() {
+        if event.always_needs_render() {
             self.emit(Effect::Render);
         }
         if self.practice.is_open() && event.leaves_practice() {
@@ -171,7 +171,7 @@ impl AppState {
                 let _ = self.apply(input);
             }
             Event::Key(shortcut) => self.run_shortcut(shortcut),
-            Event::Escape { has_sheet } => self.close_top(has_sheet),
+            Event::Escape { has_sheet } => self.close_topmost(has_sheet),
             Event::Guide(request) => self.on_guide_request(request),
             Event::Why(node, question) => self.explain(node, question),
             Event::ShortWhy(node, question) => self.explain_briefly(node, question),
@@ -186,7 +186,7 @@ impl AppState {
                 self.timeline.update(message, self.timeline.span(now, end), end);
             }
             Event::Notice(notice) => self.notice = notice,
-            Event::Dismiss => self.dismiss(),
+            Event::Dismiss => self.dismiss_notice(),
             Event::Confirmed => self.confirm(),
             Event::Open(opening) => self.open_run(*opening),
             Event::Link(link) => self.open_link(link),
@@ -196,7 +196,7 @@ impl AppState {
             Event::Homework(event) => self.on_homework_event(event),
             Event::Practice(event) => self.on_practice_event(event),
             Event::Tick(elapsed) => self.advance(elapsed),
-            Event::Work => self.work(),
+            Event::Work => self.do_challenge_work(),
             Event::Upkeep(now_ms) => self.on_upkeep(now_ms),
             Event::Visibility(visibility) => self.on_visibility_change(visibility),
             Event::Deferred { is_loaded } => self.on_deferred(is_loaded),
@@ -213,11 +213,11 @@ impl AppState {
     fn on_upkeep(&mut self, now_ms: f64) {
         self.now_ms = now_ms;
         self.save_if_due();
-        self.keep_hub_informed();
+        self.tick_server_session();
 
         if self.participant.is_some() {
-            self.keep_following();
-        } else if self.windows.is_open() {
+            self.tick_participant();
+        } else if self.second_window.is_open() {
             self.update_windows();
         }
     }
@@ -226,10 +226,10 @@ impl AppState {
     /// because it neither saves the run nor serves it to HTTP clients.
     fn on_visibility_change(&mut self, visibility: Visibility) {
         if self.participant.is_some() {
-            self.follow_for(visibility);
+            self.on_participant_visibility_change(visibility);
         } else {
             self.save_on_visibility_change(visibility);
-            self.hand_over_for(visibility);
+            self.on_host_visibility_change(visibility);
         }
     }
 
@@ -251,11 +251,11 @@ impl AppState {
             self.panels.selected = None;
         }
         if run_changed {
-            self.main_view.forget_opened();
+            self.main_view.discard_popup();
             self.emit(Effect::NewRun);
         }
         if revision_changed {
-            self.close_what_is_gone();
+            self.close_stale_popup();
         }
 
         self.reconcile_activity(revision_changed);
@@ -264,11 +264,11 @@ impl AppState {
         } else if switched_runs {
             self.set_away(false);
         }
-        self.follow_lesson();
+        self.reconcile_lesson_mode();
 
         // These checks look redundant, but both functions are in the deferred module, and startup
         // must not wait for it.
-        if self.shows_code() || self.editor.is_synced() {
+        if self.is_editor_open() || self.editor.is_synced() {
             self.reconcile_editor();
         }
         if self.practice.view != PracticeView::Closed {
@@ -285,7 +285,7 @@ impl AppState {
     fn drain_ready_events(&mut self) {
         loop {
             self.reconcile_origin();
-            if self.hub.exists() {
+            if self.server.exists() {
                 self.reconcile_hub();
             }
 
@@ -342,15 +342,15 @@ impl AppState {
     /// The notice to display. The latest one takes priority until it's dismissed. After that, the
     /// server connection may have its own, such as when HTTP clients are using another cluster.
     pub(crate) fn notice(&self) -> Option<Notice> {
-        self.notice.clone().or_else(|| self.hub.notice())
+        self.notice.clone().or_else(|| self.server.notice())
     }
 
     /// Dismisses whichever notice [`AppState::notice`] is displaying.
-    fn dismiss(&mut self) {
+    fn dismiss_notice(&mut self) {
         if self.notice.is_some() {
             self.notice = None;
         } else {
-            self.hub.dismiss_notice();
+            self.server.dismiss_notice();
         }
     }
 

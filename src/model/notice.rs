@@ -36,11 +36,11 @@ pub(crate) enum Offer {
     /// Reloads the app to get its new version.
     NewVersion,
     /// Starts the walkthrough in the URL, even though it contains a program.
-    BeginTalk,
+    StartWalkthrough,
     /// Makes HTTP clients use this tab's cluster.
     TakeOver,
     /// Returns from a private copy to the live store.
-    Store,
+    ReturnToStore,
     /// Returns from a private copy to the live store, and restores the store's majority.
     RepairStore,
     /// Turns on projector mode at the start of a lecture.
@@ -68,7 +68,7 @@ impl Notice {
     }
 
     /// Creates an informational notice.
-    pub(crate) fn news(text: impl Into<String>) -> Self {
+    pub(crate) fn info(text: impl Into<String>) -> Self {
         Self { is_problem: false, ..Self::problem(text) }
     }
 
@@ -79,13 +79,13 @@ impl Notice {
     }
 
     /// Adds a heading above the text.
-    pub(crate) fn titled(mut self, title: impl Into<String>) -> Self {
+    pub(crate) fn with_title(mut self, title: impl Into<String>) -> Self {
         self.title = title.into();
         self
     }
 
     /// Adds a button for `offer`.
-    pub(crate) fn offering(mut self, offer: Offer) -> Self {
+    pub(crate) fn with_offer(mut self, offer: Offer) -> Self {
         self.offers.push(offer);
         self
     }

@@ -53,7 +53,7 @@ pub(crate) enum StorageKey {
     /// The blackboard's text, whether it's open, and which answers are hidden.
     Board,
     /// The board that was most recently loaded into a cluster.
-    StagedBoard,
+    LoadedBoard,
     /// The key and value in the request bar, on separate lines.
     Typed,
     /// Present once the host has closed the invitation to the class.
@@ -95,7 +95,7 @@ impl StorageKey {
         (Self::Copy, "kvorum-copy"),
         (Self::Windows, "kvorum-windows"),
         (Self::Board, "kvorum-board"),
-        (Self::StagedBoard, "kvorum-staged-board"),
+        (Self::LoadedBoard, "kvorum-staged-board"),
         (Self::Typed, "kvorum-typed"),
         (Self::Invited, "kvorum-invited"),
         (Self::Practice, "kvorum-practice"),
@@ -113,7 +113,7 @@ impl StorageKey {
 
     /// Whether the value belongs to a single tab. If so, it's kept in session storage rather than
     /// local storage.
-    pub(crate) fn is_of_tab(self) -> bool {
+    pub(crate) fn is_per_tab(self) -> bool {
         match self {
             Self::Run
             | Self::OwnRun
@@ -132,7 +132,7 @@ impl StorageKey {
             | Self::Copy
             | Self::Windows
             | Self::Board
-            | Self::StagedBoard
+            | Self::LoadedBoard
             | Self::Typed
             | Self::Invited
             | Self::Practice => true,
@@ -157,9 +157,9 @@ pub(crate) enum Role {
         /// Proves that this tab is the class's host. It's empty if there's no class.
         token: String,
         /// Whether this tab was already the class's host before a reload.
-        is_back: bool,
+        was_host_before_reload: bool,
         /// Whether a development server delivered the app before the Kvorum server was ready.
-        is_early: bool,
+        is_server_starting: bool,
     },
     /// This tab mirrors the host of a class, or the window with this ID.
     Participant { window: Option<String> },
@@ -179,7 +179,7 @@ pub(crate) struct StartupContext {
     /// Whether the user got here by reloading or by clicking *Back* or *Forward*.
     pub(crate) is_reload: bool,
     /// Whether this is the user's first visit.
-    pub(crate) is_first: bool,
+    pub(crate) is_first_visit: bool,
     pub(crate) role: Role,
     /// Whether the app saves runs in the browser and opens links in the URL.
     pub(crate) saves_runs: bool,
@@ -200,7 +200,7 @@ impl StartupContext {
     }
 
     /// Whether this tab is the host of a class.
-    pub(super) fn leads_class(&self) -> bool {
+    pub(super) fn is_class_host(&self) -> bool {
         matches!(&self.role, Role::Host { token, .. } if !token.is_empty())
     }
 
@@ -219,8 +219,8 @@ impl StartupContext {
 
     /// Whether the app only has to show a new cluster, which it can do without waiting for the
     /// deferred module.
-    pub(crate) fn is_plain(&self) -> bool {
-        let Screen { mode, projector, .. } = Appearance::of(self).screen;
+    pub(crate) fn can_start_without_deferred(&self) -> bool {
+        let Screen { mode, projector, .. } = Appearance::from_startup(self).screen;
         let has_default_layout = mode == Mode::Watch && !projector;
         let has_work_to_restore = self.tab_run().is_some()
             || self.stored(StorageKey::Board).is_some()
@@ -264,9 +264,10 @@ impl AppState {
     /// [`Event::Start`](super::Event::Start).
     pub(crate) fn new(startup: StartupContext) -> Self {
         let playground = startup.new_playground();
-        let appearance = Appearance::of(&startup);
+        let appearance = Appearance::from_startup(&startup);
         let saving = Saving::new(&startup, &appearance.screen);
-        let offers_tour = saving.is_on() && startup.is_first && !startup.asks_for_content;
+        let offers_tour =
+            saving.is_enabled() && startup.is_first_visit && !startup.asks_for_content;
 
         Self {
             last_stamp: RunStamp { run: playground.run_id(), revision: 0, remark_number: 0 },
@@ -286,37 +287,37 @@ impl AppState {
             homework: HomeworkState::new(startup.stored(StorageKey::Assignment)),
             practice: Default::default(),
             notice: None,
-            waiting: Vec::new(),
+            pending_events: Vec::new(),
             unconfirmed_event: None,
             has_deferred: startup.has_deferred,
             programs: Default::default(),
             saving,
-            hub: Default::default(),
+            server: Default::default(),
             participant: None,
-            windows: Default::default(),
+            second_window: Default::default(),
             rng: Rng::new(startup.random, 0),
             now_ms: startup.now_ms,
             effects: Vec::new(),
-            visit: startup,
+            startup,
         }
     }
 
     /// Opens the link in the URL. If there isn't one, restores this tab's saved run and resumes its
     /// lesson.
     pub(super) fn start(&mut self) {
-        if self.visit.returns_home() {
+        if self.startup.returns_home() {
             self.return_home();
         }
 
         let link = self.link_to_open();
         let saved_run =
-            if link.is_none() && self.saving.is_on() { self.visit.tab_run() } else { None };
+            if link.is_none() && self.saving.is_enabled() { self.startup.tab_run() } else { None };
         let has_saved_run = saved_run.is_some();
 
-        if !self.visit.is_reload {
+        if !self.startup.is_reload {
             self.clear_reload_state();
         } else if has_saved_run {
-            self.recall_view();
+            self.restore_view();
         }
         if !has_saved_run {
             self.set_away(false);
@@ -332,16 +333,16 @@ impl AppState {
     /// The link in the URL, unless this tab opened and saved it before a reload. In that case, the
     /// saved run is better, because it includes what the user has done since.
     fn link_to_open(&self) -> Option<String> {
-        let startup = &self.visit;
+        let startup = &self.startup;
         let was_already_opened =
             startup.is_reload && startup.stored(StorageKey::Link) == startup.link.as_deref();
-        if was_already_opened && self.saving.is_on() { None } else { startup.link.clone() }
+        if was_already_opened && self.saving.is_enabled() { None } else { startup.link.clone() }
     }
 
     /// Removes the stored values that should survive a reload but not a new visit.
     fn clear_reload_state(&mut self) {
         // A tab that shows a real cluster keeps its mode on every visit.
-        if self.visit.role != Role::Observer {
+        if self.startup.role != Role::Observer {
             self.store(StorageKey::TabMode, None);
         }
         self.store(StorageKey::Typed, None);
@@ -352,11 +353,11 @@ impl AppState {
     /// a new cluster.
     #[inline(never)]
     fn start_with_deferred(&mut self, link: Option<String>, has_saved_run: bool) {
-        if self.visit.role == Role::Observer {
+        if self.startup.role == Role::Observer {
             self.observe_live();
-        } else if matches!(self.visit.role, Role::Participant { .. }) {
+        } else if matches!(self.startup.role, Role::Participant { .. }) {
             self.join_class();
-        } else if has_saved_run && self.visit.is_reload {
+        } else if has_saved_run && self.startup.is_reload {
             self.load_previous_run();
         } else if let Some(link) = link
             && self.opens_links()
@@ -366,8 +367,8 @@ impl AppState {
 
         self.start_blackboard();
         self.resume_plan();
-        let resumes_lesson = self.start_guide(has_saved_run);
-        self.join_hub(resumes_lesson);
+        let resumes_lesson = self.start_or_resume_guide(has_saved_run);
+        self.connect_to_server(resumes_lesson);
         self.resume_windows();
         self.start_practice();
     }
@@ -375,6 +376,6 @@ impl AppState {
     /// Whether this tab can open links to runs. It can't while it follows a class or a real
     /// cluster.
     pub(super) fn opens_links(&self) -> bool {
-        self.visit.saves_runs && matches!(self.visit.role, Role::Alone | Role::Host { .. })
+        self.startup.saves_runs && matches!(self.startup.role, Role::Alone | Role::Host { .. })
     }
 }

@@ -20,32 +20,32 @@ pub(crate) struct FrameContext(RcByPointer<RefCell<RenderOutput>>);
 
 #[derive(Clone, Default)]
 pub(crate) struct RenderOutput {
-    pub(crate) stage: StageOutput,
-    /// The second stage of the split view.
-    pub(crate) other: Option<StageOutput>,
-    /// Whether another view replaces the stage.
-    pub(crate) has_view: bool,
+    pub(crate) cluster: AnimationData,
+    /// The second cluster in the split view.
+    pub(crate) other: Option<AnimationData>,
+    /// Whether another view replaces the cluster view.
+    pub(crate) shows_other_view: bool,
     /// The span of time that the timeline's strip shows.
     pub(crate) span: Span,
     /// Whether the strip names its moments and squeezes idle time, instead of showing a scale.
-    pub(crate) tells_story: bool,
+    pub(crate) has_simple_timeline: bool,
     /// The message whose card is open.
     pub(crate) mark: Option<Mark>,
-    /// The partition line that the user is drawing across the stage.
+    /// The partition line that the user is drawing across the cluster view.
     pub(crate) line: Option<(Point, Point)>,
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct StageOutput {
+pub(crate) struct AnimationData {
     pub(crate) layout: Rc<Layout>,
     /// The ends of the cracks of a partition.
     pub(crate) cracks: Rc<[(Point, Point)]>,
-    pub(crate) data: StageData,
+    pub(crate) data: MessageEmphasis,
     pub(crate) is_paused: bool,
 }
 
-impl StageOutput {
-    /// The traffic with the labels and the ends that this stage gives its messages.
+impl AnimationData {
+    /// The traffic with the labels and the ends that this view gives its messages.
     pub(crate) fn shown(&self, mut traffic: Traffic) -> Traffic {
         label_messages(&mut traffic.messages, &self.layout);
         let views = traffic.messages.iter_mut().map(|message| &mut message.view);
@@ -59,7 +59,7 @@ impl StageOutput {
         traffic: &'a Traffic,
         is_still: bool,
     ) -> Vec<FlyingMessage<'a>> {
-        let (is_paused, StageData { has_request, spelled_out }) = (self.is_paused, self.data);
+        let (is_paused, MessageEmphasis { has_request, spelled_out }) = (self.is_paused, self.data);
         let viewing = Viewing { is_still, is_paused, has_request, spelled_out };
         messages(&traffic.messages, &self.layout, viewing)
     }
@@ -67,7 +67,7 @@ impl StageOutput {
 
 /// The state that decides which messages stand out.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub(crate) struct StageData {
+pub(crate) struct MessageEmphasis {
     /// Whether a manual request is waiting for its reply.
     pub(crate) has_request: bool,
     /// The messages that spell out their fields.

@@ -22,18 +22,18 @@ use crate::model::run::observed::ObservedCluster;
 use crate::model::{AppState, Effect, Event};
 use crate::rc_by_pointer::RcByPointer;
 
-/// Clones share the page.
+/// Clones share the same state.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Session(RcByPointer<Shared>);
 
-/// The properties of a component that reads all else from the page.
+/// The properties of a component that reads everything else from the session.
 #[derive(Properties, PartialEq)]
 pub(crate) struct SessionProps {
     pub(crate) session: Session,
 }
 
 struct Shared {
-    page: RefCell<AppState>,
+    state: RefCell<AppState>,
     effects: RefCell<VecDeque<Effect>>,
     /// Carries an effect out. It is taken while it does, so that the effects of its own events
     /// queue up.
@@ -41,9 +41,9 @@ struct Shared {
 }
 
 impl Session {
-    pub(crate) fn new(page: AppState) -> Self {
+    pub(crate) fn new(state: AppState) -> Self {
         let (effects, perform) = (RefCell::default(), RefCell::default());
-        Self(RcByPointer::new(Shared { page: page.into(), effects, perform }))
+        Self(RcByPointer::new(Shared { state: state.into(), effects, perform }))
     }
 
     /// Sets who carries the effects out, including those that have come so far.
@@ -65,21 +65,21 @@ impl Session {
     }
 
     fn update(&self, event: Event) -> Result<(), String> {
-        let Ok(mut page) = self.0.page.try_borrow_mut() else {
-            // The sender is still reading the page.
+        let Ok(mut state) = self.0.state.try_borrow_mut() else {
+            // The sender is still reading the state.
             let session = self.clone();
             spawn_local(async move { session.send(event.postponed()) });
             return Ok(());
         };
         let mut result = Ok(());
-        let (effects, is_active) = page.update_and_detect_activity(event);
+        let (effects, is_active) = state.update_and_detect_activity(event);
         for effect in effects {
             match effect {
                 Effect::Refused(why) => result = Err(why),
                 effect => self.0.effects.borrow_mut().push_back(effect),
             }
         }
-        drop(page);
+        drop(state);
         if is_active {
             idle_loop::wake();
         }
@@ -125,25 +125,25 @@ impl Session {
         self.send(Event::Notice(None));
     }
 
-    pub(crate) fn page(&self) -> Ref<'_, AppState> {
-        self.0.page.borrow()
+    pub(crate) fn state(&self) -> Ref<'_, AppState> {
+        self.0.state.borrow()
     }
 
     /// The playground, even while an observed cluster is shown.
     pub(crate) fn playground(&self) -> Ref<'_, Playground> {
-        Ref::map(self.page(), |page| &page.playground)
+        Ref::map(self.state(), |state| &state.playground)
     }
 
     pub(crate) fn shown(&self) -> Ref<'_, dyn ViewSource> {
-        Ref::map(self.page(), AppState::shown)
+        Ref::map(self.state(), AppState::shown)
     }
 
     pub(crate) fn exported(&self) -> Ref<'_, dyn Exportable> {
-        Ref::map(self.page(), AppState::exported)
+        Ref::map(self.state(), AppState::exported)
     }
 
     pub(crate) fn observed(&self) -> Option<ObservedCluster> {
-        self.page().observed()
+        self.state().observed()
     }
 
     pub(crate) fn view(&self) -> View {
@@ -157,7 +157,7 @@ impl Session {
     /// Downloads the observed trace as a file.
     pub(crate) fn save_recording(&self) {
         let name = format!("{}.trace", self.exported().title().replace([' ', '/'], "-"));
-        if let Some(observation) = self.page().observation() {
+        if let Some(observation) = self.state().observation() {
             download(&name, observation.text());
         }
     }
@@ -166,7 +166,7 @@ impl Session {
     /// "you".
     pub(crate) fn traffic(&self) -> Traffic {
         let mut traffic = self.shown().traffic();
-        if let Some(own) = self.page().own_client() {
+        if let Some(own) = self.state().own_client() {
             for message in &mut traffic.messages {
                 for end in [&mut message.view.from, &mut message.view.to] {
                     if *end == MessageEnd::Named(own) {

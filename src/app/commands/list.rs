@@ -20,7 +20,7 @@ const STOP_WORDS: [&str; 9] = ["a", "an", "the", "my", "to", "this", "please", "
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Command {
     /// The row's label.
-    pub(crate) words: String,
+    pub(crate) label: String,
     /// The text beside the label, such as the keyboard shortcut or the equivalent script line.
     pub(crate) hint: String,
     pub(crate) action: CommandAction,
@@ -31,7 +31,7 @@ pub(crate) struct Command {
 /// What happens when the user chooses a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum CommandAction {
-    Key(Shortcut),
+    Shortcut(Shortcut),
     JumpToNext(Landmark),
     JumpToPrevious(Landmark),
     /// Runs a line of the script language.
@@ -46,7 +46,7 @@ impl Command {
         hint: impl Into<String>,
         action: CommandAction,
     ) -> Self {
-        Self { words: label.into(), hint: hint.into(), action, answer: None }
+        Self { label: label.into(), hint: hint.into(), action, answer: None }
     }
 
     /// Creates a row that triggers a shortcut.
@@ -55,7 +55,7 @@ impl Command {
         hint: impl Into<String>,
         shortcut: Shortcut,
     ) -> Self {
-        Self::new(label, hint, CommandAction::Key(shortcut))
+        Self::new(label, hint, CommandAction::Shortcut(shortcut))
     }
 
     /// Creates a row that runs a script line and shows that line as its hint.
@@ -66,7 +66,7 @@ impl Command {
     /// A comma-separated list of other terms that people might use to search for this command.
     fn synonyms(&self) -> &'static str {
         match &self.action {
-            CommandAction::Key(shortcut) => shortcut_synonyms(shortcut),
+            CommandAction::Shortcut(shortcut) => shortcut_synonyms(shortcut),
             CommandAction::Line(line) => script_synonyms(line),
             CommandAction::JumpToNext(_)
             | CommandAction::JumpToPrevious(_)
@@ -147,7 +147,7 @@ pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Comma
     let mut label_matches = Vec::new();
     let mut partial_synonym_matches = Vec::new();
     for command in commands {
-        let label = format!("{} {}", command.words, command.hint).to_lowercase();
+        let label = format!("{} {}", command.label, command.hint).to_lowercase();
         let synonyms = command.synonyms();
 
         if !words.is_empty() && synonyms.split(", ").any(equals_search) {
@@ -219,7 +219,7 @@ fn keyboard_commands(keymap: &Keymap) -> Vec<Command> {
     for (index, DefaultBinding { shortcut, description, .. }) in KEYS.into_iter().enumerate() {
         // The palette is already open, and each node gets its own "Go to" command.
         if !matches!(shortcut, Shortcut::Commands | Shortcut::Node(_)) {
-            commands.push(Command::shortcut(description, keymap.written(index), shortcut));
+            commands.push(Command::shortcut(description, keymap.label(index), shortcut));
         }
     }
     commands
@@ -471,7 +471,7 @@ mod tests {
             ("verdicts", "Show the checks"),
         ] {
             let found = matching_commands(commands(&nodes, &Keymap::default()), text);
-            let first = found.first().map_or("nothing", |command| &command.words);
+            let first = found.first().map_or("nothing", |command| &command.label);
             assert!(first.starts_with(words), "“{text}” finds “{first}”");
         }
     }

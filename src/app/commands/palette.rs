@@ -140,7 +140,7 @@ fn list_item(
     let onclick = callback((execute.clone(), command.clone()), move |(execute, command), _| {
         execute.emit(command.clone())
     });
-    let opens_something = matches!(command.action, CommandAction::Key(_));
+    let opens_something = matches!(command.action, CommandAction::Shortcut(_));
 
     html! {
         <li
@@ -151,7 +151,7 @@ fn list_item(
             aria-selected={is_selected.to_string()}
             {onclick}
         >
-            <span>{ &command.words }</span>
+            <span>{ &command.label }</span>
             if let Some(answer) = command.answer {
                 <small data-opens={opens_something.then_some("")}>{ &command.hint }</small>
                 <p>{ text_with_marks(answer) }</p>
@@ -174,7 +174,7 @@ fn execute_callback(session: Session, palette: PaletteHandle, field: NodeRef) ->
                 }
                 return;
             }
-            CommandAction::Key(shortcut) => {
+            CommandAction::Shortcut(shortcut) => {
                 close_then(&session).emit(shortcut);
                 return;
             }
@@ -245,5 +245,5 @@ fn scroll_row_into_view(index: usize) {
 
 /// Returns the rows that match `text`, or a message that explains why there are none.
 fn find_rows(props: &Props, text: &str) -> Result<Vec<Command>, String> {
-    search(&props.session.page(), &props.nodes, &props.keys.look(), text)
+    search(&props.session.state(), &props.nodes, &props.keys.look(), text)
 }

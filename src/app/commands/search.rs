@@ -120,11 +120,11 @@ fn reads_like_question(text: &str) -> bool {
 fn available_commands(state: &AppState, nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
     let mut available = commands(nodes, keymap);
 
-    let runs_custom_program = state.can_code() && state.playground.program().is_some();
-    if state.offers_way_back() || runs_custom_program {
+    let runs_custom_program = state.is_editor_available() && state.playground.program().is_some();
+    if state.can_go_back() || runs_custom_program {
         available.insert(0, Command::shortcut("Back to your cluster", "", Shortcut::Back));
     }
-    if state.hub.is_elsewhere() {
+    if state.server.is_hosted_by_other_tab() {
         let label = "Take over the cluster that HTTP clients are using";
         available.insert(0, Command::shortcut(label, "curl", Shortcut::TakeOver));
     }
@@ -138,7 +138,7 @@ fn available_commands(state: &AppState, nodes: &[Rc<NodeView>], keymap: &Keymap)
 /// Whether an action is possible on the real cluster or trace that the app is showing.
 fn works_on_observed_cluster(state: &AppState, action: &CommandAction) -> bool {
     match action {
-        CommandAction::Key(shortcut) => shortcut.is_for_observed(),
+        CommandAction::Shortcut(shortcut) => shortcut.works_on_real_cluster(),
         CommandAction::Line(line) => {
             state.shown().permission().is_none_or(|permission| permission.allows_line(line))
         }

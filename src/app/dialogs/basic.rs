@@ -101,7 +101,7 @@ fn shortcut_row(keymap: &Keymap, index: usize, binding: &DefaultBinding) -> Html
     let default_keys =
         keymap.has_defaults().then(|| html! { <kbd translate="no">{ binding.label }</kbd> });
     let custom_key = keymap
-        .chosen(index)
+        .custom_key(index)
         .map(|key| html! { <>{ " " }<kbd translate="no">{ key_name(key) }</kbd></> });
 
     html! {

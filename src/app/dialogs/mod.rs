@@ -35,10 +35,11 @@ impl App {
         let dialog = self.temporary_dialog(state, has_engine);
 
         // A dialog's `opening` is `None` while it's closed, and a new number each time it opens.
-        let opening =
-            |dialog| (state.panels.dialog == Some(dialog)).then_some(state.panels.opening);
+        let opening = |dialog| {
+            (state.panels.dialog == Some(dialog)).then_some(state.panels.dialog_generation)
+        };
 
-        let class = state.hub.class().cloned();
+        let class = state.server.class().cloned();
         let join_addresses = match &class {
             Some(class) if !class.has_ended => class.addresses.clone(),
             _ => Vec::new(),
@@ -88,7 +89,7 @@ impl App {
         let dialog = state.panels.dialog?;
 
         // The key changes each time a dialog opens, so that it starts with fresh state.
-        let key = state.panels.opening;
+        let key = state.panels.dialog_generation;
         let session = self.session().clone();
         let handles = self.handles.clone();
         let keys = self.handles.keys.clone();
@@ -132,7 +133,7 @@ impl App {
                 }
             }
             Dialog::Confirmation => {
-                let question = state.take_back()?;
+                let question = state.pending_confirmation()?;
                 html! { <ConfirmationDialog {key} {session} {question} /> }
             }
             Dialog::PlanHomework(plan) => html! { <PlanHomeworkDialog {key} {session} {plan} /> },

@@ -149,7 +149,7 @@ fn shortcut_row(
     binding: &DefaultBinding,
     report: &Callback<String>,
 ) -> Html {
-    let custom_key = keys.look().chosen(index).map_or("", key_name).to_string();
+    let custom_key = keys.look().custom_key(index).map_or("", key_name).to_string();
 
     html! {
         <li key={index}>
@@ -178,10 +178,10 @@ fn rebind_handler(keys: Keys, index: usize, report: Callback<String>) -> Callbac
         let key = press.typed();
         let result = match key.as_str() {
             "Backspace" | "Delete" => {
-                keys.change(|keymap| keymap.forget(index));
+                keys.change(|keymap| keymap.unbind(index));
                 Ok(())
             }
-            _ => keys.change(|keymap| keymap.choose(index, &key)),
+            _ => keys.change(|keymap| keymap.bind(index, &key)),
         };
 
         let status = match result {
@@ -190,7 +190,7 @@ fn rebind_handler(keys: Keys, index: usize, report: Callback<String>) -> Callbac
                 format!("{} is already assigned to “{command}”.", key_name(&key))
             }
             // Let the browser handle keys that move the focus or close the dialog.
-            Err(BindError::Needed) => return,
+            Err(BindError::Reserved) => return,
         };
         report.emit(status);
         event.prevent_default();

@@ -37,11 +37,11 @@ pub(crate) struct Props {
     pub(crate) engine: Option<String>,
     /// How many members of a real cluster aren't contacted, because the user gave no endpoint.
     #[prop_or_default]
-    pub(crate) unasked: usize,
+    pub(crate) not_contacted: usize,
     /// The number of nodes, including those that can't vote.
-    pub(crate) nodes: usize,
+    pub(crate) node_count: usize,
     /// How many nodes are on each side of a partition.
-    pub(crate) sides: Vec<usize>,
+    pub(crate) side_sizes: Vec<usize>,
     /// The rate of random faults, in parts per million.
     pub(crate) chaos: u32,
     /// If the user has rewound, the time at which the current branch ends.
@@ -53,7 +53,7 @@ pub(crate) struct Props {
     pub(crate) children: Html,
     pub(crate) screen: Screen,
     /// Whether the cluster is the user's own, outside of a lesson.
-    pub(crate) is_own: bool,
+    pub(crate) is_own_cluster: bool,
     /// Whether the *Data* view is open.
     pub(crate) shows_data: bool,
     pub(crate) menu: Menu,
@@ -82,7 +82,7 @@ pub(crate) fn Header(props: &Props) -> Html {
 /// Renders the row of chips that summarizes the cluster's status.
 fn status_chips(props: &Props) -> Html {
     let Props { session, summary, .. } = props;
-    let rules = session.page().playground.cluster().settings().rules;
+    let rules = session.state().playground.cluster().settings().rules;
     let quorum = quorum_size(summary, rules);
 
     // Leave out whatever the protocol doesn't have or we haven't observed. If a real cluster is
@@ -103,22 +103,22 @@ fn status_chips(props: &Props) -> Html {
     html! {
         <ul role="list" class="chips" aria-label="The cluster now">
             if let Some(engine) = &props.engine { { rare_chips::real_cluster(engine) } }
-            if summary.has_programs && props.is_own { { rare_chips::custom_program() } }
+            if summary.has_programs && props.is_own_cluster { { rare_chips::custom_program() } }
             if let Some((location, status)) = &props.store {
                 { rare_chips::live_store(location, *status, session.on_click(Shortcut::End)) }
             }
-            if props.menu.has_paper_chip {
+            if props.menu.has_basic_raft_chip {
                 { basic_raft_chip() }
             }
             if shows_leader { { leader_chip(summary.leader, &summary.rivals) } }
             if shows_term { { term_chip(summary) } }
             if shows_quorum {
-                { quorum_chip(summary, quorum, props.nodes) }
+                { quorum_chip(summary, quorum, props.node_count) }
             } else {
-                { running_chip(summary, props.unasked) }
+                { running_chip(summary, props.not_contacted) }
             }
             { deviation_chip }
-            { fault_chips(&props.sides, props.chaos) }
+            { fault_chips(&props.side_sizes, props.chaos) }
             { verdict_chip(props) }
             { past_chip }
         </ul>
@@ -134,7 +134,7 @@ fn buttons(props: &Props) -> Html {
     html! {
         <div class="top-buttons">
             { props.children.clone() }
-            { start_over(session, props.is_own) }
+            { start_over(session, props.is_own_cluster) }
             <button
                 type="button"
                 class="button search-button"
@@ -175,8 +175,8 @@ fn buttons(props: &Props) -> Html {
             >
                 { "Data" }
             </button>
-            { drawer_buttons(session, screen.mode, props.is_own) }
-            { props.menu.html(session, screen.mode, props.is_own) }
+            { drawer_buttons(session, screen.mode, props.is_own_cluster) }
+            { props.menu.html(session, screen.mode, props.is_own_cluster) }
         </div>
     }
 }

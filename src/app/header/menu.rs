@@ -26,9 +26,9 @@ pub(crate) struct Menu {
     is_basic_raft: bool,
     /// Whether the header labels the cluster as Basic Raft. It doesn't in the built-in lessons,
     /// which simply teach Raft.
-    pub(crate) has_paper_chip: bool,
+    pub(crate) has_basic_raft_chip: bool,
     /// Whether *Manual mode* is on.
-    pub(crate) is_by_hand: bool,
+    pub(crate) is_manual_mode: bool,
 }
 
 impl Menu {
@@ -36,18 +36,18 @@ impl Menu {
     pub(crate) fn of(state: &AppState) -> Self {
         let is_simulated = state.observation().is_none();
         // A tab that mirrors someone else's cluster can only watch it.
-        let is_in_control = is_simulated && !state.follows();
+        let is_in_control = is_simulated && !state.is_mirror();
         let is_projector = state.appearance.screen.projector;
 
         Self {
             offers_runs: is_in_control && state.lists_runs(),
             offers_new_cluster: is_in_control,
-            offers_code: state.can_code() && !state.shows_code() && !is_projector,
-            offers_raft_toggles: state.can_code() && !state.playground.has_programs(),
+            offers_code: state.is_editor_available() && !state.is_editor_open() && !is_projector,
+            offers_raft_toggles: state.is_editor_available() && !state.playground.has_programs(),
             is_projector,
             is_basic_raft: is_simulated && state.playground.is_paper(),
-            has_paper_chip: is_simulated && state.has_chosen_paper(),
-            is_by_hand: is_in_control && state.playground.is_by_hand(),
+            has_basic_raft_chip: is_simulated && state.has_chosen_paper(),
+            is_manual_mode: is_in_control && state.playground.is_by_hand(),
         }
     }
 
@@ -138,7 +138,7 @@ impl Menu {
         match shortcut {
             Shortcut::Projector => Some(self.is_projector),
             Shortcut::Paper => Some(self.is_basic_raft),
-            Shortcut::ByHand => Some(self.is_by_hand),
+            Shortcut::ByHand => Some(self.is_manual_mode),
             _ => None,
         }
     }

@@ -42,7 +42,7 @@ pub(super) fn custom_program() -> Html {
     }
 }
 
-/// Renders the chip that warns of several leaders in one term, which takes a broken Raft rule.
+/// Renders the chip that warns of several leaders in one term, which violates Election Safety.
 #[inline(never)]
 pub(super) fn multiple_leaders(leader: NodeId, rivals: &[NodeId]) -> Html {
     let mut leaders = [&[leader], rivals].concat();
@@ -121,7 +121,7 @@ pub(super) fn live_store(
             "The store's server isn't responding. Trying again…".into(),
             html! { <strong>{ "Not connected" }</strong> },
         ),
-        (StoreStatus::Aside, _) => (
+        (StoreStatus::Detached, _) => (
             "Clients are still using the store's own cluster".into(),
             html! { "Only on this page" },
         ),

@@ -27,14 +27,14 @@ use crate::ui::canvas::cached_canvas::CachedCanvas;
 use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs;
 use crate::ui::canvas::signs::SignStyle;
-use crate::ui::canvas::surface::place;
-use crate::ui::frame_context::{Mark, StageData, StageOutput};
+use crate::ui::canvas::surface::set_origin_and_scale;
+use crate::ui::frame_context::{AnimationData, Mark, MessageEmphasis};
 
 /// The circumference of a timer ring, in the units of its dash offset.
 pub(crate) const RING_LENGTH: f64 = 100.0;
 
 /// The prefix of the `data-ring` attributes in the second, read-only cluster view.
-pub(crate) const OTHER_STAGE_PREFIX: &str = "other-";
+pub(crate) const OTHER_VIEW_PREFIX: &str = "other-";
 
 /// How long the burst for a lost message lasts.
 const BURST_DURATION_MS: f64 = 450.0;
@@ -63,7 +63,7 @@ pub(crate) struct DrawContext<'a> {
     pub(crate) palette: &'a Rc<Palette>,
     pub(crate) now_ms: f64,
     /// Whether the user prefers reduced motion.
-    pub(crate) is_still: bool,
+    pub(crate) prefers_reduced_motion: bool,
 }
 
 /// Everything that affects what's on the canvas. The canvas is only redrawn when this changes.
@@ -72,9 +72,9 @@ struct Scene {
     /// `None` if no messages are in flight, so that running timers don't redraw an empty canvas.
     traffic: Option<Rc<Traffic>>,
     layout: Rc<Layout>,
-    data: StageData,
+    data: MessageEmphasis,
     interaction: Interaction,
-    is_still: bool,
+    prefers_reduced_motion: bool,
     is_paused: bool,
     /// The current time while there's a burst to animate, which forces a redraw on every frame.
     burst_time_ms: Option<f64>,
@@ -88,7 +88,7 @@ pub(crate) struct Interaction {
     /// The endpoints of the partition line that the user is drawing.
     pub(crate) line: Option<(Point, Point)>,
     /// The item that the user is pointing at.
-    pub(crate) lit: Option<Highlight>,
+    pub(crate) highlight: Option<Highlight>,
 }
 
 /// The ring that shows a node's election timer.
@@ -116,7 +116,7 @@ impl ClusterRenderer {
     /// Creates a renderer that draws on the canvas with the given ID, and updates the timer rings
     /// whose `data-ring` attribute consists of `ring_prefix` and a node's number.
     pub(crate) fn new(canvas_id: &'static str, ring_prefix: &'static str) -> Self {
-        let is_main_view = ring_prefix != OTHER_STAGE_PREFIX;
+        let is_main_view = ring_prefix != OTHER_VIEW_PREFIX;
         Self {
             ring_prefix,
             canvas: CachedCanvas::moving(canvas_id),
@@ -130,7 +130,7 @@ impl ClusterRenderer {
     }
 
     /// Discards the cached sprites. Call this when the palette changes.
-    pub(crate) fn forget_colors(&mut self) {
+    pub(crate) fn clear_sprites(&mut self) {
         self.sprites.clear();
     }
 
@@ -140,7 +140,7 @@ impl ClusterRenderer {
         &mut self,
         frame: &DrawContext<'_>,
         traffic: &Rc<Traffic>,
-        view: &StageOutput,
+        view: &AnimationData,
         interaction: Interaction,
     ) {
         let layout = &view.layout;
@@ -158,7 +158,7 @@ impl ClusterRenderer {
         self.sprites.set_scale(scale * pixel_ratio);
         self.sprites.next_frame();
 
-        let messages = view.messages(traffic, frame.is_still);
+        let messages = view.messages(traffic, frame.prefers_reduced_motion);
         if let Some(callouts) = &mut self.callouts {
             callouts.show_messages(frame.document, &messages);
         }
@@ -185,7 +185,7 @@ impl ClusterRenderer {
         &mut self,
         frame: &DrawContext<'_>,
         traffic: &Rc<Traffic>,
-        view: &StageOutput,
+        view: &AnimationData,
         interaction: Interaction,
     ) -> Option<(CanvasRenderingContext2d, f64)> {
         let has_messages = !traffic.messages.is_empty();
@@ -196,7 +196,7 @@ impl ClusterRenderer {
             layout: Rc::clone(&view.layout),
             data: view.data,
             interaction,
-            is_still: frame.is_still,
+            prefers_reduced_motion: frame.prefers_reduced_motion,
             is_paused: view.is_paused,
             burst_time_ms: has_bursts.then_some(frame.now_ms),
         })
@@ -235,11 +235,16 @@ impl ClusterRenderer {
             let style = SignStyle { palette: frame.palette, term: message.term, label };
             let device_x = x * pixel_ratio;
             let device_y = y * pixel_ratio;
-            let is_highlighted = interaction.lit == Some(Highlight::Message(message.id));
+            let is_highlighted = interaction.highlight == Some(Highlight::Message(message.id));
             ctx.set_global_alpha(opacity);
             if is_highlighted {
                 // An enlarged sprite would be blurry, so draw this sign directly.
-                place(ctx, device_x, device_y, scale * HIGHLIGHT_SCALE * pixel_ratio);
+                set_origin_and_scale(
+                    ctx,
+                    device_x,
+                    device_y,
+                    scale * HIGHLIGHT_SCALE * pixel_ratio,
+                );
                 signs::draw(ctx, sign, &style);
                 switch_to_device_pixels(ctx);
             } else {
@@ -286,13 +291,22 @@ impl ClusterRenderer {
     ) {
         for burst in &self.bursts {
             let progress = ((frame.now_ms - burst.start_ms) / BURST_DURATION_MS).clamp(0.0, 1.0);
-            place(ctx, burst.x * pixel_ratio, burst.y * pixel_ratio, scale * pixel_ratio);
-            signs::burst(ctx, frame.palette, if frame.is_still { 0.0 } else { progress });
+            set_origin_and_scale(
+                ctx,
+                burst.x * pixel_ratio,
+                burst.y * pixel_ratio,
+                scale * pixel_ratio,
+            );
+            signs::burst(
+                ctx,
+                frame.palette,
+                if frame.prefers_reduced_motion { 0.0 } else { progress },
+            );
         }
     }
 
     /// Updates the ring on each card to show how much of the node's election timeout is left.
-    pub(crate) fn turn_rings(&mut self, document: &Document, traffic: &Traffic) {
+    pub(crate) fn update_timer_rings(&mut self, document: &Document, traffic: &Traffic) {
         for (node, ring) in self.rings.iter_mut() {
             let has_timer = traffic.timers.iter().any(|(owner, _)| owner == node);
             if !has_timer {
@@ -362,12 +376,12 @@ impl ProgressBar {
 
 /// Sets the canvas's transform so that coordinates are in CSS pixels, like those of the layout.
 fn switch_to_css_pixels(ctx: &CanvasRenderingContext2d, pixel_ratio: f64) {
-    place(ctx, 0.0, 0.0, pixel_ratio);
+    set_origin_and_scale(ctx, 0.0, 0.0, pixel_ratio);
 }
 
 /// Resets the canvas's transform so that coordinates are in device pixels.
 fn switch_to_device_pixels(ctx: &CanvasRenderingContext2d) {
-    place(ctx, 0.0, 0.0, 1.0);
+    set_origin_and_scale(ctx, 0.0, 0.0, 1.0);
 }
 
 /// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes'

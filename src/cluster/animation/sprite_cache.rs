@@ -13,7 +13,7 @@ use web_sys::{CanvasRenderingContext2d, Document, HtmlCanvasElement};
 use crate::ui::canvas::palette::TERM_HUES;
 use crate::ui::canvas::signs;
 use crate::ui::canvas::signs::SignStyle;
-use crate::ui::canvas::surface::place;
+use crate::ui::canvas::surface::set_origin_and_scale;
 
 /// The sprites for the current palette and scale.
 #[derive(Default)]
@@ -136,10 +136,10 @@ impl Sprite {
     /// Erases the sprite and draws a sign at its center.
     fn redraw(&self, sign: Sign, style: &SignStyle<'_>, scale: f64, (center_x, center_y): Point) {
         // Reset the transform that the previous sign left behind, or only part would be erased.
-        place(&self.ctx, 0.0, 0.0, 1.0);
+        set_origin_and_scale(&self.ctx, 0.0, 0.0, 1.0);
         self.ctx.clear_rect(0.0, 0.0, center_x * 2.0, center_y * 2.0);
 
-        place(&self.ctx, center_x, center_y, scale);
+        set_origin_and_scale(&self.ctx, center_x, center_y, scale);
         signs::draw(&self.ctx, sign, style);
     }
 }

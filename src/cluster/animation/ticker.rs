@@ -50,14 +50,14 @@ const TICK_INTERVAL_MS: i32 = 17;
 /// How long one tick may spend on a long-running job. The rest of the frame is left for drawing.
 const WORK_BUDGET_MS: f64 = 10.0;
 /// The budget while a run is being opened. It's larger because there's only a progress bar to draw,
-/// but still short enough for *Cancel* to respond.
+/// but still short enough for *Stop* to respond.
 const OPENING_BUDGET_MS: f64 = 30.0;
 
 /// Starts the timer that advances the session's cluster. It runs until the result is dropped.
 pub(crate) fn start(session: Session) -> IdleLoop {
     let needs_ticks = {
         let session = session.clone();
-        move || session.page().needs_ticks()
+        move || session.state().needs_ticks()
     };
 
     let mut pacer = Pacer::default();
@@ -87,12 +87,12 @@ fn advance(session: &Session, elapsed: RealTime, tick_start_ms: f64) {
 
     // A job such as opening a run takes one step per tick, so send extra ticks to speed it up.
     let budget_ms = if is_opening_run(session) { OPENING_BUDGET_MS } else { WORK_BUDGET_MS };
-    while session.page().is_busy() && spent_ms() < budget_ms {
+    while session.state().is_busy() && spent_ms() < budget_ms {
         session.send(Event::Tick(elapsed));
     }
 
     // Other work, such as grading a challenge, doesn't need any time to pass.
-    while session.page().has_work() && spent_ms() < WORK_BUDGET_MS {
+    while session.state().has_challenge_work() && spent_ms() < WORK_BUDGET_MS {
         session.send(Event::Work);
     }
 }

@@ -14,7 +14,7 @@ pub(super) struct ButtonsProps {
     /// The label of the button that makes the node a voter, or `None` to leave that button out.
     pub(super) join_label: Option<&'static str>,
     pub(super) menu_open: bool,
-    pub(super) on_act: Callback<Action>,
+    pub(super) on_action: Callback<Action>,
     pub(super) on_menu: Callback<NodeId>,
 }
 
@@ -22,7 +22,7 @@ pub(super) struct ButtonsProps {
 #[component]
 pub(super) fn Buttons(props: &ButtonsProps) -> Html {
     let join_button = props.join_label.map(|label| {
-        action_button(&props.on_act, Action::Add(props.id), label, props.id, "card-offer")
+        action_button(&props.on_action, Action::Add(props.id), label, props.id, "card-offer")
     });
     html! { <>{ join_button }{ menu_button(props) }</> }
 }
@@ -30,13 +30,13 @@ pub(super) fn Buttons(props: &ButtonsProps) -> Html {
 /// A button that performs `action`. Every card has the same buttons, so the accessible name also
 /// says which node this one affects, as in "Kill n1".
 pub(super) fn action_button(
-    on_act: &Callback<Action>,
+    on_action: &Callback<Action>,
     action: Action,
     label: &'static str,
     node: NodeId,
     class: &'static str,
 ) -> Html {
-    let onclick = on_single_click(on_act, &action);
+    let onclick = on_single_click(on_action, &action);
     html! {
         <Permit {action}>
             <button type="button" {class} aria-label={format!("{label} {node}")} {onclick}>
@@ -49,13 +49,13 @@ pub(super) fn action_button(
 /// A click handler that emits `action` but ignores the second click of a double click. By then, a
 /// button such as *Kill* has turned into *Restart*, so that click would undo the first.
 pub(in crate::cluster) fn on_single_click(
-    on_act: &Callback<Action>,
+    on_action: &Callback<Action>,
     action: &Action,
 ) -> Callback<MouseEvent> {
-    callback((on_act.clone(), action.clone()), |(on_act, action), event: MouseEvent| {
+    callback((on_action.clone(), action.clone()), |(on_action, action), event: MouseEvent| {
         let click_count = event.detail();
         if click_count < 2 {
-            on_act.emit(action.clone());
+            on_action.emit(action.clone());
         }
     })
 }

@@ -28,7 +28,7 @@ use yew::{
 
 use crate::browser::keyboard::key_press;
 use crate::cluster::cards::buttons::Buttons;
-use crate::cluster::cards::header::Head;
+use crate::cluster::cards::header::Header;
 use crate::cluster::cards::log_blocks::{LogSpace, log_blocks};
 use crate::cluster::cards::store::{self, LostValues};
 use crate::cluster::cards::tally::tally_badge;
@@ -49,10 +49,10 @@ const MIN_LOG_WIDTH: f64 = 56.0;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) node: Rc<NodeView>,
-    pub(crate) place: Rect,
-    /// How far a partition has moved the card. `place` already includes this offset.
+    pub(crate) rect: Rect,
+    /// How far a partition has moved the card. `rect` already includes this offset.
     #[prop_or_default]
-    pub(crate) shift: (f64, f64),
+    pub(crate) partition_offset: (f64, f64),
     pub(crate) density: Density,
     pub(crate) store: StoreRows,
     pub(crate) notes: Vec<CardNote>,
@@ -72,7 +72,7 @@ pub(crate) struct Props {
     pub(crate) selected: bool,
     /// Whether the current caption or lesson step mentions the node.
     #[prop_or_default]
-    pub(crate) named: bool,
+    pub(crate) highlighted: bool,
     #[prop_or_default]
     pub(crate) tally: Option<Tally>,
     #[prop_or_default]
@@ -81,7 +81,7 @@ pub(crate) struct Props {
     #[prop_or_default]
     pub(crate) other_branch: Option<AttrValue>,
     #[prop_or_default]
-    pub(crate) on_act: Callback<Action>,
+    pub(crate) on_action: Callback<Action>,
     #[prop_or_default]
     pub(crate) on_menu: Callback<NodeId>,
     #[prop_or_default]
@@ -118,9 +118,9 @@ impl Props {
     fn visible_notes(&self) -> VisibleNotes<'_> {
         // An empty store still takes up a row for its placeholder.
         let used_rows = self.store.rows.len().max(1);
-        let has_free_row = self.node.program.is_none() && used_rows < rows_in(self.place.height);
+        let has_free_row = self.node.program.is_none() && used_rows < rows_in(self.rect.height);
         let first_two_len: usize = self.notes.iter().take(2).map(|note| note.text.len()).sum();
-        let two_fit = first_two_len as f64 * BODY_CHAR_WIDTH < self.place.width;
+        let two_fit = first_two_len as f64 * BODY_CHAR_WIDTH < self.rect.width;
         let notes_per_row = if two_fit { 2 } else { 1 };
         let body_count = if has_free_row { self.notes.len().min(notes_per_row) } else { 0 };
         let (body, rest) = self.notes.split_at(body_count);
@@ -170,7 +170,7 @@ impl Props {
         let is_built_in = self.node.program.is_none() && self.node.process.is_none();
         let is_footer_empty =
             self.has_log_table && self.notes.is_empty() && self.join_button_label().is_none();
-        let is_wide_enough = self.place.width >= MIN_WIDTH_FOR_KEY_BESIDE_MENU;
+        let is_wide_enough = self.rect.width >= MIN_WIDTH_FOR_KEY_BESIDE_MENU;
         is_built_in && is_footer_empty && is_wide_enough && self.store.rows.len() <= 1
     }
 
@@ -182,11 +182,11 @@ impl Props {
             Density::Narrow => NARROW_MENU_BUTTON_WIDTH,
             Density::Brief | Density::Compact => 0.0,
         };
-        self.place.width - menu_button_width
+        self.rect.width - menu_button_width
     }
 
     /// The space left for the log in the footer, or `None` if the card shouldn't show the log.
-    fn room(&self) -> Option<LogSpace> {
+    fn log_space(&self) -> Option<LogSpace> {
         if !self.shows_log() {
             return None;
         }
@@ -209,27 +209,29 @@ fn footer_text_width(text: &str) -> f64 {
 
 #[component]
 pub(crate) fn Card(props: &Props) -> Html {
-    let style = use_memo((props.place, props.shift), |&(rect, shift)| position_style(rect, shift));
+    let style = use_memo((props.rect, props.partition_offset), |&(rect, shift)| {
+        position_style(rect, shift)
+    });
     let lost_values = use_mut_ref(LostValues::default);
 
     let node = &props.node;
     let name = props.accessible_name();
     let is_interactive = !props.is_read_only();
     let is_brief = props.density == Density::Brief;
-    let log_space = props.room();
+    let log_space = props.log_space();
     // The tally replaces the side label. The background still shows the partition.
     let shown_side = if props.tally.is_none() { props.side } else { None };
 
-    // `disk` and `notes` aren't in the initial download (see `later.txt`), so call them only when
-    // there's something to show.
-    let disk_badge = if node.disk == DiskState::Good { None } else { disk(node) };
+    // `disk_badge` and `note_list` aren't in the initial download (see `later.txt`), so call them
+    // only when there's something to show.
+    let disk_badge = if node.disk == DiskState::Good { None } else { disk_badge(node) };
     let VisibleNotes { body, footer, edge } = props.visible_notes();
-    let body_notes = if body.is_empty() { None } else { Some(notes(body)) };
-    let footer_notes = if footer.is_empty() { None } else { Some(notes(footer)) };
+    let body_notes = if body.is_empty() { None } else { Some(note_list(body)) };
+    let footer_notes = if footer.is_empty() { None } else { Some(note_list(footer)) };
     let edge_badge = if edge.is_empty() {
         blocked_badge(node, props.density).or_else(|| rejection_badge(props))
     } else {
-        Some(notes(edge))
+        Some(note_list(edge))
     };
 
     html! {
@@ -249,16 +251,16 @@ pub(crate) fn Card(props: &Props) -> Html {
             data-brief={is_brief.then_some("true")}
             data-side={props.side.map(|side| side.to_string())}
             data-pairs={props.shows_store_rows().then_some("true")}
-            data-full={(props.store.rows.len() > rows_in(props.place.height)).then_some("")}
+            data-full={(props.store.rows.len() > rows_in(props.rect.height)).then_some("")}
             data-single-row={props.has_single_row().then_some("")}
             data-selected={props.selected.then_some("true")}
-            data-named={props.named.then_some("true")}
+            data-named={props.highlighted.then_some("true")}
         >
             { shown_side.map(side_label) }
             { disk_badge }
             { edge_badge }
-            { props.tally.map(|tally| tally_badge(tally, props.place.width)) }
-            <Head
+            { props.tally.map(|tally| tally_badge(tally, props.rect.width)) }
+            <Header
                 node={Rc::clone(node)}
                 membership={props.membership}
                 has_tally={props.tally.is_some()}
@@ -266,7 +268,7 @@ pub(crate) fn Card(props: &Props) -> Html {
                 has_inspector={props.has_inspector}
                 {is_interactive}
                 on_inspect={props.on_inspect.clone()}
-                on_act={props.on_act.clone()}
+                on_action={props.on_action.clone()}
             />
             <div class="card-body">
                 { store_contents(props, &mut lost_values.borrow_mut()) }
@@ -300,7 +302,7 @@ fn side_label(side: char) -> Html {
 }
 
 #[inline(never)]
-fn notes(notes: &[CardNote]) -> Html {
+fn note_list(notes: &[CardNote]) -> Html {
     let note = |CardNote { text, is_warning }: &CardNote| {
         html! { <span title={text.clone()} data-warning={is_warning.then_some("")}>{ text }</span> }
     };
@@ -328,7 +330,7 @@ fn program_or_process_details(node: &NodeView) -> Option<Html> {
 
 /// The badge for a disk fault.
 #[inline(never)]
-fn disk(node: &NodeView) -> Option<Html> {
+fn disk_badge(node: &NodeView) -> Option<Html> {
     let (label, description) = match node.disk {
         DiskState::Good => return None,
         DiskState::Full => ("full", "This node's disk is full"),
@@ -391,7 +393,7 @@ fn on_click(props: &Props) -> Callback<MouseEvent> {
 /// Handles shortcuts only while the card itself has focus, so that its buttons keep their own keys.
 fn on_keydown(props: &Props) -> Callback<KeyboardEvent> {
     let node = Rc::clone(&props.node);
-    let on_act = props.on_act.clone();
+    let on_action = props.on_action.clone();
     let on_menu = props.on_menu.clone();
     let on_inspect = props.on_inspect.clone();
 
@@ -406,7 +408,7 @@ fn on_keydown(props: &Props) -> Callback<KeyboardEvent> {
         event.prevent_default();
         event.stop_propagation();
         match key {
-            NodeKey::Act(action) => on_act.emit(action),
+            NodeKey::Act(action) => on_action.emit(action),
             NodeKey::Inspect => on_inspect.emit(node.id),
             NodeKey::Menu => on_menu.emit(node.id),
             NodeKey::Nothing => {}
@@ -455,13 +457,13 @@ fn status_attribute(status: Status) -> &'static str {
 }
 
 fn buttons(props: &Props) -> Html {
-    let Props { node, menu_open, on_act, on_menu, .. } = props;
+    let Props { node, menu_open, on_action, on_menu, .. } = props;
     html! {
         <Buttons
             id={node.id}
             join_label={props.join_button_label()}
             {menu_open}
-            on_act={on_act.clone()}
+            on_action={on_action.clone()}
             on_menu={on_menu.clone()}
         />
     }

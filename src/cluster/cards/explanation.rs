@@ -12,7 +12,7 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with};
 use crate::browser::focus;
 use crate::model::layout::main_view::CardPart;
 use crate::ui::widgets::dialog::close_button;
-use crate::ui::widgets::popup::{PLACE, beside, keys};
+use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys};
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 // The popup's width and estimated height in pixels, for finding it a place beside the card.
@@ -35,7 +35,7 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Explanation(props: &Props) -> Html {
     // Focus the popup when it opens, so that Escape and the arrow keys reach it.
-    use_effect_with((), |()| focus::set(PLACE));
+    use_effect_with((), |()| focus::set(POPUP_SELECTOR));
 
     let id = props.node.id;
     let Some(card) = props.layout.node(id) else { return Html::default() };

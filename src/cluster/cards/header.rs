@@ -14,7 +14,7 @@ use kvorum_render::geometry::signs;
 use kvorum_sim::cluster::Action;
 use yew::{Callback, Html, Properties, component, html};
 
-use crate::cluster::animation::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
+use crate::cluster::animation::renderer::{OTHER_VIEW_PREFIX, RING_LENGTH};
 use crate::cluster::cards::buttons::action_button;
 use crate::cluster::cards::process;
 use crate::ui::canvas::palette::hue;
@@ -29,7 +29,7 @@ const MAX_ROLE_LEN_BESIDE_FULL_TERM: usize = 9;
 const MAX_UNABBREVIATED_TERM: u64 = 99;
 
 #[derive(Properties)]
-pub(super) struct HeadProps {
+pub(super) struct HeaderProps {
     pub(super) node: Rc<NodeView>,
     pub(super) membership: Membership,
     pub(super) has_tally: bool,
@@ -38,10 +38,10 @@ pub(super) struct HeadProps {
     /// False in the read-only half of the split view.
     pub(super) is_interactive: bool,
     pub(super) on_inspect: Callback<NodeId>,
-    pub(super) on_act: Callback<Action>,
+    pub(super) on_action: Callback<Action>,
 }
 
-impl PartialEq for HeadProps {
+impl PartialEq for HeaderProps {
     /// Ignores the node's log and store, so that new entries don't re-render the header. If you
     /// show another field of the node in the header, compare it here, or Yew won't update it.
     fn eq(&self, other: &Self) -> bool {
@@ -62,13 +62,13 @@ impl PartialEq for HeadProps {
             && self.has_tally == other.has_tally
             && self.membership == other.membership
             && self.on_inspect == other.on_inspect
-            && self.on_act == other.on_act
+            && self.on_action == other.on_action
     }
 }
 
 /// A card's header, with the election timer on the left and two lines of text beside it.
 #[component]
-pub(super) fn Head(props: &HeadProps) -> Html {
+pub(super) fn Header(props: &HeaderProps) -> Html {
     let node = &props.node;
     let is_small = props.density.is_small();
 
@@ -104,7 +104,7 @@ pub(super) fn Head(props: &HeadProps) -> Html {
 }
 
 /// The node's name, as a button if clicking it can open the inspector.
-fn node_name(props: &HeadProps) -> Html {
+fn node_name(props: &HeaderProps) -> Html {
     let id = props.node.id;
     let name = id.to_string();
 
@@ -133,7 +133,7 @@ struct RoleText {
 }
 
 /// Describes the node's role in full for the tooltip, and as briefly as necessary for the label.
-fn role_text(props: &HeadProps) -> RoleText {
+fn role_text(props: &HeaderProps) -> RoleText {
     let node = &props.node;
     // A node outside the cluster shows "Not joined" or "Removed" instead of a role.
     let non_member_text = outsider_words(node, props.membership);
@@ -191,10 +191,10 @@ fn term_label(node: &NodeView, density: Density, role_label: &str) -> Html {
 
 /// The role's icon inside the election timer's ring. The ring is rendered empty, and the painter
 /// then finds it by its `data-ring` attribute and animates it.
-fn timer_badge(props: &HeadProps) -> Html {
+fn timer_badge(props: &HeaderProps) -> Html {
     let node = &props.node;
     // The split view shows each node twice, so the read-only half prefixes its ring IDs.
-    let ring_prefix = if props.is_interactive { "" } else { OTHER_STAGE_PREFIX };
+    let ring_prefix = if props.is_interactive { "" } else { OTHER_VIEW_PREFIX };
 
     let radius = Fixed(signs::RING).to_string();
     let length = Fixed(RING_LENGTH).to_string();
@@ -265,11 +265,11 @@ fn vote_tooltip(node: &NodeView) -> String {
 }
 
 /// The *Kill* button, which becomes *Restart* while the node is down.
-fn power_button(props: &HeadProps) -> Html {
+fn power_button(props: &HeaderProps) -> Html {
     let id = props.node.id;
     let (label, action) = match props.node.status {
         Status::Down => ("Restart", Action::Restart(id)),
         Status::Running | Status::Paused => ("Kill", Action::Kill(id)),
     };
-    action_button(&props.on_act, action, label, id, "power")
+    action_button(&props.on_action, action, label, id, "power")
 }

@@ -29,7 +29,7 @@ pub(crate) struct Props {
     pub(crate) has_leader: bool,
     pub(crate) has_demonstrations: bool,
     pub(crate) layout: Rc<Layout>,
-    pub(crate) on_act: Callback<Action>,
+    pub(crate) on_action: Callback<Action>,
     pub(crate) on_inspect: Callback<NodeId>,
     pub(crate) on_open: Callback<Option<Popup>>,
     pub(crate) on_close: Callback<()>,
@@ -112,7 +112,7 @@ fn menu_style(layout: &Layout, card: &Rect, item_count: usize) -> String {
 
 /// Whether this node's menu offers the classic demonstrations. Only the leader's menu does.
 pub(in crate::cluster) fn has_demonstrations(session: &Session, node: NodeId) -> bool {
-    let app = session.page();
+    let app = session.state();
     app.offers_demonstrations() && demonstrations::starting_leader(&app.playground) == Some(node)
 }
 
@@ -305,7 +305,7 @@ fn action_item(props: &Props, ActionItem { verb, hint, action }: ActionItem) -> 
     let suffix = if matches!(action, Action::Transfer(_)) { " leader" } else { "" };
     let label = format!("{verb} {}{suffix}", props.node.id);
 
-    let on_choose = props.on_act.reform({
+    let on_choose = props.on_action.reform({
         let action = action.clone();
         move |()| action.clone()
     });

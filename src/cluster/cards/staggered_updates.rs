@@ -18,15 +18,15 @@ use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 const CATCH_UP_MS: u32 = 600;
 
 /// The node that a card shows, and its rows of keys and values.
-pub(in crate::cluster) type Content = (Rc<NodeView>, StoreRows);
+pub(in crate::cluster) type CardContent = (Rc<NodeView>, StoreRows);
 
 /// Returns what each card should show in this render, in the same order as `latest`. If
 /// `take_turns` is set, some cards may keep their previous contents for a few renders.
 #[yew::hook]
 pub(in crate::cluster) fn use_staggered_updates(
-    latest: Vec<Content>,
+    latest: Vec<CardContent>,
     take_turns: bool,
-) -> Vec<Content> {
+) -> Vec<CardContent> {
     let turns = use_mut_ref(Turns::default);
     let rerender = use_force_update();
     if take_turns {
@@ -43,9 +43,9 @@ pub(in crate::cluster) fn use_staggered_updates(
 #[inline(never)]
 fn next_turn(
     turns: &Rc<RefCell<Turns>>,
-    latest: Vec<Content>,
+    latest: Vec<CardContent>,
     rerender: UseForceUpdateHandle,
-) -> Vec<Content> {
+) -> Vec<CardContent> {
     // `Turns` owns the timer, so a strong reference here would create a cycle.
     let weak_turns = Rc::downgrade(turns);
     let catch_up = move || {
@@ -65,7 +65,7 @@ fn next_turn(
 /// Tracks what each card is showing and which card gets to update next.
 #[derive(Default)]
 struct Turns {
-    shown: Vec<Content>,
+    shown: Vec<CardContent>,
     /// The index of the card whose turn is next, modulo the number of cards.
     next_card: usize,
     catch_up_timer: Option<Timeout>,
@@ -78,7 +78,7 @@ impl Turns {
 
     /// Replaces the shown contents with `latest`, except on the cards that have to wait for their
     /// turn. Returns whether any card was left behind.
-    fn advance(&mut self, latest: Vec<Content>) -> bool {
+    fn advance(&mut self, latest: Vec<CardContent>) -> bool {
         let previous = std::mem::replace(&mut self.shown, latest);
         let card_count = self.shown.len();
         let mut turns_left =
@@ -109,7 +109,7 @@ impl Turns {
 }
 
 /// Whether a card has changed in a way that can wait for its turn, such as by gaining an entry.
-fn may_wait((old, old_rows): &Content, (new, new_rows): &Content) -> bool {
+fn may_wait((old, old_rows): &CardContent, (new, new_rows): &CardContent) -> bool {
     let has_changed = !Rc::ptr_eq(old, new) || old_rows != new_rows;
     let has_urgent_change = old.id != new.id
         || old.status != new.status
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     /// Cards whose logs all have this length.
-    fn cards(count: usize, log_len: u64) -> Vec<Content> {
+    fn cards(count: usize, log_len: u64) -> Vec<CardContent> {
         let node = Playground::new(1, 1).view().nodes.remove(0);
         let card = |id| {
             (Rc::new(NodeView { id: NodeId(id), log_len, ..node.clone() }), StoreRows::default())

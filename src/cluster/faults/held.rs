@@ -19,7 +19,7 @@ pub(crate) struct Props {
 
 /// Lists the waiting timers and messages, with buttons to fire, deliver, or drop them.
 #[component]
-pub(crate) fn Held(props: &Props) -> Html {
+pub(crate) fn ManualModePanel(props: &Props) -> Html {
     let Props { session, events: HeldEvents { timers, messages } } = props;
     let timer_list: Html = timers
         .iter()

@@ -53,7 +53,7 @@ const WORKLOAD_INTERVAL_MS: u64 = 100;
 
 /// The *Faults* drawer, with a section for each kind of control.
 #[component]
-pub(crate) fn Controls(props: &Props) -> Html {
+pub(crate) fn FaultsDrawer(props: &Props) -> Html {
     html! {
         <aside
             class="panel controls"
@@ -95,7 +95,7 @@ pub(crate) fn Controls(props: &Props) -> Html {
 /// Explains why the controls are unavailable when Kvorum can reach a real cluster only through its
 /// API. For any other cluster, this renders a hidden placeholder.
 fn api_only_notice(session: &Session) -> Html {
-    let is_api_only = session.page().is_live()
+    let is_api_only = session.state().is_live()
         && session.observed().is_some_and(|observed| observed.system.is_endpoints());
     let reason = match session.shown().permission() {
         Some(permission) if is_api_only => sentence(&permission.to_string()),

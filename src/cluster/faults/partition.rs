@@ -51,7 +51,7 @@ pub(crate) fn Partition(props: &Props) -> Html {
 
     // A real cluster that doesn't report roles never has a known leader to isolate.
     let has_no_roles =
-        props.session.page().is_live() && !props.session.shown().parts().has(Part::Role);
+        props.session.state().is_live() && !props.session.shown().parts().has(Part::Role);
 
     html! {
         <section class="group">

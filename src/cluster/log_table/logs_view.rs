@@ -9,7 +9,9 @@ use kvorum_raft::NodeId;
 use web_sys::{Element, FocusEvent, KeyboardEvent, MouseEvent};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state_eq};
 
-use super::{EntryId, LogTable, Logs, Sizes, describe_entry, entry_containing, legend, no_logs};
+use super::{
+    EntryId, LogTable, Logs, Sizes, describe_entry, entry_containing, legend, no_logs_message,
+};
 use crate::browser::{focus, page};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -43,7 +45,7 @@ pub(crate) struct Props {
 pub(crate) fn LogsView(props: &Props) -> Html {
     let Props { nodes, subject, sides, failed_checks, initial_size, naming } = props;
     let selected = use_state_eq(|| None::<EntryId>);
-    if let Some(reason) = no_logs(nodes) {
+    if let Some(reason) = no_logs_message(nodes) {
         return html! {
             <div class="matrix"><p class="matrix-words">{ text_with_marks(reason) }</p></div>
         };
@@ -57,7 +59,8 @@ pub(crate) fn LogsView(props: &Props) -> Html {
     let description = (*selected).and_then(|entry| describe_entry(nodes, entry));
     let hint = "To read an entry, point at it or select it with Tab and the arrow keys.";
 
-    let font = if page::media_matches(PHONE_MEDIA_QUERY) { PHONE_FONT_SIZE } else { FONT_SIZE };
+    let font_size =
+        if page::media_matches(PHONE_MEDIA_QUERY) { PHONE_FONT_SIZE } else { FONT_SIZE };
     let logs = Logs {
         nodes: nodes.clone(),
         sides: sides.clone(),
@@ -75,7 +78,7 @@ pub(crate) fn LogsView(props: &Props) -> Html {
             <LogTable
                 logs={logs.clone()}
                 subject={Subject { progress: naming.is_none(), ..subject.clone() }}
-                sizes={Sizes { row: ROW_HEIGHT, font }}
+                sizes={Sizes { row_height: ROW_HEIGHT, font_size }}
                 naming={naming.clone()}
                 has_buttons=true
                 selected_node={selected.map(|(node, _)| node)}

@@ -63,15 +63,15 @@ pub(crate) struct Props {
 /// The row height and font size in pixels. The stylesheet reads them from CSS variables.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Sizes {
-    pub(crate) row: usize,
-    pub(crate) font: usize,
+    pub(crate) row_height: usize,
+    pub(crate) font_size: usize,
 }
 
 impl Sizes {
     /// Whether the rows are too short to put an entry's command below its term.
     fn is_one_line(self) -> bool {
-        let two_line_height = 3 * self.font - 2;
-        self.row < two_line_height
+        let two_line_height = 3 * self.font_size - 2;
+        self.row_height < two_line_height
     }
 
     /// The width of the `nextIndex` column, and of the `matchIndex` column, in pixels. In a narrow
@@ -81,20 +81,20 @@ impl Sizes {
         const FULL_TENTHS_OF_EM: usize = 86;
         const WRAPPED_TENTHS_OF_EM: usize = 60;
 
-        let is_wide_table = table_width >= MIN_WIDE_TABLE_EMS * self.font;
+        let is_wide_table = table_width >= MIN_WIDE_TABLE_EMS * self.font_size;
         let tenths_of_em = if is_wide_table { FULL_TENTHS_OF_EM } else { WRAPPED_TENTHS_OF_EM };
-        self.font * tenths_of_em / 10
+        self.font_size * tenths_of_em / 10
     }
 
     /// The space that's left for entries after the node names and any progress columns.
     fn entry_space(self, table_width: usize, has_progress_columns: bool) -> TableSpace {
-        let name_width = NAME_COLUMN_EMS * self.font + NAME_COLUMN_PADDING;
+        let name_width = NAME_COLUMN_EMS * self.font_size + NAME_COLUMN_PADDING;
         let progress_width =
             if has_progress_columns { 2 * self.progress_column_width(table_width) } else { 0 };
 
         TableSpace {
             width: table_width.saturating_sub(name_width + progress_width),
-            font_size: self.font,
+            font_size: self.font_size,
             is_one_line: self.is_one_line(),
         }
     }
@@ -161,11 +161,12 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     let scroll = use_state_eq(ScrollPosition::default);
     let pinned = use_mut_ref(|| None::<Pinned>);
 
-    let on_scroll = callback((scroll.setter(), sizes.row), |(scroll, row_height), event: Event| {
-        if let Some(scroller) = event.target_dyn_into::<Element>() {
-            scroll.set(ScrollPosition::measure(&scroller, *row_height));
-        }
-    });
+    let on_scroll =
+        callback((scroll.setter(), sizes.row_height), |(scroll, row_height), event: Event| {
+            if let Some(scroller) = event.target_dyn_into::<Element>() {
+                scroll.set(ScrollPosition::measure(&scroller, *row_height));
+            }
+        });
     let on_click = callback(props.on_click.clone(), |on_click, event: MouseEvent| {
         if let Some(entry) = event.target_dyn_into().as_ref().and_then(entry_containing) {
             on_click.emit(entry);
@@ -182,12 +183,12 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     let mut pinned = pinned.borrow_mut();
     let columns = choose_columns(props, width, space, scroll.is_scrolled_back, &mut pinned);
 
-    let visible = visible_rows(nodes.len(), scroll.top_row, height / sizes.row + 1);
+    let visible = visible_rows(nodes.len(), scroll.top_row, height / sizes.row_height + 1);
     let narrow_width = space.narrow_width();
     let style = format!(
         "--row:{}px;--font:{}px;--narrow:{narrow_width}px;--progress:{}px",
-        sizes.row,
-        sizes.font,
+        sizes.row_height,
+        sizes.font_size,
         sizes.progress_column_width(width)
     );
 
@@ -365,7 +366,7 @@ fn body_rows(
             return None;
         }
         let skipped_count = (row..nodes.len()).take_while(|row| !is_rendered(*row)).count();
-        Some(spacer_row(row, props.sizes.row * skipped_count))
+        Some(spacer_row(row, props.sizes.row_height * skipped_count))
     });
     rows.collect()
 }
@@ -467,7 +468,7 @@ fn entry_containing(element: &Element) -> Option<EntryId> {
 /// Returns the text to show instead of the table if the cluster has no logs to display. That
 /// happens when Kvorum hasn't seen any of a real cluster's entries, or when no node's program keeps
 /// a log.
-pub(crate) fn no_logs(nodes: &[Rc<NodeView>]) -> Option<&'static str> {
+pub(crate) fn no_logs_message(nodes: &[Rc<NodeView>]) -> Option<&'static str> {
     let is_real_cluster = nodes.first()?.process.is_some();
     if is_real_cluster {
         nodes.iter().all(|node| node.log.is_empty()).then_some(NO_LOGS_SEEN)

@@ -125,7 +125,8 @@ fn log_cells(props: &Props) -> Html {
     let (compacted, remaining) = props.columns.split_at(compacted_count);
 
     // `snapshot` isn't in the initial download (see `later.txt`), so call it only when it's needed.
-    let snapshot_cell = if compacted.is_empty() { None } else { Some(snapshot(props, compacted)) };
+    let snapshot_cell =
+        if compacted.is_empty() { None } else { Some(snapshot_cell(props, compacted)) };
 
     let other_cells = remaining.iter().enumerate().map(|(position, column)| {
         // A button is keyed by its entry's index so that it keeps focus as the entry moves left.
@@ -142,7 +143,7 @@ fn log_cells(props: &Props) -> Html {
 
 /// Renders one cell that spans all the `columns` whose entries the node's snapshot has replaced.
 #[inline(never)]
-fn snapshot(Props { node, marks, .. }: &Props, columns: &[Column]) -> Html {
+fn snapshot_cell(Props { node, marks, .. }: &Props, columns: &[Column]) -> Html {
     let width: usize = columns.iter().map(|column| column.width).sum();
     let label_fits = width >= MIN_WIDTH_FOR_SNAPSHOT_LABEL;
 

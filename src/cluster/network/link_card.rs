@@ -16,11 +16,11 @@ use kvorum_sim::cluster::{Action, LinkChange};
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::focus;
-use crate::cluster::props::StageView;
+use crate::cluster::props::ClusterSnapshot;
 use crate::model::layout::main_view::Popup;
 use crate::ui::widgets::dialog::close_button;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::popup::{PLACE, beside, keys};
+use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys};
 use crate::ui::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span};
 
 #[derive(Properties, PartialEq)]
@@ -47,7 +47,7 @@ pub(crate) struct Direction {
 
 impl Direction {
     /// Looks up one direction of a link. If it has no settings of its own, it gets the defaults.
-    pub(crate) fn new(view: &StageView, from: NodeId, to: NodeId) -> Self {
+    pub(crate) fn new(view: &ClusterSnapshot, from: NodeId, to: NodeId) -> Self {
         let NetworkView { latency, loss, duplicate, .. } = view.settings;
         let default_link = LinkView { from, to, latency, loss, duplicate };
         let custom_link = view.network.links.iter().find(|link| link.from == from && link.to == to);
@@ -63,7 +63,7 @@ impl Direction {
 #[component]
 pub(crate) fn LinkCard(props: &Props) -> Html {
     let LinkView { from: a, to: b, .. } = props.directions[0].link;
-    use_effect_with((a, b), |_| focus::set(&format!("{PLACE} button")));
+    use_effect_with((a, b), |_| focus::set(&format!("{POPUP_SELECTOR} button")));
 
     let ((x1, y1), (x2, y2)) = message_path::link(&props.layout, a, b).unwrap_or_default();
     let midpoint = Rect::around((x1 + x2) / 2.0, (y1 + y2) / 2.0, MIDPOINT_CLEARANCE);
@@ -208,7 +208,7 @@ pub(crate) struct ListProps {
 pub(crate) fn LinkList(props: &ListProps) -> Html {
     let ListProps { layout, on_open, .. } = props;
     let node = props.node;
-    use_effect_with(node, |_| focus::set(&format!("{PLACE} button")));
+    use_effect_with(node, |_| focus::set(&format!("{POPUP_SELECTOR} button")));
 
     let Some(card_rect) = layout.node(node) else {
         return html! { <div hidden=true /> };

@@ -29,7 +29,7 @@ use crate::ui::session::Session;
 use crate::ui::widgets::dialog::close_button;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::popup::{PLACE, beside, keys};
+use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys};
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
@@ -76,7 +76,9 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
     });
 
     // Focus the first button. Do it again when the message ends, since that removes most buttons.
-    use_effect_with((id, props.message.has_ended()), |_| focus::set(&format!("{PLACE} button")));
+    use_effect_with((id, props.message.has_ended()), |_| {
+        focus::set(&format!("{POPUP_SELECTOR} button"))
+    });
 
     html! {
         <section
@@ -102,8 +104,8 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
 /// visible. Returns the card's CSS and the point on its edge that faces the message.
 fn card_position(props: &Props) -> (String, Point) {
     let Props { session, frame, layout, message, .. } = props;
-    let traffic = frame.look().stage.shown(session.traffic());
-    let visible_messages = frame.look().stage.messages(&traffic, wants_less_motion());
+    let traffic = frame.look().cluster.shown(session.traffic());
+    let visible_messages = frame.look().cluster.messages(&traffic, wants_less_motion());
 
     let (x, y) = match visible_messages.iter().find(|flying| flying.message.id == message.id) {
         Some(flying) => flying.at,
@@ -245,7 +247,7 @@ pub(crate) struct ListProps {
 #[component]
 pub(crate) fn MessageList(props: &ListProps) -> Html {
     let ListProps { session, on_open, .. } = props;
-    use_effect_with((), |()| focus::set(&format!("{PLACE} button")));
+    use_effect_with((), |()| focus::set(&format!("{POPUP_SELECTOR} button")));
 
     let playground = session.shown();
     let (messages, total) = playground.messages(MAX_LISTED_MESSAGES);

@@ -42,11 +42,11 @@ pub(crate) struct Props {
     /// Whether any node runs a custom program instead of the built-in Raft.
     pub(crate) has_programs: bool,
     /// Whether a wide screen shows the options without a click on *More*.
-    pub(crate) has_options: bool,
+    pub(crate) expands_if_wide: bool,
     /// Whether the deferred part of the app, which contains the options, has loaded.
     pub(crate) is_loaded: bool,
     /// Whether sending the example would overwrite a value in the user's store.
-    pub(crate) is_example_harmful: bool,
+    pub(crate) example_overwrites: bool,
 }
 
 /// The form that sends the user's requests and shows the latest response.
@@ -56,7 +56,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
     let draft = use_draft(props);
     // This is `None` until the user clicks *More*.
     let expand_choice = use_state_eq(|| None::<bool>);
-    let wants_options = expand_choice.unwrap_or(props.has_options);
+    let wants_options = expand_choice.unwrap_or(props.expands_if_wide);
     let shows_options = wants_options && props.is_loaded;
 
     let onsubmit = send_callback(session, &draft, Verb::Set)
@@ -91,7 +91,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             <Permit action={sample_request(Verb::Get)}>
                 <button type="button" class="button" onclick={on_get}>{ "Get" }</button>
             </Permit>
-            { more_button(&expand_choice, props.has_options) }
+            { more_button(&expand_choice, props.expands_if_wide) }
             <button
                 type="button"
                 class="button request-close"
@@ -118,12 +118,12 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
 /// suitable for the current cluster.
 #[yew::hook]
 fn use_draft(props: &Props) -> UseStateHandle<Draft> {
-    let draft = use_state(|| Draft::initial(&props.session.page().visit));
+    let draft = use_state(|| Draft::initial(&props.session.state().startup));
 
     // Programs in a real cluster speak Maelstrom's protocol, which allows only integers. The kind
     // of cluster isn't known until after the first render, so the example is adjusted in an effect.
     let needs_numbers = props.has_programs && props.session.observed().is_some();
-    use_effect_with((needs_numbers, props.is_example_harmful), {
+    use_effect_with((needs_numbers, props.example_overwrites), {
         let draft = draft.clone();
         move |&(needs_numbers, would_overwrite)| {
             if let Some(example) = draft.better_example(needs_numbers, would_overwrite) {

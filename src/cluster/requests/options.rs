@@ -115,7 +115,7 @@ fn node_select(session: &Session, nodes: &[NodeId], draft: &UseStateHandle<Draft
         }
     };
 
-    let title = if session.page().is_live() {
+    let title = if session.state().is_live() {
         "Choose which node receives the request"
     } else {
         "Choose which node to try first. If it can't handle the request, it redirects the client."

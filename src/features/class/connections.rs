@@ -51,7 +51,7 @@ impl Peer {
 impl Connections {
     #[inline(never)]
     pub(crate) fn connect(&self, session: Session) {
-        let role = session.page().visit.role.clone();
+        let role = session.state().startup.role.clone();
         self.upstream.connection.replace(Some(match role {
             Role::Participant { window: Some(id) } => {
                 let (to_host, to_windows) = channel_names(&id);
@@ -116,7 +116,7 @@ fn play(session: &Session, event: ConnectionEvent) {
         ConnectionEvent::Open => session.send(HubEvent::Connected),
         ConnectionEvent::Message(bytes) => match HubMessage::read(&bytes) {
             Ok(HubMessage::Run(message)) => session.send(HubEvent::Message(message)),
-            Ok(HubMessage::Folder(folder)) => session.send(HubEvent::Folder(folder)),
+            Ok(HubMessage::Folder(folder)) => session.send(HubEvent::StoreLocation(folder)),
             Ok(HubMessage::Follower(message)) => session.send(HubEvent::Store(message)),
             Ok(HubMessage::Warning(sentence)) => session.show_problem(sentence),
             Err(why) => session.show_error(&why),

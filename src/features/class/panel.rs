@@ -162,7 +162,7 @@ struct AddressProps {
 /// The address of the class, as text and as a full-screen QR code.
 #[component]
 fn Address(props: &AddressProps) -> Html {
-    let shows_code = use_state(|| false);
+    let is_editor_open = use_state(|| false);
     let Some(address) = props.addresses.first() else {
         return html! {
             <p class="problem">
@@ -173,7 +173,7 @@ fn Address(props: &AddressProps) -> Html {
     html! {
         <div class="class-address">
             <p><code translate="no">{ address.clone() }</code></p>
-            <button type="button" class="button primary" onclick={toggle(&shows_code)}>
+            <button type="button" class="button primary" onclick={toggle(&is_editor_open)}>
                 { "Show QR code" }
             </button>
             if LinkScope::of(address) == LinkScope::ThisComputer {
@@ -182,8 +182,8 @@ fn Address(props: &AddressProps) -> Html {
                        Kvorum without --listen." }
                 </p>
             }
-            if *shows_code {
-                <QrDialog link={address.clone()} on_close={switch_off(&shows_code)} />
+            if *is_editor_open {
+                <QrDialog link={address.clone()} on_close={switch_off(&is_editor_open)} />
             }
         </div>
     }

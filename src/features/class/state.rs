@@ -2,7 +2,7 @@
 //! stay in the teacher's tab.
 //!
 //! The window doesn't need a Kvorum server, because this tab sends it the same messages that a
-//! server would send to a participant. [`Windows`] knows nothing about the rest of the app. It
+//! server would send to a participant. [`SecondWindow`] knows nothing about the rest of the app. It
 //! returns [`Request`]s, which `model/hosts/second_window.rs` carries out.
 
 use kvorum_determinism::rng::Rng;
@@ -19,7 +19,7 @@ pub(crate) enum WindowEvent {
     Heartbeat(String),
 }
 
-/// What [`Windows::update`] needs from the rest of the app.
+/// What [`SecondWindow::update`] needs from the rest of the app.
 pub(crate) struct Context<'a> {
     pub(crate) now_ms: f64,
     /// Used only to choose a channel ID, the first time that a window is opened.
@@ -44,7 +44,7 @@ pub(crate) enum Request {
 
 /// This tab's connection to the windows that it has opened.
 #[derive(Default)]
-pub(crate) struct Windows {
+pub(crate) struct SecondWindow {
     /// The ID of the broadcast channel, or `None` until this tab opens a window.
     channel: Option<String>,
     follower: Option<Box<Follower>>,
@@ -59,7 +59,7 @@ struct Follower {
     sent_class: Option<ClassView>,
 }
 
-impl Windows {
+impl SecondWindow {
     /// Whether a second window is following this tab.
     pub(crate) fn is_open(&self) -> bool {
         self.follower.is_some()
@@ -148,16 +148,17 @@ mod tests {
 
     const WELCOME: Request = Request::Send(ToParticipant::Welcome { client: None });
 
-    fn heartbeat(windows: &mut Windows, id: &str, now_ms: f64) -> Vec<Request> {
+    fn heartbeat(second_window: &mut SecondWindow, id: &str, now_ms: f64) -> Vec<Request> {
         let context = Context { now_ms, rng: &mut Rng::new(1, 0) };
-        windows.update(WindowEvent::Heartbeat(id.into()), context)
+        second_window.update(WindowEvent::Heartbeat(id.into()), context)
     }
 
     #[test]
     fn later_windows_reuse_the_first_channel() {
-        let mut windows = Windows::default();
+        let mut second_window = SecondWindow::default();
         let mut rng = Rng::new(1, 0);
-        let mut open = || windows.update(WindowEvent::Open, Context { now_ms: 0.0, rng: &mut rng });
+        let mut open =
+            || second_window.update(WindowEvent::Open, Context { now_ms: 0.0, rng: &mut rng });
 
         let first = open();
         let [Request::Listen(channel), Request::OpenWindow(opened)] = &first[..] else {
@@ -170,21 +171,21 @@ mod tests {
 
     #[test]
     fn every_heartbeat_gets_a_reply_but_only_a_new_window_causes_a_render() {
-        let mut windows = Windows::default();
+        let mut second_window = SecondWindow::default();
 
-        assert_eq!(heartbeat(&mut windows, "a", 0.0), [Request::Render, WELCOME]);
-        assert_eq!(heartbeat(&mut windows, "a", 1.0), [WELCOME]);
-        assert_eq!(heartbeat(&mut windows, "b", 2.0), [Request::Render, WELCOME]);
+        assert_eq!(heartbeat(&mut second_window, "a", 0.0), [Request::Render, WELCOME]);
+        assert_eq!(heartbeat(&mut second_window, "a", 1.0), [WELCOME]);
+        assert_eq!(heartbeat(&mut second_window, "b", 2.0), [Request::Render, WELCOME]);
     }
 
     #[test]
     fn a_window_receives_everything_once_and_then_only_changes() {
         let playground = Playground::new(3, 1);
-        let mut windows = Windows::default();
-        heartbeat(&mut windows, "a", 0.0);
+        let mut second_window = SecondWindow::default();
+        heartbeat(&mut second_window, "a", 0.0);
 
-        let first = windows.sync(&playground, ClassView::default(), 0.0);
-        let second = windows.sync(&playground, ClassView::default(), 1.0);
+        let first = second_window.sync(&playground, ClassView::default(), 0.0);
+        let second = second_window.sync(&playground, ClassView::default(), 1.0);
 
         assert!(matches!(
             first[..],
@@ -200,16 +201,16 @@ mod tests {
     #[test]
     fn the_timeout_counts_from_the_latest_heartbeat() {
         let playground = Playground::new(3, 1);
-        let mut windows = Windows::default();
-        heartbeat(&mut windows, "a", 0.0);
-        heartbeat(&mut windows, "a", 100.0);
+        let mut second_window = SecondWindow::default();
+        heartbeat(&mut second_window, "a", 0.0);
+        heartbeat(&mut second_window, "a", 100.0);
 
-        windows.sync(&playground, ClassView::default(), HEARTBEAT_TIMEOUT_MS);
-        assert!(windows.is_open());
+        second_window.sync(&playground, ClassView::default(), HEARTBEAT_TIMEOUT_MS);
+        assert!(second_window.is_open());
 
         let requests =
-            windows.sync(&playground, ClassView::default(), HEARTBEAT_TIMEOUT_MS + 100.0);
+            second_window.sync(&playground, ClassView::default(), HEARTBEAT_TIMEOUT_MS + 100.0);
         assert_eq!(requests, [Request::Render]);
-        assert!(!windows.is_open());
+        assert!(!second_window.is_open());
     }
 }

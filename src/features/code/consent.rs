@@ -16,7 +16,7 @@ pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
     let run = props.session.sender().reform(|_| ProgramEvent::Consent);
     let session = props.session.clone();
     let refuse = Callback::from(move |()| {
-        if session.page().asks_for_consent() {
+        if session.state().asks_for_consent() {
             session.send(Input::GiveUp);
         }
     });

@@ -30,7 +30,7 @@ impl Finding {
     /// Asks once for the facts that contradict each other. A forbidden step is known before the run
     /// has been played up to its violation, and they are not.
     pub(super) fn explain(&mut self, session: &Session) {
-        let is_due = self.wrong.is_some() && !self.is_explained && session.page().shows_code();
+        let is_due = self.wrong.is_some() && !self.is_explained && session.state().is_editor_open();
         if is_due && explainable(&session.playground()).is_some() {
             self.is_explained = true;
             explain(session);

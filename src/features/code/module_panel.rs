@@ -83,7 +83,7 @@ impl Component for ModulePanel {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let Props { session, pool, is_shown, .. } = ctx.props();
-        let lab = session.page().lab();
+        let lab = session.state().lab();
         html! {
             <section class="workbench" aria-label="Code" hidden={!is_shown}>
                 if let Some((program, listing)) = &self.shown {
@@ -238,6 +238,6 @@ impl ModulePanel {
 fn save(session: &Session, module: ModuleRef) {
     if let Some(file) = go::file(module.digest) {
         download(&format!("kvorum-{}.wasm", module.digest), file);
-        session.send(Notice::news(saved_status(SAVED.to_string())));
+        session.send(Notice::info(saved_status(SAVED.to_string())));
     }
 }

@@ -167,7 +167,7 @@ impl Component for CodePanel {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let parts = [self.script, ctx.props().session.page().programs.engine()];
+        let parts = [self.script, ctx.props().session.state().programs.engine()];
         let has_failed = parts.contains(&LoadState::Failed) && !parts.contains(&LoadState::Loading);
         html! {
             <section class="workbench" aria-label="Code" hidden={!ctx.props().is_shown}>
@@ -184,7 +184,7 @@ impl Component for CodePanel {
                             { "Try again" }
                         </button>
                     </div>
-                } else if ctx.props().session.page().programs.is_engine_building() {
+                } else if ctx.props().session.state().programs.is_engine_building() {
                     <p class="awaited" role="status">
                         { "The JavaScript engine is still building, and the editor will open when \
                            it's ready. Check your terminal for progress." }
@@ -310,7 +310,7 @@ impl CodePanel {
     /// it is untouched, by an edit.
     fn run(&mut self, session: &Session, is_requested: bool) {
         self.check(session);
-        let may_run = is_requested || session.page().may_run_program();
+        let may_run = is_requested || session.state().may_run_program();
         if may_run {
             self.give(session, None);
         }
@@ -338,7 +338,7 @@ impl CodePanel {
         self.draft.runs_as(&program.source);
         self.sent = Some(program.clone());
         if cluster.is_some()
-            || !session.page().editor.is_edited && session.playground().program().is_none()
+            || !session.state().editor.is_edited && session.playground().program().is_none()
         {
             return session.send(EditorEvent::Preview(program, cluster));
         }
@@ -350,14 +350,14 @@ impl CodePanel {
     /// Keeps the draft and the run together.
     fn sync(&mut self, ctx: &Context<Self>) {
         let session = &ctx.props().session;
-        if !session.page().is_editor_ready() {
+        if !session.state().is_editor_ready() {
             return;
         }
-        let exercise = session.page().editor.exercise.clone();
+        let exercise = session.state().editor.exercise.clone();
         if self.asked != exercise {
             self.change_exercise(ctx.props(), exercise);
         }
-        if session.page().module().is_some() {
+        if session.state().module().is_some() {
             // The editor is shown for such a run only during an exercise, which the run has
             // replaced.
             return session.send(GuideRequest::StopBuilding);
@@ -381,7 +381,7 @@ impl CodePanel {
                 self.note_edit(ctx);
             }
         }
-        let file = session.page().editor.file.clone();
+        let file = session.state().editor.file.clone();
         if let Some(text) = file {
             session.send(EditorEvent::FileTaken);
             ctx.link().send_message(Message::Open(text));
@@ -390,7 +390,7 @@ impl CodePanel {
 
     /// Derives the finding and the marks from the run.
     fn look(&mut self, props: &Props) {
-        if !props.session.page().is_editor_ready() {
+        if !props.session.state().is_editor_ready() {
             return;
         }
         let playground = props.session.playground();
@@ -411,7 +411,7 @@ impl CodePanel {
         let Program { nodes, source } = program;
         self.nodes = nodes;
         // After a reload, the draft can be newer than the saved run.
-        let is_own = is_first && !session.page().shows_shared();
+        let is_own = is_first && !session.state().shows_shared();
         let ahead = Draft::all().into_iter().find(|draft| is_own && draft.is_ahead_of(&source));
         let unfinished = self.unfinished.take_if(|(ran, _)| *ran == source).map(|(_, draft)| draft);
         self.show(ahead.or(unfinished).unwrap_or_else(|| Draft::of(source.text())));

@@ -158,7 +158,7 @@ impl<'a> Report<'a> {
         let lesson =
             self.weakness.filter(|weakness| is_current && is_broken(weakness)).filter(is_unchanged);
         let tone = if is_fault { Some("fault") } else { self.verdict.as_ref().map(|_| "good") };
-        let is_module = self.session.page().module().is_some();
+        let is_module = self.session.state().module().is_some();
         let shown_change = || playground.change().filter(|change| self.shows(change));
         html! {
             <div
@@ -199,7 +199,7 @@ impl<'a> Report<'a> {
         }
         let playground = self.session.playground();
         let ran = playground.lines_that_ran().filter(|_| !playground.is_playing());
-        let hint = match (self.session.page().module(), self.session.page().lab()) {
+        let hint = match (self.session.state().module(), self.session.state().lab()) {
             (None, _) => HINT,
             (Some(_), None) => MODULE_HINT,
             (Some(_), Some(_)) => LAB_HINT,

@@ -42,7 +42,7 @@ pub(crate) fn grade(
     assignment: Option<&Assignment>,
 ) {
     collected.complete();
-    let has_desk = session.page().homework.class_submissions.is_some();
+    let has_desk = session.state().homework.class_submissions.is_some();
     if !collected.answers.is_empty() || (has_desk && assignment.is_some()) {
         let assignment_link = assignment.map(Assignment::to_fragment);
         return session

@@ -50,7 +50,7 @@ pub(crate) fn GuideBar(props: &Props) -> Html {
     let parts = match shown {
         Some(GuideContent::Recording(status)) => return recording_bar(status, on_ask),
         None | Some(GuideContent::Challenge(..)) => Parts::default(),
-        Some(GuideContent::Tour(tour)) => of_tour(*tour, session.page().has_deferred, on_ask),
+        Some(GuideContent::Tour(tour)) => of_tour(*tour, session.state().has_deferred, on_ask),
         Some(GuideContent::Lesson(caption, _)) => {
             lesson::step(caption, props.feedback.as_deref(), session, on_ask)
         }

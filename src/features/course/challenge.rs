@@ -193,7 +193,7 @@ fn limits_and_hints(
     let time = challenge.within.map(|max| format!("{} of {}", span(grade.time), span(max)));
     let left = challenge.hints.len() - hints;
     let on_hint = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Hint);
-    let on_hand_in = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::HandIn);
+    let on_hand_in = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::SubmitHomework);
     let clock =
         if is_paused { "Paused. Make a move, then press Play." } else { "The clock is running." };
     let hint_label =
@@ -294,7 +294,7 @@ fn success_message(view: &ChallengeView, solved: SolutionPoint, best: Option<Bes
 }
 
 fn after_buttons(props: &Props) -> Html {
-    let onclick = props.session.on_click(GuideRequest::HandIn);
+    let onclick = props.session.on_click(GuideRequest::SubmitHomework);
     let hand_in = html! {
         <button key="hand-in" type="button" class="button" {onclick}>{ "Hand in…" }</button>
     };

@@ -114,7 +114,8 @@ fn row(protocol: &'static Protocol, done: &[Rc<ExperimentResult>], session: &Ses
         }
     };
     let failure = protocol.weakness.as_ref().filter(|_| !done.is_empty()).map(|weakness| {
-        let onclick = close_then(session).reform(move |_| GuideRequest::Refute(weakness));
+        let onclick =
+            close_then(session).reform(move |_| GuideRequest::FindCounterexample(weakness));
         html! {
             <button type="button" class="button" {onclick}>
                 { format!("Find {}", weakness.words) }
@@ -143,7 +144,7 @@ fn result(measured: &Rc<ExperimentResult>, title: &str, session: &Session) -> Ht
         move |_| {
             close_now(&session);
             match session.apply(Input::Open(Box::new(measured.archive.clone()))) {
-                Ok(()) => session.send(Notice::news(words.clone())),
+                Ok(()) => session.send(Notice::info(words.clone())),
                 Err(why) => session.show_problem(why),
             }
             focus::set_when_rendered(".stage");

@@ -16,7 +16,7 @@ use crate::features::course::homework::assignment::NextPart;
 use crate::features::course::homework::terms_of;
 use crate::features::course::outcome::{outcome, popover};
 use crate::features::course::plans::next_part_button;
-use crate::model::guide::is_over;
+use crate::model::guide::is_lesson_finished;
 use crate::model::guide::request::GuideRequest;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
@@ -39,7 +39,7 @@ pub(super) fn step(
     session: &Session,
     on_ask: &Callback<GuideRequest>,
 ) -> Parts {
-    let retry = session.page().retry_position(caption.number);
+    let retry = session.state().retry_position(caption.number);
     let prediction = caption
         .question
         .as_ref()
@@ -91,7 +91,7 @@ fn beside_title(
         html! { <i key={number} data-is={progress} /> }
     });
     let on = caption.goes_on_by_itself;
-    let on_auto = on_ask.reform(move |_: web_sys::MouseEvent| GuideRequest::ByItself(!on));
+    let on_auto = on_ask.reform(move |_: web_sys::MouseEvent| GuideRequest::AutoAdvance(!on));
     html! {
         <>
             <span class="guide-dots" aria-hidden="true">{ for dots }</span>
@@ -100,7 +100,7 @@ fn beside_title(
                 <span class="guide-state">{ state }</span>
             </span>
             <span class="guide-note">
-                { if is_over(caption) && retry.is_none() { "The cluster is yours now." } else { "" } }
+                { if is_lesson_finished(caption) && retry.is_none() { "The cluster is yours now." } else { "" } }
             </span>
             <div class="guide-small">
                 <button type="button" class="button" popovertarget={GLOSSARY_ID}>
@@ -255,7 +255,7 @@ pub(super) fn after(
     session: &Session,
     on_ask: &Callback<GuideRequest>,
 ) -> Parts {
-    let prompt = session.page().plan_prompt().map(|prompt| html! { <p><b>{ prompt }</b></p> });
+    let prompt = session.state().plan_prompt().map(|prompt| html! { <p><b>{ prompt }</b></p> });
     Parts {
         title: caption.title.clone(),
         beside_title: html! {
@@ -336,7 +336,8 @@ fn failure_button(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
     let weakness =
         Protocol::named(caption.id.as_str()).and_then(|protocol| protocol.weakness.as_ref());
     let Some(weakness) = weakness else { return Html::default() };
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Refute(weakness));
+    let onclick =
+        on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::FindCounterexample(weakness));
     html! {
         <button
             key="failure"
@@ -371,7 +372,7 @@ pub(super) fn onward_buttons(
     session: &Session,
     on_ask: &Callback<GuideRequest>,
 ) -> Html {
-    if let Some(at) = session.page().plan {
+    if let Some(at) = session.state().plan {
         return next_part_button(at.next(), on_ask);
     }
     let is_assigned = terms_of(id).is_assigned;

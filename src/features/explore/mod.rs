@@ -56,7 +56,7 @@ pub(crate) fn ExploreDialog(props: &Props) -> Html {
                 role="tabpanel"
                 aria-labelledby={tab_id(topic)}
             >
-                <p>{ topic.about() }</p>
+                <p>{ topic.description() }</p>
                 if topic == Topic::OwnProgram {
                     <TerminalCommands on_code={on_choose.reform(|()| Shortcut::Code)} />
                 } else {
@@ -108,8 +108,8 @@ fn tabs(shown: Topic, on_key: &Callback<Shortcut>) -> Html {
 
 /// An item with its picture. Only the title is its accessible name.
 fn tile(item: Item, has_engine: bool, on_choose: &Callback<Shortcut>) -> Html {
-    let Item { title, label, about, source, scene, shortcut } = item;
-    let about = about.replace('`', "");
+    let Item { title, label, description, source, scene, shortcut } = item;
+    let description = description.replace('`', "");
     // Counterexamples and incidents are many, and their titles tell their story.
     let is_brief = matches!(scene, Scene::Counterexample(_) | Scene::Incident(_));
     html! {
@@ -117,14 +117,14 @@ fn tile(item: Item, has_engine: bool, on_choose: &Callback<Shortcut>) -> Html {
             <button
                 type="button"
                 class="tile"
-                aria-description={format!("{label}. {about}")}
-                title={is_brief.then(|| about.clone())}
+                aria-description={format!("{label}. {description}")}
+                title={is_brief.then(|| description.clone())}
                 onclick={on_choose.reform(move |_| shortcut)}
             >
                 <Thumbnail {scene} {has_engine} />
                 <b>{ title }</b>
                 if source.is_none() { <small aria-hidden="true">{ &label }</small> }
-                if !is_brief { <span class="tile-about" aria-hidden="true">{ &about }</span> }
+                if !is_brief { <span class="tile-about" aria-hidden="true">{ &description }</span> }
             </button>
             if let Some(source) = source {
                 <a

@@ -23,7 +23,7 @@ impl HeldMessages {
     /// Holds the messages that the open popup shows, and releases the others.
     #[inline(never)]
     pub(crate) fn follow(&mut self, session: &Session) {
-        let opened = session.page().main_view.opened;
+        let opened = session.state().main_view.popup;
         let is_same = std::mem::replace(&mut self.opened, opened) == opened;
         let flying: Vec<_> = self
             .asked

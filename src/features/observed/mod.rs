@@ -62,10 +62,10 @@ fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
     let connection = Connection::to_hub("/hub/etcd", move |event| {
         let Some(line) = of_events.upgrade() else { return };
         match event {
-            ConnectionEvent::Open => session.send(ObservedEvent::Lost(None)),
+            ConnectionEvent::Open => session.send(ObservedEvent::ConnectionChanged(None)),
             ConnectionEvent::Message(bytes) => {
                 match kvorum_hub_protocol::read(&bytes, LIMITS.host_message_bytes) {
-                    Ok(message) => session.send(ObservedEvent::Heard(message)),
+                    Ok(message) => session.send(ObservedEvent::Update(message)),
                     Err(why) => session.show_problem(why.to_string()),
                 }
             }
@@ -73,7 +73,9 @@ fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
                 let gone = "The process running the real cluster has exited. Everything observed \
                     so far is still here, so save it as a recording before you restart the \
                     process.";
-                session.send(ObservedEvent::Lost(Some(reason.unwrap_or_else(|| gone.to_string()))));
+                session.send(ObservedEvent::ConnectionChanged(Some(
+                    reason.unwrap_or_else(|| gone.to_string()),
+                )));
                 let again = {
                     let (line, session) = (Rc::downgrade(&line), session.clone());
                     Timeout::new(RECONNECT_DELAY_MS, move || {

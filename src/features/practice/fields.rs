@@ -44,7 +44,7 @@ impl Editor {
         let session = self.session.clone();
         Callback::from(move |value| {
             let response =
-                session.page().practice.attempt().map(|attempt| attempt.response.clone());
+                session.state().practice.attempt().map(|attempt| attempt.response.clone());
             if let Some(mut response) = response {
                 change(&mut response, value);
                 session.send(PracticeEvent::Edit(response));

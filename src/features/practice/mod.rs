@@ -37,14 +37,14 @@ struct Props {
 }
 
 #[inline(never)]
-pub(crate) fn screen(page: &AppState, session: &Session) -> Html {
+pub(crate) fn screen(state: &AppState, session: &Session) -> Html {
     html! {
         <PracticeScreen
             session={session.clone()}
-            view={page.practice.view}
-            round={page.practice.round.as_deref().cloned()}
-            progress={page.practice.progress.clone().unwrap_or_default()}
-            can_watch={page.can_watch_problem()}
+            view={state.practice.view}
+            round={state.practice.round.as_deref().cloned()}
+            progress={state.practice.progress.clone().unwrap_or_default()}
+            can_watch={state.can_watch_problem()}
         />
     }
 }
@@ -70,8 +70,9 @@ fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -
 
 /// The line that replaces the cluster's status in the header.
 #[inline(never)]
-pub(crate) fn heading(page: &AppState) -> String {
-    let round = page.practice.round.as_ref().filter(|_| page.practice.view == PracticeView::Round);
+pub(crate) fn heading(state: &AppState) -> String {
+    let round =
+        state.practice.round.as_ref().filter(|_| state.practice.view == PracticeView::Round);
     let Some(round) = round else { return "Practice".to_string() };
     let mode = match &round.review {
         Some(review) => review::title(review),

@@ -11,16 +11,16 @@ use crate::model::AppState;
 use crate::ui::session::Session;
 
 #[inline(never)]
-pub(crate) fn watch_bar(page: &AppState, session: &Session) -> Html {
-    let node = page.practice.attempt().and_then(Attempt::node);
-    let can_deliver = page.can_deliver_watched_message();
+pub(crate) fn watch_bar(state: &AppState, session: &Session) -> Html {
+    let node = state.practice.attempt().and_then(Attempt::node);
+    let can_deliver = state.can_deliver_watched_message();
     let text = match node {
         Some(node) => format!("You are {node}."),
         None => "These are the logs from your practice problem.".to_string(),
     };
 
-    let cluster = page.playground.cluster();
-    let variables = page.practice.attempt().and_then(|attempt| attempt.problem.variables(cluster));
+    let cluster = state.playground.cluster();
+    let variables = state.practice.attempt().and_then(|attempt| attempt.problem.variables(cluster));
 
     let back_class = if can_deliver { "button" } else { "button primary" };
     html! {

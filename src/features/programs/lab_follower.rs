@@ -55,7 +55,7 @@ async fn follow(session: Session) {
             Ok(()) => {}
         }
         match &lab.build {
-            BuildState::Failed(_) if session.page().module().is_some() => {
+            BuildState::Failed(_) if session.state().module().is_some() => {
                 session.send(EditorEvent::ShowModule)
             }
             BuildState::Failed(message) => session.show_problem(message),
@@ -68,22 +68,23 @@ async fn follow(session: Session) {
 /// Whether the shown run is the user's own, and is not about to be replaced. The hub plays the run
 /// of a hidden page.
 fn can_take_build(session: &Session) -> bool {
-    let page = session.page();
-    let is_settled = !page::is_hidden() && !page.is_loading() && page.run_ids().1.is_none();
-    is_settled && !page.activity.owns_run() && page.observation().is_none()
+    let state = session.state();
+    let is_settled = !page::is_hidden() && !state.is_loading() && state.run_ids().1.is_none();
+    is_settled && !state.activity.owns_run() && state.observation().is_none()
 }
 
 fn take_build(session: &Session, lab: &LabStatus) {
     let taken = page::session_get(TAKEN_KEY).unwrap_or_default();
     let previous = taken.strip_prefix(&format!("{} ", lab.server)).and_then(ModuleRef::parse);
     page::session_set(TAKEN_KEY, &format!("{} {}", lab.server, lab.program));
-    let is_first = matches!(session.page().programs.lab, Lab::Awaited);
+    let is_first = matches!(session.state().programs.lab, Lab::Awaited);
     let is_asked = |name| is_first && page::has_parameter(name);
     let shows_other = (is_first && page::link().is_some()) || is_asked("stage");
     if previous == Some(lab.program) || shows_other {
         return;
     }
-    let program = session.page().module().map_or(lab.program, |own| lab.program_for(own, previous));
+    let program =
+        session.state().module().map_or(lab.program, |own| lab.program_for(own, previous));
     let nodes = lab.nodes.filter(|_| previous.is_none() && !is_asked("nodes"));
     module_runs::run(session, program, nodes);
     if previous.is_none() && !is_asked("mode") {

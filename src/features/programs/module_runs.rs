@@ -14,7 +14,7 @@ use crate::ui::session::Session;
 
 /// Gives a module that the user has opened to the run that waits for it, or else runs it.
 pub(crate) fn supply_or_run(session: &Session, program: ModuleRef) {
-    if session.page().wants_module(program.digest) {
+    if session.state().wants_module(program.digest) {
         return session.send(ProgramEvent::Supplied(program.digest));
     }
     session.forget_notice();
@@ -44,7 +44,7 @@ fn begin(session: &Session, program: ModuleRef, nodes: u32, seed: u64) -> Result
 /// one.
 #[inline(never)]
 pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
-    let program = session.page().module().or_else(|| session.page().lab().map(|lab| lab.program));
+    let program = session.state().module().or_else(|| session.state().lab().map(|lab| lab.program));
     match program.filter(|program| go::is_open(program.digest)) {
         None => {
             let paper =
@@ -64,7 +64,7 @@ pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<
 /// Replaces a run of a module by a new cluster without one.
 pub(crate) fn leave(session: &Session) {
     let ClusterConfig { nodes, seed } = session.playground().recording().cluster_config;
-    if session.page().module().is_some() {
+    if session.state().module().is_some() {
         // Only a mirror refuses this, and it has no editor.
         let _ = session.apply(Input::Restart { nodes, seed });
     }
@@ -72,7 +72,7 @@ pub(crate) fn leave(session: &Session) {
 
 /// Plays the shown run again with the lab's last build.
 pub(crate) fn run_last_build(session: &Session) {
-    if let Some((lab, own)) = session.page().lab().zip(session.page().module()) {
+    if let Some((lab, own)) = session.state().lab().zip(session.state().module()) {
         let (session, program) = (session.clone(), lab.program_for(own, Some(lab.program)));
         spawn_local(async move {
             match fetch_module(&session, program.digest).await {

@@ -28,7 +28,7 @@ pub(crate) fn load_engine(session: Session) {
 
 /// Loads the engine, and waits for it. Fails with a sentence for the user.
 pub(crate) async fn await_engine(session: &Session) -> Result<(), &'static str> {
-    let state = || session.page().programs.engine();
+    let state = || session.state().programs.engine();
     session.send(ProgramEvent::LoadEngine);
     while state() == LoadState::Loading {
         TimeoutFuture::new(POLL_MS).await;
@@ -37,7 +37,7 @@ pub(crate) async fn await_engine(session: &Session) -> Result<(), &'static str> 
 }
 
 #[inline(never)]
-pub(crate) fn fetch_modules(session: Session, needed: Vec<Digest>, of_branches: Vec<Digest>) {
+pub(crate) fn fetch_modules(session: Session, needed: Vec<Digest>, for_all_branches: Vec<Digest>) {
     let open = |all: &[Digest]| all.iter().copied().filter(|digest| go::is_open(*digest)).collect();
     session.send(ProgramEvent::Opened(open(&needed)));
     spawn_local(async move {
@@ -47,7 +47,7 @@ pub(crate) fn fetch_modules(session: Session, needed: Vec<Digest>, of_branches: 
         }
         session.send(ProgramEvent::Opened(open(&needed)));
         session.send(ProgramEvent::Fetched(needed.clone(), problem));
-        for digest in of_branches.into_iter().filter(|digest| !needed.contains(digest)) {
+        for digest in for_all_branches.into_iter().filter(|digest| !needed.contains(digest)) {
             // Without its module, only that branch is refused.
             let _ = fetch_module(&session, digest).await;
         }

@@ -91,11 +91,11 @@ pub(crate) async fn learn(
         session.send(ProgramEvent::LoadEngine);
     }
     while !waiting.is_empty() || !at_work.is_empty() {
-        if session.page().programs.engine() == LoadState::Failed {
+        if session.state().programs.engine() == LoadState::Failed {
             return Err(GradingError::NoEngine);
         }
         let is_free = |at_work: &Vec<_>| at_work.len() < workers() as usize;
-        while session.page().programs.engine() != LoadState::Loading && is_free(&at_work) {
+        while session.state().programs.engine() != LoadState::Loading && is_free(&at_work) {
             let Some(trial) = waiting.pop() else { break };
             let verdict = Rc::new(RefCell::new(None));
             let own = Rc::clone(&verdict);

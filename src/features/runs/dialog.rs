@@ -43,7 +43,7 @@ pub(crate) fn RunsDialog(props: &Props) -> Html {
         move |()| reload.emit(())
     });
     let session = &props.handles.session;
-    let current = session.page().saved_as().cloned();
+    let current = session.state().saved_as().cloned();
     let is_current = |run: &StoredRun| {
         let is_it = |entry: &Entry| entry.id == run.id || entry.replaces.as_ref() == Some(&run.id);
         current.as_ref().is_some_and(is_it)

@@ -35,7 +35,7 @@ pub(crate) fn save(session: &Session, name: &str) {
     let playground = session.playground();
     let run = playground.saved_run();
     let (archive, mut text) = (&run.archive, run.to_string());
-    if let Some(shown) = session.page().module().and(archive.branches.get(archive.current)) {
+    if let Some(shown) = session.state().module().and(archive.branches.get(archive.current)) {
         text = with_trace(text, &shown.recording, playground.behavior(), shown.played);
     }
     download(&file_name(name, "kvorum"), &text);
@@ -48,7 +48,7 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
     if go_files.is_empty() {
         return open_others(session, others);
     }
-    let ids_before = session.page().run_ids();
+    let ids_before = session.state().run_ids();
     spawn_local(async move {
         let mut last = None;
         for file in &go_files {
@@ -57,7 +57,7 @@ pub(super) fn open_all(session: Session, files: Vec<web_sys::File>) {
         }
         match last.filter(|_| others.is_empty()) {
             // Something else was opened or begun meanwhile.
-            _ if session.page().run_ids() != ids_before && !session.page().awaits_module() => {}
+            _ if session.state().run_ids() != ids_before && !session.state().awaits_module() => {}
             Some(program) => module_runs::supply_or_run(&session, program),
             None => open_others(session, others),
         }
@@ -81,14 +81,14 @@ pub(crate) fn open(session: Session, file: web_sys::File) {
         return;
     }
     let name = file.name();
-    let ids_before = session.page().run_ids();
-    let has_desk = session.page().homework.class_submissions.is_some();
+    let ids_before = session.state().run_ids();
+    let has_desk = session.state().homework.class_submissions.is_some();
     // The notice may be about an earlier version of this file.
     session.forget_notice();
     spawn_local(async move {
         match read_bytes(file.clone()).await {
             // Something else was opened or begun meanwhile.
-            Some(_) if session.page().run_ids() != ids_before => {}
+            Some(_) if session.state().run_ids() != ids_before => {}
             Some(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
                 open_program(&session, &bytes)
             }

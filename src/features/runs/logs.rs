@@ -22,7 +22,7 @@ pub(super) fn open_several(session: Session, files: Vec<File>) {
         }
         return collect(session, files);
     }
-    let ids_before = session.page().run_ids();
+    let ids_before = session.state().run_ids();
     spawn_local(async move {
         let mut texts = Vec::new();
         for file in &files {
@@ -36,7 +36,7 @@ pub(super) fn open_several(session: Session, files: Vec<File>) {
         match merged {
             None => collect(session, files),
             // Something else was opened or begun meanwhile.
-            Some(_) if session.page().run_ids() != ids_before => {}
+            Some(_) if session.state().run_ids() != ids_before => {}
             Some(Ok(recording)) => session.send(ObservedEvent::Recording(Box::new(recording))),
             Some(Err(why)) => session.show_problem(format!("These files can't be merged: {why}.")),
         }

@@ -20,13 +20,13 @@ pub(super) fn is_module(file: &File) -> bool {
 
 /// Opens the module without running it, or tells the user why not.
 pub(super) async fn open(session: &Session, file: &File) -> Option<ModuleRef> {
-    let waiting = Notice::news("Opening the Go module…");
+    let waiting = Notice::info("Opening the Go module…");
     session.send(waiting.clone());
     let opened = match read(file).await {
         Some(bytes) => open_module(session, &bytes).await,
         None => Err(UNREADABLE.into()),
     };
-    if session.page().notice() == Some(waiting) {
+    if session.state().notice() == Some(waiting) {
         session.forget_notice();
     }
     opened.map_err(|why| session.show_problem(why)).ok()

@@ -51,7 +51,7 @@ struct Target {
 
 /// The query and the fragment of the link to the run as it is now, or to a lesson.
 fn link_to(session: &Session, Target { lesson, start }: &Target) -> String {
-    let mode = session.page().appearance.chosen_mode().map(|mode| format!("mode={}", mode.name()));
+    let mode = session.state().appearance.chosen_mode().map(|mode| format!("mode={}", mode.name()));
     let (query, fragment) = match lesson {
         Some(lesson) => (lesson.query.clone(), lesson.fragment.clone()),
         None => (Vec::new(), Some(fragment(session, *start))),
@@ -85,7 +85,7 @@ fn content(session: &Session, target: &Target, link: &str) -> Callback<(), Conte
 pub(crate) fn Share(props: &Props) -> Html {
     let field = use_node_ref();
     let status = use_state(String::new);
-    let (shows_code, shows_frame) = (use_state(|| false), use_state(|| false));
+    let (is_editor_open, shows_frame) = (use_state(|| false), use_state(|| false));
     let lesson = use_memo((), |()| SharedLesson::of(&props.session));
     let target = use_state(|| Target {
         lesson: lesson.as_ref().as_ref().and_then(SharedLesson::talk_link),
@@ -107,8 +107,12 @@ pub(crate) fn Share(props: &Props) -> Html {
         Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
     };
     let on_save = on_save(props.session.clone(), talk.cloned(), status.setter());
-    let actions =
-        Actions { on_copy, on_save, on_code: toggle(&shows_code), on_embed: toggle(&shows_frame) };
+    let actions = Actions {
+        on_copy,
+        on_save,
+        on_code: toggle(&is_editor_open),
+        on_embed: toggle(&shows_frame),
+    };
     let destinations = lesson.map(|shared| shared.destinations(target.lesson.as_ref(), &on_lesson));
     let slides = lesson.map(|shared| slides(shared, status.setter()));
     html! {
@@ -137,7 +141,9 @@ pub(crate) fn Share(props: &Props) -> Html {
             { buttons(&props.session, actions, is_short, has_base) }
             <div hidden={lesson.is_none()}>{ slides }</div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
+            if *is_editor_open {
+                <QrDialog link={link.clone()} on_close={switch_off(&is_editor_open)} />
+            }
             if *shows_frame {
                 <Embed
                     session={props.session.clone()}
@@ -259,7 +265,7 @@ fn on_save(
                 "the walkthrough with your notes"
             }
             None => {
-                let name = session.page().saved_as().map(|entry| entry.name.clone());
+                let name = session.state().saved_as().map(|entry| entry.name.clone());
                 files::save(&session, &name.unwrap_or_else(|| session.playground().title()));
                 "the run with all its branches"
             }

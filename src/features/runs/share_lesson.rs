@@ -33,11 +33,11 @@ pub(super) struct LessonLink {
 
 impl SharedLesson {
     pub(super) fn of(session: &Session) -> Option<Self> {
-        let lesson = match &session.page().activity {
+        let lesson = match &session.state().activity {
             Activity::Lesson(active) => active.player.lesson().clone(),
             _ => return None,
         };
-        let number = session.page().caption()?.number;
+        let number = session.state().caption()?.number;
         let (id, title) = (&lesson.heading.id, &lesson.heading.title);
         let projector = page::has(".page[data-projector]").then(|| "projector".to_string());
         let link = |label, place: Option<String>, text: Option<&str>| LessonLink {

@@ -24,7 +24,7 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
     let session = &props.handles.session;
     let made = use_memo((), |()| {
         let link = session
-            .page()
+            .state()
             .observation()
             .and_then(|trace| trace.to_fragment())
             .map(|fragment| format!("#{fragment}"));
@@ -33,7 +33,7 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
     let (link, now) = &*made;
     let name = session.exported().title();
     let save = callback(session.clone(), move |session, _| session.save_recording());
-    let is_live = session.page().is_live();
+    let is_live = session.state().is_live();
     html! {
         <Dialog
             class="dialog share"

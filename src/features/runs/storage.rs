@@ -107,8 +107,8 @@ impl Storage {
 
     /// Opens a saved run, unless something else was opened or begun meanwhile.
     pub(super) async fn reopen(&self, run: TabRun) {
-        let ids_before = self.session.page().run_ids();
-        let found = self.find(run).await.filter(|_| self.session.page().run_ids() == ids_before);
+        let ids_before = self.session.state().run_ids();
+        let found = self.find(run).await.filter(|_| self.session.state().run_ids() == ids_before);
         if let Some(run) = found {
             self.session.send(Event::open_saved(&run.text, RunSource::Stored(run.entry())));
         }

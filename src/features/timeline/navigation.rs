@@ -90,7 +90,7 @@ fn branches(props: &Props) -> Html {
         let list: HtmlSelectElement = event.target_unchecked_into();
         session.send(Input::Branch(list.value().parse().unwrap_or_default()));
         // The user may still decline.
-        if session.page().asks_to_take_back() {
+        if session.state().is_confirmation_open() {
             list.set_value(&session.playground().branch().to_string());
         }
     };

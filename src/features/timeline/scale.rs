@@ -11,14 +11,14 @@ pub(crate) struct Scale {
     pub(crate) squeeze: Squeeze,
     /// The visible part, in squeezed time.
     pub(crate) span: Span,
-    pub(crate) tells_story: bool,
+    pub(crate) has_simple_timeline: bool,
 }
 
 impl Scale {
     pub(crate) fn of(playground: &dyn ViewSource, frame: &FrameContext) -> Self {
-        let tells_story = frame.look().tells_story;
-        if !tells_story {
-            return Self { squeeze: Squeeze::default(), span: frame.span(), tells_story };
+        let has_simple_timeline = frame.look().has_simple_timeline;
+        if !has_simple_timeline {
+            return Self { squeeze: Squeeze::default(), span: frame.span(), has_simple_timeline };
         }
         let squeeze = Squeeze::new(playground.timeline().marks().iter().map(|mark| mark.at));
         let end = squeeze.apply(playground.end().max(playground.now()));
@@ -27,6 +27,6 @@ impl Scale {
         while Time::ZERO + width <= end {
             width = width + width / 4;
         }
-        Self { span: Span { from: Time::ZERO, width }, squeeze, tells_story }
+        Self { span: Span { from: Time::ZERO, width }, squeeze, has_simple_timeline }
     }
 }

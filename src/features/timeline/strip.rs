@@ -77,7 +77,7 @@ struct StripKey {
     now: i64,
     end: i64,
     span: Span,
-    tells_story: bool,
+    has_simple_timeline: bool,
     terms: usize,
     marks: usize,
     parting: Option<Time>,
@@ -106,11 +106,11 @@ impl Strip {
         &mut self,
         document: &Document,
         palette: &Rc<Palette>,
-        page: &AppState,
+        state: &AppState,
         of: &Scale,
     ) {
-        let playground = page.shown();
-        let branch = (page.playground.run_id(), page.playground.branch());
+        let playground = state.shown();
+        let branch = (state.playground.run_id(), state.playground.branch());
         let (timeline, span, parting) = (playground.timeline(), of.span, playground.parting());
         let (now, end) = (playground.now(), playground.end().max(playground.now()));
         let scale = |size: (f64, f64)| size.0 / to_f64(span.width).max(1.0);
@@ -120,7 +120,7 @@ impl Strip {
         let wanted = |size| StripKey {
             now: half_pixels(now, size),
             end: half_pixels(end, size),
-            tells_story: of.tells_story,
+            has_simple_timeline: of.has_simple_timeline,
             span,
             terms: timeline.terms.len(),
             marks: timeline.marks().len(),
@@ -129,7 +129,7 @@ impl Strip {
         };
         let Some((ctx, ratio)) = self.picture.begin(document, palette, wanted) else { return };
         if let Some(canvas) = ctx.canvas() {
-            let _ = canvas.toggle_attribute_with_force("data-quiet", of.tells_story);
+            let _ = canvas.toggle_attribute_with_force("data-quiet", of.has_simple_timeline);
         }
 
         let size = self.picture.size();
@@ -137,7 +137,7 @@ impl Strip {
         let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
         // The filters of marks and terms compare times of the run, which end later than squeezed
         // ones.
-        let span = if of.tells_story {
+        let span = if of.has_simple_timeline {
             Span { width: end.since(Time::ZERO).max(span.width), ..span }
         } else {
             span
@@ -145,10 +145,10 @@ impl Strip {
         let sheet = StripPainter { ctx, ratio, palette, scale, span, of, now, end, width: size.0 };
         sheet.draw_axis();
         let mut above = sheet.label_row(timeline, parting);
-        if page.playground.base().is_some() {
+        if state.playground.base().is_some() {
             above.reserve(0.0, REWIND_END_WIDTH);
         }
-        if of.tells_story {
+        if of.has_simple_timeline {
             self.names.follow(playground, branch);
             sheet.draw_names(&self.names.known, above);
         } else {

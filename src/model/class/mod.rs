@@ -50,7 +50,7 @@ pub(crate) enum Followers {
 impl AppState {
     /// Whether a class or a second window is following this tab.
     pub(crate) fn is_followed(&self) -> bool {
-        self.hub.class().is_some() || self.windows.is_open()
+        self.server.class().is_some() || self.second_window.is_open()
     }
 
     /// What the host is looking at, if this tab is following one.
@@ -61,7 +61,7 @@ impl AppState {
     /// The client number and name of each participant in the class that this tab hosts or has
     /// joined.
     fn client_names(&self) -> &[(u32, String)] {
-        if let Some(hosted) = self.hub.class() {
+        if let Some(hosted) = self.server.class() {
             &hosted.class.names
         } else if let Some(participant) = self.participant() {
             &participant.class.names

@@ -47,7 +47,7 @@ pub(crate) enum ParticipantEvent {
 pub(crate) enum Connection {
     #[default]
     Joining,
-    Follows,
+    Following,
     /// The connection was lost, and the app is trying to reconnect.
     Disconnected,
     /// The class rejected this tab for this reason.
@@ -180,8 +180,8 @@ impl AppState {
     /// before a reload.
     pub(in crate::model) fn join_class(&mut self) {
         let new_id = self.random_id();
-        let participant = Participant::new(&self.visit, new_id);
-        let private_copy = match self.visit.stored(StorageKey::Copy) {
+        let participant = Participant::new(&self.startup, new_id);
+        let private_copy = match self.startup.stored(StorageKey::Copy) {
             Some(text) if !participant.view.is_window => SavedRun::parse(text).ok(),
             _ => None,
         };
@@ -275,7 +275,7 @@ impl AppState {
             // A second window gets this in response to each heartbeat.
             ToParticipant::Welcome { .. } if view.is_window => {
                 if view.status == Connection::Disconnected {
-                    self.set_connection_status(Connection::Follows);
+                    self.set_connection_status(Connection::Following);
                 }
             }
             ToParticipant::Welcome { client } => {
@@ -286,7 +286,7 @@ impl AppState {
             }
 
             ToParticipant::Shows(update) if view.follows() => self.apply_host_update(&update),
-            ToParticipant::Look(bytes) if self.follows() => {
+            ToParticipant::Look(bytes) if self.is_mirror() => {
                 self.apply_host_focus(&bytes, has_sheets)
             }
             ToParticipant::Shows(_) | ToParticipant::Look(_) => {}
@@ -307,7 +307,7 @@ impl AppState {
         // On a narrow screen, the Details drawer would cover the cluster.
         let shows_details = focus.mode == Mode::Study && !has_sheets;
         self.follow_host(&focus, shows_details);
-        self.emit(Effect::Point(focus.pointed));
+        self.emit(Effect::Highlight(focus.pointed));
         self.update_participant_view(|view| view.host = focus);
     }
 
@@ -351,7 +351,7 @@ impl AppState {
                 for input in inputs {
                     self.handle_or_queue(Event::Background(input));
                 }
-                self.set_connection_status(Connection::Follows);
+                self.set_connection_status(Connection::Following);
             }
             Err(error) => self.set_connection_status(Connection::Refused(error.to_string())),
         }
@@ -371,7 +371,7 @@ impl AppState {
     /// Does a participant's periodic work: finishes a class that has ended, sends heartbeats, and
     /// reconnects.
     #[inline(never)]
-    pub(in crate::model) fn keep_following(&mut self) {
+    pub(in crate::model) fn tick_participant(&mut self) {
         let Some(participant) = &mut self.participant else { return };
         let view = Rc::clone(&participant.view);
 
@@ -402,7 +402,7 @@ impl AppState {
 
     /// Handles a change in the visibility of a participant's tab.
     #[inline(never)]
-    pub(in crate::model) fn follow_for(&mut self, visibility: Visibility) {
+    pub(in crate::model) fn on_participant_visibility_change(&mut self, visibility: Visibility) {
         let Some(participant) = &mut self.participant else { return };
 
         // A phone that has just woken up should reconnect right away.
@@ -416,9 +416,12 @@ impl AppState {
 
     /// Sends a client request to the host, which runs it on the cluster that this tab is mirroring.
     #[inline(never)]
-    pub(in crate::model) fn ask_host(&mut self, request: &ClientRequest) -> Result<(), String> {
+    pub(in crate::model) fn send_request_to_host(
+        &mut self,
+        request: &ClientRequest,
+    ) -> Result<(), String> {
         let message = FromParticipant::Request(request.to_string());
-        if self.participant().is_none_or(|view| view.status != Connection::Follows) {
+        if self.participant().is_none_or(|view| view.status != Connection::Following) {
             return Err(
                 "Your request wasn't sent because you're disconnected from the class.".into()
             );

@@ -29,7 +29,7 @@ pub(crate) struct ActiveLesson {
     pub(crate) player: Player,
     pub(in crate::model) quiz: Quiz,
     /// Whether the user has moved past the last step, to the summary.
-    pub(crate) is_after: bool,
+    pub(crate) shows_summary: bool,
     /// Whether the lesson is part of the student's assignment.
     pub(in crate::model) is_assigned: bool,
     /// Whether it's one of the course's lessons, rather than a story or a walkthrough.
@@ -62,7 +62,7 @@ impl Activity {
     }
 
     /// Whether this is the last step of the tour.
-    pub(in crate::model) fn ends_tour(&self) -> bool {
+    pub(in crate::model) fn is_last_tour_step(&self) -> bool {
         matches!(self, Self::Tour(tour) if tour.is_last())
     }
 }
@@ -71,10 +71,10 @@ impl Activity {
 #[derive(Default)]
 pub(in crate::model) struct Upcoming {
     /// A lesson or challenge that can't start yet.
-    pub(in crate::model) next: Option<Box<Next>>,
+    pub(in crate::model) next: Option<Box<PendingStart>>,
     /// Where the user left off before a reload. Cleared once that's resumed or something else
     /// starts.
-    pub(in crate::model) left: Option<GuidePosition>,
+    pub(in crate::model) resume_position: Option<GuidePosition>,
     /// The position that's currently in the tab's storage.
     pub(super) stored_position: Option<GuidePosition>,
     /// The quiz results that were most recently written to the tab's storage.
@@ -82,7 +82,7 @@ pub(in crate::model) struct Upcoming {
 }
 
 /// A lesson or challenge that can't start yet.
-pub(in crate::model) enum Next {
+pub(in crate::model) enum PendingStart {
     /// A lesson that's waiting for the JavaScript engine to load.
     Lesson { lesson: Lesson, step: usize, keeps_drawers: bool },
     /// A challenge whose setup is still running.
@@ -91,7 +91,7 @@ pub(in crate::model) enum Next {
 
 impl Upcoming {
     fn is_setting_up_challenge(&self) -> bool {
-        matches!(self.next.as_deref(), Some(Next::Challenge(_)))
+        matches!(self.next.as_deref(), Some(PendingStart::Challenge(_)))
     }
 
     pub(in crate::model) fn cancel_challenge(&mut self) {
@@ -149,7 +149,9 @@ fn pause_at(playground: &mut Playground, position: RunPosition) {
 impl AppState {
     /// Whether a lesson or challenge is active, or is waiting to start or resume.
     pub(crate) fn has_or_resumes_course(&self) -> bool {
-        self.activity.is_course() || self.upcoming.left.is_some() || self.upcoming.next.is_some()
+        self.activity.is_course()
+            || self.upcoming.resume_position.is_some()
+            || self.upcoming.next.is_some()
     }
 
     /// The caption of the active lesson.
@@ -166,7 +168,7 @@ impl AppState {
 
     /// Whether a challenge needs more setup or grading. That work continues even while the cluster
     /// is paused.
-    pub(crate) fn has_work(&self) -> bool {
+    pub(crate) fn has_challenge_work(&self) -> bool {
         self.upcoming.is_setting_up_challenge()
             || matches!(&self.activity, Activity::Challenge(challenge) if challenge.needs_grading)
     }
@@ -174,10 +176,11 @@ impl AppState {
     /// Does one batch of background work for a challenge: its setup if that's still running, and
     /// otherwise its grading.
     #[inline(never)]
-    pub(in crate::model) fn work(&mut self) {
-        let pending = self.upcoming.next.take_if(|next| matches!(**next, Next::Challenge(_)));
+    pub(in crate::model) fn do_challenge_work(&mut self) {
+        let pending =
+            self.upcoming.next.take_if(|next| matches!(**next, PendingStart::Challenge(_)));
         match pending.map(|boxed| *boxed) {
-            Some(Next::Challenge(setup)) => self.run_challenge_setup(*setup, 1, false),
+            Some(PendingStart::Challenge(setup)) => self.run_challenge_setup(*setup, 1, false),
             _ => self.grade_challenge(),
         }
     }
@@ -218,7 +221,7 @@ impl AppState {
                     self.emit(Effect::Render);
                 }
             }
-            Activity::Challenge(_) => self.work(),
+            Activity::Challenge(_) => self.do_challenge_work(),
             Activity::Free { .. } | Activity::Tour(_) | Activity::Recording(_) => {}
         }
     }
@@ -245,7 +248,7 @@ impl AppState {
         }
 
         // Don't overwrite a position that hasn't been resumed yet.
-        if self.upcoming.left.is_some() {
+        if self.upcoming.resume_position.is_some() {
             return;
         }
 
@@ -268,7 +271,7 @@ impl AppState {
             return;
         }
 
-        let query = &self.visit.query;
+        let query = &self.startup.query;
         let text =
             position.as_ref().map(|GuidePosition { id, number }| format!("{id} {number} {query}"));
         self.upcoming.stored_position = position;
@@ -278,7 +281,7 @@ impl AppState {
     /// The position that a reload should return to, if any.
     fn guide_position(&self) -> Option<GuidePosition> {
         // A lesson that's waiting to start is about to replace the current activity.
-        if let Some(Next::Lesson { lesson, step, .. }) = self.upcoming.next.as_deref() {
+        if let Some(PendingStart::Lesson { lesson, step, .. }) = self.upcoming.next.as_deref() {
             return Some(GuidePosition { id: lesson.heading.id.to_string(), number: *step });
         }
 
@@ -307,8 +310,8 @@ impl AppState {
     /// Leaves the current activity and gives the user full control of its cluster.
     pub(in crate::model) fn leave_activity(&mut self) {
         let activity = std::mem::replace(&mut self.activity, Activity::FREE);
-        self.upcoming.left = None;
-        self.follow_lesson();
+        self.upcoming.resume_position = None;
+        self.reconcile_lesson_mode();
 
         if activity.owns_run() {
             lift_restrictions(&mut self.playground);

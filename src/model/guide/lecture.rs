@@ -62,9 +62,9 @@ impl PlanPosition {
         }
 
         let text = format!("{} Up next (PgDn): {}.", part.prompt, self.next().title());
-        let notice = Notice::news(text);
+        let notice = Notice::info(text);
         let is_homework = part.id.is_some_and(|id| LECTURE_PLANS[self.plan].homework.contains(&id));
-        Some(if is_homework { notice.offering(Offer::Homework) } else { notice })
+        Some(if is_homework { notice.with_offer(Offer::Homework) } else { notice })
     }
 }
 
@@ -72,7 +72,7 @@ impl AppState {
     /// Whether the presenter's remote has something to control besides the lesson.
     pub(crate) fn is_lecturing(&self) -> bool {
         self.plan.is_some()
-            || self.hub.poll().is_some()
+            || self.server.poll().is_some()
             || self.next_hidden_answer().is_some()
             || self.is_lesson_behind_board()
     }
@@ -92,7 +92,7 @@ impl AppState {
 
     /// The index of the next blackboard answer to reveal. Participants can't reveal answers.
     fn next_hidden_answer(&self) -> Option<usize> {
-        if !self.shows_blackboard() || self.follows() {
+        if !self.shows_blackboard() || self.is_mirror() {
             return None;
         }
         self.blackboard.hidden.iter().position(|is_hidden| *is_hidden)
@@ -119,7 +119,7 @@ impl AppState {
     /// Handles the remote's Next button. Returns false if the current activity should handle it.
     fn steer_lecture_forward(&mut self) -> bool {
         // The first press reveals a poll's results, and the second closes the poll.
-        if let Some(poll) = self.hub.poll() {
+        if let Some(poll) = self.server.poll() {
             let command = if poll.tally.is_none() { Command::Reveal } else { Command::Withdraw };
             self.on_hub_event(HubEvent::Command(command));
             return true;
@@ -139,7 +139,7 @@ impl AppState {
 
         let Some(position) = self.loaded_plan_position() else { return false };
         let is_part_finished = match &self.activity {
-            Activity::Lesson(lesson) => lesson.is_after,
+            Activity::Lesson(lesson) => lesson.shows_summary,
             Activity::Free { .. } | Activity::Challenge(_) => true,
             Activity::Tour(_) | Activity::Recording(_) => false,
         };
@@ -175,7 +175,7 @@ impl AppState {
     /// The position in the lecture plan, or `None` while a reload is still in progress. Until then,
     /// the part's lesson hasn't been restored, so the remote would skip right past it.
     fn loaded_plan_position(&self) -> Option<PlanPosition> {
-        if self.is_waiting() { None } else { self.plan }
+        if self.has_pending_user_events() { None } else { self.plan }
     }
 
     /// Starts the part that the teacher has picked, and offers projector mode if this is the start
@@ -186,11 +186,11 @@ impl AppState {
         self.begin_part(position, 1);
 
         // A second window is always in projector mode.
-        let has_projector = self.appearance.screen.projector || self.windows.is_open();
+        let has_projector = self.appearance.screen.projector || self.second_window.is_open();
         if is_new_lecture && !has_projector {
             let notice =
-                position.prompt_notice().unwrap_or_else(|| Notice::news(PROJECTOR_QUESTION));
-            self.show_notice(notice.offering(Offer::Projector));
+                position.prompt_notice().unwrap_or_else(|| Notice::info(PROJECTOR_QUESTION));
+            self.show_notice(notice.with_offer(Offer::Projector));
         }
     }
 
@@ -214,7 +214,7 @@ impl AppState {
     #[inline(never)]
     fn begin_part(&mut self, position: PlanPosition, step: usize) {
         if let Some(entry_id) = position.get().and_then(|part| part.id) {
-            self.begin_entry(entry_id, step);
+            self.begin_course_entry(entry_id, step);
         } else {
             // There's no lesson or challenge to start, so just let the cluster run.
             self.leave_activity();
@@ -224,7 +224,7 @@ impl AppState {
 
         self.set_plan(Some(position));
         if self.plan.is_none() {
-            self.show_notice(Notice::news("That was the last part of the lecture."));
+            self.show_notice(Notice::info("That was the last part of the lecture."));
             self.show_homework(Some(position));
         }
     }
@@ -248,8 +248,8 @@ impl AppState {
 
     /// Restores the position in the lecture plan after a reload.
     pub(in crate::model) fn resume_plan(&mut self) {
-        if self.visit.is_reload
-            && let Some(stored) = self.visit.stored(StorageKey::Plan)
+        if self.startup.is_reload
+            && let Some(stored) = self.startup.stored(StorageKey::Plan)
         {
             self.set_plan(PlanPosition::parse(stored));
         }

@@ -19,7 +19,7 @@ use kvorum_sim::cluster::Action;
 
 use crate::features::course::homework::state::HomeworkDialog;
 use crate::model::class::participant::ParticipantEvent;
-use crate::model::guide::activity::{ActiveLesson, Activity, GuidePosition, Next};
+use crate::model::guide::activity::{ActiveLesson, Activity, GuidePosition, PendingStart};
 use crate::model::guide::request::GuideRequest;
 use crate::model::layout::main_view::{MainViewMessage, ViewMode};
 use crate::model::layout::panels::Dialog;
@@ -34,7 +34,7 @@ const MAX_BLOCKING_SETUP_BATCHES: u32 = 40;
 const TOUR_NODES: u32 = 5;
 
 /// Whether a lesson has played its last step and has no question left to answer.
-pub(crate) fn is_over(caption: &Caption) -> bool {
+pub(crate) fn is_lesson_finished(caption: &Caption) -> bool {
     caption.is_last() && !caption.is_waiting && !caption.asks()
 }
 
@@ -42,8 +42,8 @@ impl AppState {
     /// Resumes the lesson, challenge, or recording that this tab had open before a reload. If there
     /// wasn't one, starts whatever the URL requests, such as `?lesson=split-vote&step=3`. Returns
     /// whether it's resuming.
-    pub(super) fn start_guide(&mut self, has_saved_run: bool) -> bool {
-        let startup = &self.visit;
+    pub(super) fn start_or_resume_guide(&mut self, has_saved_run: bool) -> bool {
+        let startup = &self.startup;
         let stored = startup.stored(StorageKey::Guide);
         let saved_position = stored.and_then(|text| GuidePosition::parse(text, &startup.query));
         let is_resuming = saved_position.is_some();
@@ -68,16 +68,19 @@ impl AppState {
             }
         }
 
-        self.upcoming.left = saved_position.clone();
+        self.upcoming.resume_position = saved_position.clone();
         self.upcoming.stored_position = saved_position.clone();
         match requested {
             Some((entry, step)) => {
                 if let Some(file) = self.parse_course_entry(entry) {
-                    self.handle_or_queue(Event::Guide(GuideRequest::AtStart(Rc::new(file), step)));
+                    self.handle_or_queue(Event::Guide(GuideRequest::BeginAtStartup(
+                        Rc::new(file),
+                        step,
+                    )));
                 }
             }
             // It isn't in the course, but it may be a walkthrough.
-            None => self.emit(Effect::FindTalk(saved_position)),
+            None => self.emit(Effect::FindWalkthrough(saved_position)),
         }
         is_resuming
     }
@@ -85,7 +88,7 @@ impl AppState {
     /// Routes a request to the class, the lecture, or the current activity.
     pub(super) fn on_guide_request(&mut self, request: GuideRequest) {
         // A participant mirrors the host's cluster, so all they can do is answer questions.
-        if self.follows() {
+        if self.is_mirror() {
             if let GuideRequest::Answer(Some(choice)) = request {
                 self.on_participant_event(ParticipantEvent::Answer(choice));
             } else if request.begins_run() {
@@ -96,38 +99,42 @@ impl AppState {
 
         let is_handled = self.is_lecturing() && self.steer_lecture(&request);
         if !is_handled {
-            self.ask_guide(request);
+            self.run_guide_request(request);
         }
     }
 
     /// Carries out a request that starts or leaves an activity, and passes any other request to the
     /// current activity.
-    pub(super) fn ask_guide(&mut self, request: GuideRequest) {
+    pub(super) fn run_guide_request(&mut self, request: GuideRequest) {
         if request.opens_guide() && self.appearance.screen.embed.is_none() {
             self.emit(Effect::EnterGuide);
         }
 
         match (request, &self.activity) {
             (GuideRequest::Tour, _) => self.begin_tour(),
-            (GuideRequest::Begin(id), _) => self.begin_entry(id, 1),
-            (GuideRequest::BeginAtStep(id, step), _) => self.begin_entry(id, step),
+            (GuideRequest::Begin(id), _) => self.begin_course_entry(id, 1),
+            (GuideRequest::BeginAtStep(id, step), _) => self.begin_course_entry(id, step),
             (GuideRequest::BeginChallenge(challenge), _) => self.begin_challenge(challenge, false),
             (GuideRequest::BeginFile(file, step), _) => self.begin_file(&file, step, false),
-            (GuideRequest::AtStart(file, step), _) => self.begin_file(&file, step, true),
+            (GuideRequest::BeginAtStartup(file, step), _) => self.begin_file(&file, step, true),
             (GuideRequest::BeginPart(position), _) => self.begin_plan(position),
             (GuideRequest::ShowHomework, _) => self.show_homework(self.plan),
-            (GuideRequest::Build(id), _) => self.build(Some(id)),
-            (GuideRequest::StopBuilding, _) => self.build(None),
-            (GuideRequest::Refute(weakness), _) => self.start_counterexample_search(weakness),
+            (GuideRequest::Build(id), _) => self.select_exercise(Some(id)),
+            (GuideRequest::StopBuilding, _) => self.select_exercise(None),
+            (GuideRequest::FindCounterexample(weakness), _) => {
+                self.start_counterexample_search(weakness)
+            }
             (GuideRequest::CompareProtocols, _) => self.panels.open(Dialog::Protocols),
-            (GuideRequest::HandIn, _) => self.panels.open(Dialog::Homework(HomeworkDialog::Answer)),
-            (GuideRequest::Talk(request), _) => self.direct_talk(request),
+            (GuideRequest::SubmitHomework, _) => {
+                self.panels.open(Dialog::Homework(HomeworkDialog::Answer))
+            }
+            (GuideRequest::Walkthrough(request), _) => self.on_walkthrough_request(request),
             (GuideRequest::Leave, _) => {
                 self.leave_activity();
                 self.emit(Effect::LeaveGuide);
             }
             (GuideRequest::PlayFreely, _) => {
-                self.ask_guide(GuideRequest::Leave);
+                self.run_guide_request(GuideRequest::Leave);
                 self.set_mode(Mode::Play);
             }
             (GuideRequest::Next, &Activity::Tour(tour)) => self.advance_tour(tour),
@@ -143,7 +150,7 @@ impl AppState {
 
     /// Whether a teacher is presenting this tab to a room or a live class.
     pub(super) fn has_audience(&self) -> bool {
-        self.plan.is_some() || self.hub.class().is_some() || self.appearance.screen.projector
+        self.plan.is_some() || self.server.class().is_some() || self.appearance.screen.projector
     }
 
     /// Applies a request to the active lesson.
@@ -156,11 +163,11 @@ impl AppState {
         let playground = &mut self.playground;
         let caption = lesson.player.caption(playground);
         let is_walkthrough = Entry::named(caption.id.as_str()).is_none() && !lesson.is_assigned;
-        let shows_summary = lesson.is_after;
+        let shows_summary = lesson.shows_summary;
 
         match *request {
             GuideRequest::IsAssigned => lesson.is_assigned = true,
-            GuideRequest::ByItself(auto_advance) => lesson.player.go_on_by_itself(auto_advance),
+            GuideRequest::AutoAdvance(auto_advance) => lesson.player.go_on_by_itself(auto_advance),
             GuideRequest::Resume => lesson.player.resume(playground),
             GuideRequest::Answer(choice) => {
                 lesson.player.answer(choice, playground);
@@ -179,10 +186,10 @@ impl AppState {
 
             // Outside a lecture plan, the user moves on from the summary by clicking its buttons.
             GuideRequest::Next if shows_summary => {}
-            GuideRequest::Next if is_over(&caption) => self.show_summary(),
+            GuideRequest::Next if is_lesson_finished(&caption) => self.show_summary(),
             GuideRequest::Next => lesson.player.next(playground),
 
-            GuideRequest::Back if shows_summary => lesson.is_after = false,
+            GuideRequest::Back if shows_summary => lesson.shows_summary = false,
             GuideRequest::Back if caption.asks() => {
                 lesson.player.back(playground);
                 // The answers had the focus, and they're about to disappear.
@@ -196,7 +203,7 @@ impl AppState {
     /// Shows the summary that follows the last step of a lesson.
     pub(super) fn show_summary(&mut self) {
         let Activity::Lesson(lesson) = &mut self.activity else { return };
-        lesson.is_after = true;
+        lesson.shows_summary = true;
 
         // Focus the button for the next lesson. The last lesson has none, so fall back to another.
         self.focus(".guide-onward .primary, .guide-onward:not(:has(.primary)) .onward");
@@ -250,7 +257,7 @@ impl AppState {
         let next_step = tour.next(&self.shown().view());
         match next_step {
             Some(step) => self.show_tour_step(step),
-            None => self.begin_entry(LESSONS[0].id, 1),
+            None => self.begin_course_entry(LESSONS[0].id, 1),
         }
     }
 
@@ -284,7 +291,7 @@ impl AppState {
     /// Starts the built-in lesson or challenge with this ID. A lesson opens at `step`, counting
     /// from 1.
     #[inline(never)]
-    pub(super) fn begin_entry(&mut self, id: &str, step: usize) {
+    pub(super) fn begin_course_entry(&mut self, id: &str, step: usize) {
         if let Some(entry) = Entry::named(id)
             && let Some(file) = self.parse_course_entry(entry)
         {
@@ -296,7 +303,7 @@ impl AppState {
     #[inline(never)]
     fn begin_file(&mut self, file: &CourseFile, step: usize, is_startup: bool) {
         // Lessons normally close the drawers, but a link can keep them open with `?mode=`.
-        let url_mode = self.visit.parameter("mode").as_deref().and_then(Mode::named);
+        let url_mode = self.startup.parameter("mode").as_deref().and_then(Mode::named);
         let keeps_drawers = is_startup && url_mode.is_some_and(Mode::has_drawer);
 
         match file {
@@ -312,25 +319,26 @@ impl AppState {
         self.cancel_upcoming();
         let lesson_id = lesson.heading.id.as_str();
         // A saved position is only useful if it's in this lesson.
-        self.upcoming.left.take_if(|position| position.id != lesson_id);
+        self.upcoming.resume_position.take_if(|position| position.id != lesson_id);
 
         // A lesson that runs a program has to wait for the JavaScript engine.
         if self.programs.engine() != LoadState::Loaded && lesson.has_program() {
-            self.upcoming.next = Some(Box::new(Next::Lesson { lesson, step, keeps_drawers }));
+            self.upcoming.next =
+                Some(Box::new(PendingStart::Lesson { lesson, step, keeps_drawers }));
             return self.await_engine_for_lesson();
         }
 
-        let saved_position = self.upcoming.left.take();
+        let saved_position = self.upcoming.resume_position.take();
         let is_resuming = saved_position.is_some();
-        let departure = self.leave_run();
-        let storage_entry = self.entry();
+        let departure = self.before_replacing_run();
+        let storage_entry = self.storage_entry();
         self.emit(Effect::BeginsLesson(Some(lesson.clone())));
 
         let quiz = self.quiz_for(&lesson, step, is_resuming);
         let is_built_in = LESSONS.iter().any(|entry| entry.id == lesson_id);
         let mut player = Player::begin(lesson, &mut self.playground);
         if !is_resuming {
-            self.offer_way_back(departure);
+            self.after_replacing_run(departure);
         } else if let Some(storage_entry) = storage_entry {
             // Resuming replays the lesson in a new run, which should overwrite the saved one.
             self.continue_entry(self.playground.run_id(), &storage_entry);
@@ -341,7 +349,7 @@ impl AppState {
         player.skip_to(first_step, &mut self.playground);
 
         let lesson =
-            ActiveLesson { player, quiz, is_after: false, is_assigned: false, is_built_in };
+            ActiveLesson { player, quiz, shows_summary: false, is_assigned: false, is_built_in };
         self.activity = Activity::Lesson(Box::new(lesson));
         if self.is_board_walkthrough() {
             self.change_main_view(MainViewMessage::View(ViewMode::Logs));
@@ -354,7 +362,7 @@ impl AppState {
     fn begin_challenge(&mut self, challenge: Rc<Challenge>, keeps_drawers: bool) {
         self.cancel_upcoming();
 
-        if let Some(saved_position) = self.upcoming.left.take()
+        if let Some(saved_position) = self.upcoming.resume_position.take()
             && saved_position.id == challenge.id().as_str()
             && let Ok(setup) = Preparation::begin(Rc::clone(&challenge))
             && let Ok(Some(attempt)) = setup.take_up(&mut self.playground, saved_position.number)
@@ -385,9 +393,9 @@ impl AppState {
             }
         }
 
-        let setup_notice = Notice::news("Setting up the challenge. It will start automatically.");
+        let setup_notice = Notice::info("Setting up the challenge. It will start automatically.");
         if matches!(is_done, Ok(false)) {
-            self.upcoming.next = Some(Box::new(Next::Challenge(setup.into())));
+            self.upcoming.next = Some(Box::new(PendingStart::Challenge(setup.into())));
             // Background calls run one batch each, and shouldn't bring back a dismissed notice.
             let is_first_call = max_batches > 1;
             if is_first_call {
@@ -397,10 +405,10 @@ impl AppState {
         }
         self.notice.take_if(|notice| *notice == setup_notice);
 
-        let departure = self.leave_run();
+        let departure = self.before_replacing_run();
         match is_done.and_then(|_| setup.finish(&mut self.playground)) {
             Ok(attempt) => {
-                self.offer_way_back(departure);
+                self.after_replacing_run(departure);
                 self.activity = Activity::challenge(attempt);
                 self.show_course_layout(keeps_drawers, ".guide-text");
             }
@@ -417,7 +425,7 @@ impl AppState {
 
     /// Sets up the screen for a lesson or challenge, and focuses the element at `focus_selector`.
     fn show_course_layout(&mut self, keeps_drawers: bool, focus_selector: &str) {
-        if self.visit.parameter("speed").is_none() {
+        if self.startup.parameter("speed").is_none() {
             // Changing the speed can't fail.
             let _ = self.playground.apply(Input::Speed(Speed::Automatic));
         }

@@ -6,7 +6,7 @@ use kvorum_course::{Lesson, Quiz, QuizScore};
 
 use crate::model::AppState;
 use crate::model::guide::activity::Activity;
-use crate::model::guide::is_over;
+use crate::model::guide::is_lesson_finished;
 use crate::model::guide::request::GuideRequest;
 use crate::model::startup::StorageKey;
 
@@ -15,7 +15,7 @@ impl AppState {
     /// no score.
     pub(crate) fn score(&self) -> Option<QuizScore> {
         let Activity::Lesson(lesson) = &self.activity else { return None };
-        if self.has_audience() || self.windows.is_open() {
+        if self.has_audience() || self.second_window.is_open() {
             return None;
         }
         lesson.quiz.score()
@@ -31,7 +31,7 @@ impl AppState {
     /// earlier results, and a retry that's in progress only survives a reload.
     pub(in crate::model) fn quiz_for(&self, lesson: &Lesson, step: usize, is_reload: bool) -> Quiz {
         // What this tab has stored since startup is newer than what it found in storage.
-        let stored = self.upcoming.stored_quiz.as_deref().or(self.visit.stored(StorageKey::Quiz));
+        let stored = self.upcoming.stored_quiz.as_deref().or(self.startup.stored(StorageKey::Quiz));
         let keeps_results = is_reload || step > 1;
         let restored = match stored {
             Some(text) if keeps_results => Quiz::restore(lesson, text),
@@ -71,9 +71,9 @@ impl AppState {
 
         if quiz.is_retrying() {
             // Leave the summary so that the question is visible.
-            lesson.is_after = false;
+            lesson.shows_summary = false;
             self.focus("#guide-next, .answers");
-        } else if is_over(&player.caption(&self.playground)) {
+        } else if is_lesson_finished(&player.caption(&self.playground)) {
             self.show_summary();
         }
     }

@@ -19,7 +19,7 @@ pub(crate) enum GuideRequest {
     BeginFile(Rc<CourseFile>, usize),
     /// Like `BeginFile`, but sent at startup for the lesson or challenge that the URL names or that
     /// the tab had open before a reload.
-    AtStart(Rc<CourseFile>, usize),
+    BeginAtStartup(Rc<CourseFile>, usize),
     /// Starts a lecture plan at this part.
     BeginPart(PlanPosition),
     /// Shows the link to the homework of the current lecture plan.
@@ -29,7 +29,7 @@ pub(crate) enum GuideRequest {
     /// Leaves the exercise but keeps its program in the editor.
     StopBuilding,
     /// Opens the program with this weakness in the editor, and searches for a counterexample.
-    Refute(&'static Weakness),
+    FindCounterexample(&'static Weakness),
     CompareProtocols,
     Next,
     Back,
@@ -39,7 +39,7 @@ pub(crate) enum GuideRequest {
     /// Rewinds a disturbed lesson to the last point at which its text was still true.
     Resume,
     /// Sets whether a lesson advances automatically.
-    ByItself(bool),
+    AutoAdvance(bool),
     /// Answers the lesson's question with the index of a choice. `None` reveals the answer without
     /// guessing.
     Answer(Option<usize>),
@@ -51,12 +51,12 @@ pub(crate) enum GuideRequest {
     BeginAgain,
     ShowSolution,
     /// Opens the dialog for submitting the challenge's solution as homework.
-    HandIn,
+    SubmitHomework,
     /// Marks the lesson that just started as part of the student's assignment.
     IsAssigned,
     /// Records that the student watched this challenge's solution during an earlier attempt.
     HasWatched,
-    Talk(WalkthroughRequest),
+    Walkthrough(WalkthroughRequest),
 }
 
 impl GuideRequest {
@@ -76,7 +76,11 @@ impl GuideRequest {
 
     /// Whether the request might replace the current run.
     pub(in crate::model) fn begins_run(&self) -> bool {
-        self.opens_guide() || matches!(self, Self::AtStart(..) | Self::Build(_) | Self::Refute(_))
+        self.opens_guide()
+            || matches!(
+                self,
+                Self::BeginAtStartup(..) | Self::Build(_) | Self::FindCounterexample(_)
+            )
     }
 }
 

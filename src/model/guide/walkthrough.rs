@@ -17,7 +17,7 @@ use crate::model::{AppState, Effect};
 impl AppState {
     /// Carries out a request to record, edit, or share a walkthrough, and shows any error.
     #[inline(never)]
-    pub(super) fn direct_talk(&mut self, request: WalkthroughRequest) {
+    pub(super) fn on_walkthrough_request(&mut self, request: WalkthroughRequest) {
         let new_id = Slug::new(&format!("talk-{}", self.random_id())).expect("digits fit a name");
         let config = self.playground.recording().cluster_config;
 
@@ -83,13 +83,13 @@ impl AppState {
         }
 
         self.cancel_upcoming();
-        self.upcoming.left = None;
-        let departure = self.leave_run();
+        self.upcoming.resume_position = None;
+        let departure = self.before_replacing_run();
         lift_restrictions(&mut self.playground);
 
         let recorder = new_recorder(&mut self.playground)?;
         self.activity = Activity::Recording(Box::new(recorder));
-        self.offer_way_back(departure);
+        self.after_replacing_run(departure);
 
         self.emit(Effect::BeginsLesson(None));
         self.main_view.update(MainViewMessage::View(ViewMode::Cluster));
@@ -112,7 +112,7 @@ impl AppState {
 
     fn open_walkthrough_editor(&mut self, talk: Rc<Talk>) {
         // The editor always shows the most recently saved walkthrough.
-        self.emit(Effect::KeepTalk(talk));
+        self.emit(Effect::SaveWalkthrough(talk));
         self.panels.open(Dialog::Talk);
     }
 }

@@ -14,7 +14,7 @@ impl AppState {
     /// Whether the blackboard is available. It can replace the run, so it isn't while the app shows
     /// a real cluster or follows a host.
     pub(crate) fn offers_blackboard(&self) -> bool {
-        self.observation().is_none() && !self.follows()
+        self.observation().is_none() && !self.is_mirror()
     }
 
     /// Whether a blackboard is on screen. While this tab follows a host, that's the host's board.
@@ -43,9 +43,9 @@ impl AppState {
         if let Some(blackboard) = self.blackboard_before_reload() {
             self.blackboard = blackboard;
             self.loaded_board =
-                self.visit.stored(StorageKey::StagedBoard).and_then(LoadedBoard::from_saved);
-        } else if let Some(link) = BoardLink::of_query(&self.visit.query) {
-            let hides_answers = link.hides_answers || self.visit.leads_class();
+                self.startup.stored(StorageKey::LoadedBoard).and_then(LoadedBoard::from_saved);
+        } else if let Some(link) = BoardLink::of_query(&self.startup.query) {
+            let hides_answers = link.hides_answers || self.startup.is_class_host();
             self.blackboard = Blackboard::new(link.logs, [hides_answers; 3]);
             self.blackboard.is_open = true;
             self.handle_or_queue(BoardEvent::Migrate.into());
@@ -56,7 +56,7 @@ impl AppState {
         }
 
         // Reloading a saved run also restores the view that the user had chosen.
-        let has_restored_view = self.visit.is_reload && self.visit.tab_run().is_some();
+        let has_restored_view = self.startup.is_reload && self.startup.tab_run().is_some();
         if !has_restored_view {
             self.main_view.view_mode = ViewMode::Logs;
         }
@@ -64,10 +64,10 @@ impl AppState {
 
     /// The blackboard that this tab saved, or `None` if this visit isn't a reload.
     fn blackboard_before_reload(&self) -> Option<Blackboard> {
-        if !self.visit.is_reload {
+        if !self.startup.is_reload {
             return None;
         }
-        Blackboard::from_saved(self.visit.stored(StorageKey::Board)?)
+        Blackboard::from_saved(self.startup.stored(StorageKey::Board)?)
     }
 
     /// Passes an event to the blackboard, carries out the requests that it returns, and saves the

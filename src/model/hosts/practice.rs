@@ -24,7 +24,7 @@ impl Event {
     pub(in crate::model) fn leaves_practice(&self) -> bool {
         match self {
             Self::Key(shortcut) => !shortcut.works_in_practice(),
-            Self::Practice(_) | Self::Guide(GuideRequest::AtStart(..)) => false,
+            Self::Practice(_) | Self::Guide(GuideRequest::BeginAtStartup(..)) => false,
             // The app sends `Migrate` itself when it starts with a board in the URL.
             Self::Board(event) => *event != BoardEvent::Migrate,
             event => event.concerns_run(),
@@ -36,10 +36,10 @@ impl AppState {
     /// Restores the tab's problem set after a reload, or else opens the practice link in the URL.
     #[inline(never)]
     pub(in crate::model) fn start_practice(&mut self) {
-        let query = self.visit.query.as_str();
-        let reloaded_query = if self.visit.is_reload { Some(query) } else { None };
+        let query = self.startup.query.as_str();
+        let reloaded_query = if self.startup.is_reload { Some(query) } else { None };
 
-        if let Some(saved) = self.visit.stored(StorageKey::Practice) {
+        if let Some(saved) = self.startup.stored(StorageKey::Practice) {
             let has_restored_view = self.practice.restore(saved, reloaded_query);
             if has_restored_view {
                 self.load_practice_progress();
@@ -64,7 +64,7 @@ impl AppState {
             return;
         }
 
-        let saved = self.visit.stored(StorageKey::PracticeProgress);
+        let saved = self.startup.stored(StorageKey::PracticeProgress);
         let progress = saved.and_then(|text| Progress::parse(text).ok());
         self.practice.progress = Some(progress.unwrap_or_default());
     }
@@ -123,7 +123,7 @@ impl AppState {
         if !self.practice.is_open() {
             self.resume_after_practice();
         }
-        self.store(StorageKey::Practice, self.practice.to_text(&self.visit.query));
+        self.store(StorageKey::Practice, self.practice.to_text(&self.startup.query));
     }
 
     /// Resumes the cluster if it was practice mode that paused it.
@@ -155,7 +155,8 @@ impl AppState {
         }
 
         // A class, a store, or a real cluster has to keep running for its other users.
-        let is_shared = self.is_followed() || self.hub.shows_store() || !self.offers_blackboard();
+        let is_shared =
+            self.is_followed() || self.server.shows_store() || !self.offers_blackboard();
         if self.playground.is_playing() && !is_shared {
             self.practice.has_paused_cluster = self.playground.apply(Input::Pause).is_ok();
             self.save_practice();
@@ -211,7 +212,7 @@ impl AppState {
     /// Replaces the run with the problem's script, which stops just before its message arrives.
     fn replay_problem(&mut self, script: String) -> Result<WatchedRun, String> {
         let user_speed = self.playground.speed();
-        self.close_code();
+        self.close_editor();
 
         // Restarting first ends any script or lesson, and lets the user return to their run later.
         let config = self.playground.recording().cluster_config;

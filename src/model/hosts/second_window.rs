@@ -11,7 +11,7 @@ use crate::model::{AppState, Effect};
 impl AppState {
     /// Reconnects to the windows that this tab opened before it was reloaded.
     pub(in crate::model) fn resume_windows(&mut self) {
-        let Some(channel) = self.visit.stored(StorageKey::Windows) else { return };
+        let Some(channel) = self.startup.stored(StorageKey::Windows) else { return };
 
         // The browser copies session storage into a new window, so a channel ID that a participant
         // finds there belongs to the tab that opened it.
@@ -20,7 +20,7 @@ impl AppState {
             return;
         }
 
-        let requests = self.windows.listen(channel.to_string());
+        let requests = self.second_window.listen(channel.to_string());
         self.handle_window_requests(requests);
     }
 
@@ -28,7 +28,7 @@ impl AppState {
     #[inline(never)]
     pub(in crate::model) fn on_window_event(&mut self, event: WindowEvent) {
         let context = Context { now_ms: self.now_ms, rng: &mut self.rng };
-        let requests = self.windows.update(event, context);
+        let requests = self.second_window.update(event, context);
         self.handle_window_requests(requests);
     }
 
@@ -36,14 +36,14 @@ impl AppState {
     #[inline(never)]
     pub(in crate::model) fn update_windows(&mut self) {
         let class = self.class_for_window();
-        let requests = self.windows.sync(&self.playground, class, self.now_ms);
+        let requests = self.second_window.sync(&self.playground, class, self.now_ms);
         self.handle_window_requests(requests);
     }
 
     /// The class that the second window should show. If this tab isn't hosting one, the window gets
     /// an empty class that carries the lesson's current question.
     fn class_for_window(&self) -> ClassView {
-        if let Some(hosted) = self.hub.class() {
+        if let Some(hosted) = self.server.class() {
             return hosted.class.clone();
         }
 

@@ -41,7 +41,7 @@ pub(crate) enum HubEvent {
     Connected,
     Message(FromHub),
     /// Where the server keeps its data, or `None` if it isn't a store.
-    Folder(Option<StoreLocation>),
+    StoreLocation(Option<StoreLocation>),
     Store(ToFollower),
     /// The connection closed or couldn't be opened. If there's a reason, the server rejected this
     /// tab, and retrying won't help.
@@ -52,7 +52,7 @@ pub(crate) enum HubEvent {
 
 #[derive(Default)]
 pub(crate) struct ServerSession {
-    player: Player,
+    run_owner: RunOwner,
     store: Option<Store>,
     requests: Requests,
     class: Option<Rc<HostView>>,
@@ -69,7 +69,7 @@ pub(crate) struct ServerSession {
 
 /// Who is running the server's cluster.
 #[derive(Default)]
-enum Player {
+enum RunOwner {
     #[default]
     NoServer,
     /// This tab is offering to host the live run, and the server hasn't responded yet.
@@ -124,12 +124,12 @@ impl ServerSession {
 
     /// Whether there's a server, even if it's currently unreachable.
     pub(super) fn exists(&self) -> bool {
-        !matches!(self.player, Player::NoServer)
+        !matches!(self.run_owner, RunOwner::NoServer)
     }
 
     /// Whether HTTP clients are using another tab's cluster.
-    pub(crate) fn is_elsewhere(&self) -> bool {
-        matches!(self.player, Player::OtherTab { .. })
+    pub(crate) fn is_hosted_by_other_tab(&self) -> bool {
+        matches!(self.run_owner, RunOwner::OtherTab { .. })
     }
 
     /// Whether HTTP clients are using the run on screen, or will be once the server is reachable
@@ -139,32 +139,32 @@ impl ServerSession {
     }
 
     /// Whether this tab is the host and has already sent its run to the server.
-    pub(super) fn has_shown_run(&self) -> bool {
-        matches!(&self.player, Player::ThisTab(sent) if sent.storage_entry.is_some())
+    pub(super) fn has_sent_run(&self) -> bool {
+        matches!(&self.run_owner, RunOwner::ThisTab(sent) if sent.storage_entry.is_some())
     }
 
     /// The notice about the server that stays up until the user dismisses it, if there is one.
     pub(super) fn notice(&self) -> Option<Notice> {
-        if matches!(self.player, Player::OtherTab { is_notice_dismissed: false }) {
+        if matches!(self.run_owner, RunOwner::OtherTab { is_notice_dismissed: false }) {
             let text = "HTTP clients are using a different cluster from the one in this tab.";
-            return Some(Notice::news(text).offering(Offer::TakeOver));
+            return Some(Notice::info(text).with_offer(Offer::TakeOver));
         }
-        self.conflict_notice.map(Notice::news)
+        self.conflict_notice.map(Notice::info)
     }
 
     pub(super) fn dismiss_notice(&mut self) {
         self.conflict_notice = None;
-        if let Player::OtherTab { is_notice_dismissed } = &mut self.player {
+        if let RunOwner::OtherTab { is_notice_dismissed } = &mut self.run_owner {
             *is_notice_dismissed = true;
         }
     }
 
     /// Whether the app is waiting for the server to decide which run this tab shows.
-    pub(super) fn is_awaited(&self, now_ms: f64) -> bool {
-        let is_offer_pending = match self.player {
+    pub(super) fn is_waiting_for_run(&self, now_ms: f64) -> bool {
+        let is_offer_pending = match self.run_owner {
             // A tab that insists on its own run has no reason to wait.
-            Player::Offering { offer: OfferedRun::Run, .. } => false,
-            Player::Offering { deadline_ms, .. } => now_ms < deadline_ms,
+            RunOwner::Offering { offer: OfferedRun::Run, .. } => false,
+            RunOwner::Offering { deadline_ms, .. } => now_ms < deadline_ms,
             _ => false,
         };
         is_offer_pending || self.is_waiting_for_store()
@@ -187,8 +187,8 @@ fn lost_class_notice() -> Notice {
 impl AppState {
     /// Whether the server could take over the cluster without disrupting the user. It has to be
     /// playing at the end of its branch, outside any lesson, challenge, or recording.
-    pub(crate) fn can_be_left(&self) -> bool {
-        let is_past = match self.hub.follower() {
+    pub(crate) fn can_hand_over_run(&self) -> bool {
+        let is_past = match self.server.follower() {
             Some(follower) => follower.shows_past(&self.playground),
             None => self.playground.is_past(),
         };
@@ -198,18 +198,21 @@ impl AppState {
     /// Connects to the server at startup and offers to host the live run. `is_resuming` means that
     /// the tab is resuming a lesson or challenge after a reload, so its run should become the one
     /// that the class sees.
-    pub(super) fn join_hub(&mut self, is_resuming: bool) {
-        let Role::Host { is_back, is_early, .. } = self.visit.role else { return };
-        if !self.saving.is_on() {
+    pub(super) fn connect_to_server(&mut self, is_resuming: bool) {
+        let Role::Host { was_host_before_reload, is_server_starting, .. } = self.startup.role
+        else {
+            return;
+        };
+        if !self.saving.is_enabled() {
             return;
         }
 
-        let offer = if is_resuming || self.visit.returns_home() {
+        let offer = if is_resuming || self.startup.returns_home() {
             OfferedRun::Run
-        } else if is_back {
+        } else if was_host_before_reload {
             // The class kept going while the host was away, so the server's run is newer.
             OfferedRun::Nothing
-        } else if self.visit.asks_for_content || is_early {
+        } else if self.startup.asks_for_content || is_server_starting {
             // Keep the run that the URL asked for, or that the user has been working on while the
             // server was starting up.
             OfferedRun::Run
@@ -220,8 +223,8 @@ impl AppState {
             OfferedRun::Nothing
         };
 
-        self.hub.is_run_from_url =
-            is_resuming || (self.visit.asks_for_content && !self.is_placeholder_run());
+        self.server.is_run_from_url =
+            is_resuming || (self.startup.asks_for_content && !self.is_placeholder_run());
         self.await_offer_response(offer, false);
         self.emit(Effect::Connect);
     }
@@ -234,13 +237,13 @@ impl AppState {
     /// response.
     fn await_offer_response(&mut self, offer: OfferedRun, is_takeover: bool) {
         let deadline_ms = self.now_ms + OFFER_TIMEOUT_MS;
-        self.hub.player = Player::Offering { offer, deadline_ms, is_takeover };
+        self.server.run_owner = RunOwner::Offering { offer, deadline_ms, is_takeover };
     }
 
     /// Takes the live run over from the tab that's hosting it. This tab's own run remains available
     /// under *Saved runs*.
     pub(super) fn take_over(&mut self) {
-        if self.hub.is_elsewhere() {
+        if self.server.is_hosted_by_other_tab() {
             self.previous = None;
             self.await_offer_response(OfferedRun::Nothing, true);
             self.emit(Effect::Connect);
@@ -249,7 +252,7 @@ impl AppState {
 
     /// Offers to host the live run. `offer` tells the server whether this tab has a run of its own.
     fn send_offer(&mut self, mut offer: OfferedRun, is_takeover: bool) {
-        let Role::Host { token, .. } = &self.visit.role else { return };
+        let Role::Host { token, .. } = &self.startup.role else { return };
         let token = token.clone();
 
         // The user may have done something worth keeping while the server was unreachable.
@@ -269,14 +272,14 @@ impl AppState {
     pub(super) fn on_hub_event(&mut self, event: HubEvent) {
         match event {
             HubEvent::Connected => {
-                if let Player::Offering { offer, is_takeover, .. } = self.hub.player {
+                if let RunOwner::Offering { offer, is_takeover, .. } = self.server.run_owner {
                     self.send_to_server(PageMessage::Hello);
                     self.send_offer(offer, is_takeover);
                 }
             }
             HubEvent::Message(message) => self.on_hub_message(message),
-            HubEvent::Folder(Some(location)) => self.join_store(location),
-            HubEvent::Folder(None) => self.hub.store = None,
+            HubEvent::StoreLocation(Some(location)) => self.join_store(location),
+            HubEvent::StoreLocation(None) => self.server.store = None,
             HubEvent::Store(message) => self.on_store_message(message),
             HubEvent::Closed(rejection) => self.on_server_disconnect(rejection),
             HubEvent::Command(command) => self.send_to_server(FromPage::Class(command)),
@@ -285,18 +288,18 @@ impl AppState {
 
     /// Schedules a reconnection, unless the server has rejected this tab.
     fn on_server_disconnect(&mut self, rejection: Option<String>) {
-        if self.hub.was_last_host || self.hub.is_store() {
+        if self.server.was_last_host || self.server.is_store() {
             // If the user opens a new tab, it should pick up this tab's run.
             self.emit(Effect::NoteLostTab);
             self.on_store_disconnect();
         }
 
         if let Some(reason) = rejection {
-            self.hub.player = Player::NoServer;
+            self.server.run_owner = RunOwner::NoServer;
             return self.show_error(&reason);
         }
 
-        if self.hub.class.take().is_some() {
+        if self.server.class.take().is_some() {
             self.show_notice(lost_class_notice());
         }
         self.reconnect_later(OfferedRun::Run);
@@ -305,27 +308,27 @@ impl AppState {
     /// Schedules a reconnection and decides what to offer when it succeeds. If the tab had handed
     /// its run to the server, it will offer `offer_after_handover`.
     fn reconnect_later(&mut self, offer_after_handover: OfferedRun) {
-        let offer = match self.hub.player {
-            Player::Offering { offer, .. } | Player::Disconnected { offer, .. } => offer,
-            Player::ThisTab(_) | Player::Store => OfferedRun::Run,
-            Player::Server(_) => offer_after_handover,
-            Player::NoServer | Player::OtherTab { .. } => return,
+        let offer = match self.server.run_owner {
+            RunOwner::Offering { offer, .. } | RunOwner::Disconnected { offer, .. } => offer,
+            RunOwner::ThisTab(_) | RunOwner::Store => OfferedRun::Run,
+            RunOwner::Server(_) => offer_after_handover,
+            RunOwner::NoServer | RunOwner::OtherTab { .. } => return,
         };
 
-        self.hub.requests.clear_held();
-        self.hub.player =
-            Player::Disconnected { offer, retry_at_ms: self.now_ms + RECONNECT_DELAY_MS };
+        self.server.requests.clear_held();
+        self.server.run_owner =
+            RunOwner::Disconnected { offer, retry_at_ms: self.now_ms + RECONNECT_DELAY_MS };
     }
 
     fn on_hub_message(&mut self, message: FromHub) {
         match message {
             FromHub::Host(server_run) => self.become_host(server_run),
             // A store declines every offer, so this doesn't mean that another tab is the host.
-            FromHub::Hosted if self.hub.is_store() => {}
+            FromHub::Hosted if self.server.is_store() => {}
             FromHub::Hosted => self.yield_to_other_tab(),
             FromHub::Class(class) => {
                 self.notice.take_if(|notice| *notice == lost_class_notice());
-                self.hub.class = Some(class.into());
+                self.server.class = Some(class.into());
                 self.emit(Effect::Render);
             }
             FromHub::Ask { ticket, request } => self.serve_request(ticket, Ok(request.into())),
@@ -340,9 +343,9 @@ impl AppState {
     /// the one on screen becomes the live run.
     fn become_host(&mut self, server_run: Option<LiveRun>) {
         let has_own_run =
-            matches!(self.hub.player, Player::Offering { offer: OfferedRun::Run, .. });
-        let extent = if self.hub.is_store() { Extent::Branch } else { Extent::Run };
-        self.hub.player = Player::ThisTab(Box::new(SentState::new(extent)));
+            matches!(self.server.run_owner, RunOwner::Offering { offer: OfferedRun::Run, .. });
+        let extent = if self.server.is_store() { Extent::Branch } else { Extent::Run };
+        self.server.run_owner = RunOwner::ThisTab(Box::new(SentState::new(extent)));
 
         match server_run {
             Some(run) if has_own_run => self.resolve_conflict(run),
@@ -350,14 +353,14 @@ impl AppState {
             None => {}
         }
 
-        self.hub.is_run_from_url = false;
-        self.hub.was_last_host = !self.hub.is_store();
+        self.server.is_run_from_url = false;
+        self.server.was_last_host = !self.server.is_store();
         self.emit(Effect::Joined);
         self.emit(Effect::Render);
 
         // A hidden tab can't advance the run, so it may have to hand it right back.
-        if self.hub.visibility == Visibility::Hidden {
-            self.hand_over_for(Visibility::Hidden);
+        if self.server.visibility == Visibility::Hidden {
+            self.on_host_visibility_change(Visibility::Hidden);
         }
     }
 
@@ -366,7 +369,7 @@ impl AppState {
     /// opened this one, or a lesson, challenge, or recording is using it. If the losing run has
     /// actions that the winner lacks, it's saved.
     fn resolve_conflict(&mut self, live: LiveRun) {
-        let prefers_own_run = self.hub.is_run_from_url || self.activity.owns_run();
+        let prefers_own_run = self.server.is_run_from_url || self.activity.owns_run();
         if !prefers_own_run && self.is_placeholder_run() {
             return self.load_server_run(live);
         }
@@ -380,7 +383,7 @@ impl AppState {
 
         if prefers_own_run {
             self.save_other_run("Cluster used by HTTP clients", live.text);
-            self.hub.conflict_notice = Some(
+            self.server.conflict_notice = Some(
                 "HTTP clients are now using this cluster. You can find the one they wrote to \
                  earlier under “Saved runs”.",
             );
@@ -390,7 +393,7 @@ impl AppState {
             self.save_run();
             // Drop the storage entry, or the server's run would overwrite the one just saved.
             self.load_server_run(LiveRun { kept_as: None, ..live });
-            self.hub.conflict_notice = Some(
+            self.server.conflict_notice = Some(
                 "HTTP clients wrote to this cluster while you were disconnected. You can find \
                  your previous cluster under “Saved runs”.",
             );
@@ -401,8 +404,8 @@ impl AppState {
     /// Replaces the current run with the server's, and closes any confirmation dialog about the old
     /// one.
     fn load_server_run(&mut self, run: LiveRun) {
-        self.close_take_back();
-        self.load(Some(run), true);
+        self.close_confirmation();
+        self.load_tab_run(Some(run), true);
     }
 
     /// Whether the live run is about to replace the cluster on screen. If so, that cluster must not
@@ -412,24 +415,24 @@ impl AppState {
             Event::Open(opening) => matches!(opening.source, RunSource::Tab(_)),
             _ => false,
         };
-        self.is_placeholder_run() || self.waiting.iter().any(opens_tab_run)
+        self.is_placeholder_run() || self.pending_events.iter().any(opens_tab_run)
     }
 
     /// Stops hosting, or offering to, because another tab has the live run.
     fn yield_to_other_tab(&mut self) {
-        self.hub.was_last_host = false;
-        if matches!(self.hub.player, Player::ThisTab(_)) {
+        self.server.was_last_host = false;
+        if matches!(self.server.run_owner, RunOwner::ThisTab(_)) {
             self.hand_run_to_server();
         }
 
-        if self.visit.leads_class() {
-            self.hub.player = Player::NoServer;
+        if self.startup.is_class_host() {
+            self.server.run_owner = RunOwner::NoServer;
             self.show_problem(
                 "Either another tab is hosting this class or the class was restarted. Open the \
                  host URL that's now shown in your terminal.",
             );
         } else {
-            self.hub.player = Player::OtherTab { is_notice_dismissed: false };
+            self.server.run_owner = RunOwner::OtherTab { is_notice_dismissed: false };
         }
         self.emit(Effect::Render);
     }
@@ -444,19 +447,20 @@ impl AppState {
 
     /// Does the periodic work for the server connection: polls the store, sends updates, and
     /// reconnects when it's time.
-    pub(super) fn keep_hub_informed(&mut self) {
-        if self.hub.is_store() {
+    pub(super) fn tick_server_session(&mut self) {
+        if self.server.is_store() {
             self.poll_store();
         }
 
-        match self.hub.player {
-            Player::ThisTab(_) => {
+        match self.server.run_owner {
+            RunOwner::ThisTab(_) => {
                 self.send_updates();
                 self.send_lesson_questions();
             }
-            Player::Disconnected { offer, retry_at_ms } if self.now_ms >= retry_at_ms => {
+            RunOwner::Disconnected { offer, retry_at_ms } if self.now_ms >= retry_at_ms => {
                 // The deadline is in the past so that retries don't hold up the user's actions.
-                self.hub.player = Player::Offering { offer, deadline_ms: 0.0, is_takeover: false };
+                self.server.run_owner =
+                    RunOwner::Offering { offer, deadline_ms: 0.0, is_takeover: false };
                 self.emit(Effect::Connect);
             }
             _ => {}
@@ -467,9 +471,9 @@ impl AppState {
     /// the host's view. Does nothing unless this tab is the host.
     #[inline(never)]
     pub(super) fn send_updates(&mut self) {
-        let storage_entry = self.entry();
-        let is_run_ready = !self.awaits_live_run() && !self.hub.is_waiting_for_store();
-        let Player::ThisTab(sent) = &mut self.hub.player else { return };
+        let storage_entry = self.storage_entry();
+        let is_run_ready = !self.awaits_live_run() && !self.server.is_waiting_for_store();
+        let RunOwner::ThisTab(sent) = &mut self.server.run_owner else { return };
 
         let mut messages = Vec::new();
         if is_run_ready {
@@ -481,10 +485,10 @@ impl AppState {
         }
 
         // Responses go last so that the server has each write before it's acknowledged.
-        messages.extend(self.hub.requests.take_responses(&mut self.playground, self.now_ms));
+        messages.extend(self.server.requests.take_responses(&mut self.playground, self.now_ms));
         self.effects.extend(messages.into_iter().map(|message| Effect::ToHub(message.into())));
 
-        if self.hub.class.is_some() {
+        if self.server.class.is_some() {
             let is_first = !sent.has_shared_focus;
             sent.has_shared_focus = true;
             self.effects.push(Effect::ShareFocus { with: Followers::Class, is_first });
@@ -496,13 +500,13 @@ impl AppState {
     fn send_lesson_questions(&mut self) {
         // Right after a reload, the lesson hasn't been restored yet. Withdrawing its question now
         // would discard the votes.
-        if self.is_loading() || self.is_waiting() || self.upcoming.next.is_some() {
+        if self.is_loading() || self.has_pending_user_events() || self.upcoming.next.is_some() {
             return;
         }
 
-        let Some(hosted) = &self.hub.class else { return };
+        let Some(hosted) = &self.server.class else { return };
         let caption = self.caption();
-        let Player::ThisTab(sent) = &mut self.hub.player else { return };
+        let RunOwner::ThisTab(sent) = &mut self.server.run_owner else { return };
 
         let commands = sent.questions.commands(caption.as_ref(), hosted.class.question.as_ref());
         for command in commands {
@@ -512,20 +516,21 @@ impl AppState {
 
     /// Finishes any requests in progress, and then stops hosting so that the server takes over.
     fn hand_run_to_server(&mut self) {
-        self.close_take_back();
+        self.close_confirmation();
         self.finish_requests();
         self.send_to_server(FromPage::Leave);
 
         let left_at = Position::of(&self.playground);
-        self.hub.player = if self.hub.is_store() { Player::Store } else { Player::Server(left_at) };
+        self.server.run_owner =
+            if self.server.is_store() { RunOwner::Store } else { RunOwner::Server(left_at) };
     }
 
     /// Records a change in the tab's visibility, which may move the run to or from the server.
-    pub(super) fn hand_over_for(&mut self, visibility: Visibility) {
-        self.hub.visibility = visibility;
+    pub(super) fn on_host_visibility_change(&mut self, visibility: Visibility) {
+        self.server.visibility = visibility;
 
         // `hand_over_run` isn't in the initial download, so don't call it without a server.
-        if self.hub.exists() {
+        if self.server.exists() {
             self.hand_over_run(visibility);
         }
     }
@@ -536,18 +541,19 @@ impl AppState {
     fn hand_over_run(&mut self, visibility: Visibility) {
         // A hidden tab wouldn't finish opening a run, either.
         let is_opening = self.awaits_live_run() && !self.has_or_resumes_course();
-        let should_hand_over = (self.can_be_left() || is_opening) && !self.hub.is_aside();
+        let should_hand_over =
+            (self.can_hand_over_run() || is_opening) && !self.server.is_detached();
 
-        match (visibility, &self.hub.player) {
-            (Visibility::Hidden, Player::ThisTab(_)) if should_hand_over => {
+        match (visibility, &self.server.run_owner) {
+            (Visibility::Hidden, RunOwner::ThisTab(_)) if should_hand_over => {
                 self.hand_run_to_server()
             }
             (Visibility::Hidden, _) => self.send_updates(),
 
-            (Visibility::Visible, &Player::Server(position)) => {
+            (Visibility::Visible, &RunOwner::Server(position)) => {
                 self.send_offer(OfferedRun::Left(position), false);
             }
-            (Visibility::Visible, Player::Store) => self.announce_to_store(),
+            (Visibility::Visible, RunOwner::Store) => self.announce_to_store(),
             (Visibility::Visible, _) => {}
 
             // The browser may cache the page with its connection still open, which would keep any
@@ -558,7 +564,7 @@ impl AppState {
                 self.emit(Effect::Disconnect);
             }
 
-            (Visibility::Restored, &Player::Server(position)) => {
+            (Visibility::Restored, &RunOwner::Server(position)) => {
                 self.reconnect_later(OfferedRun::Left(position));
             }
             (Visibility::Restored, _) => self.reconnect_later(OfferedRun::Run),

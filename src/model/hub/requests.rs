@@ -7,7 +7,7 @@ use kvorum_hub_protocol::{FromPage, Gateway, LiveRequest};
 use kvorum_playground::{Chain, Playground};
 use kvorum_script::CurlAnswer;
 
-use super::Player;
+use super::RunOwner;
 use crate::model::AppState;
 
 /// How many HTTP requests in a row count as a stream. It's more than two so that the user can still
@@ -82,7 +82,7 @@ impl AppState {
     /// Serves a request that the server has forwarded, or declines it if this tab isn't running the
     /// cluster. `request` is an error if it couldn't be parsed.
     pub(super) fn serve_request(&mut self, ticket: u64, request: Result<LiveRequest, String>) {
-        if self.hub.shows_store() || !matches!(self.hub.player, Player::ThisTab(_)) {
+        if self.server.shows_store() || !matches!(self.server.run_owner, RunOwner::ThisTab(_)) {
             return self.send_to_server(FromPage::Declined { ticket });
         }
 
@@ -96,13 +96,13 @@ impl AppState {
         }
 
         // If the run may be about to be replaced or rewound, a write could be lost.
-        let is_confirming = self.asks_to_take_back() && self.can_be_left();
+        let is_confirming = self.is_confirmation_open() && self.can_hand_over_run();
         if self.awaits_live_run() || is_confirming {
-            return self.hub.requests.held.push((ticket, request));
+            return self.server.requests.held.push((ticket, request));
         }
 
         self.drop_history_if_too_long();
-        match self.hub.requests.submit(ticket, &request, &mut self.playground, self.now_ms) {
+        match self.server.requests.submit(ticket, &request, &mut self.playground, self.now_ms) {
             Some(response) => self.send_response(ticket, response),
             None => self.adopt_run_for_http_client(),
         }
@@ -117,7 +117,7 @@ impl AppState {
 
     /// Serves the held requests. Any that still have to wait are held again.
     pub(super) fn retry_held_requests(&mut self) {
-        for (ticket, request) in std::mem::take(&mut self.hub.requests.held) {
+        for (ticket, request) in std::mem::take(&mut self.server.requests.held) {
             self.serve_request(ticket, Ok(request));
         }
     }
@@ -125,8 +125,8 @@ impl AppState {
     /// If an HTTP client is sending a stream of requests, finishes them right away instead of
     /// making it wait for the animation.
     #[inline(never)]
-    pub(in crate::model) fn hurry_stream(&mut self) {
-        let requests = &self.hub.requests;
+    pub(in crate::model) fn fast_forward_request_stream(&mut self) {
+        let requests = &self.server.requests;
         let is_streaming =
             requests.gateway.is_busy() && requests.stream_length >= MIN_STREAM_LENGTH;
         if is_streaming && self.playground.is_playing() {
@@ -152,7 +152,7 @@ impl AppState {
 
         // The server needs all of the old run to recognize the new one as its continuation.
         self.send_updates();
-        let storage_entry = self.entry();
+        let storage_entry = self.storage_entry();
         if !self.playground.drop_history() {
             return;
         }
@@ -161,7 +161,7 @@ impl AppState {
         if let Some(storage_entry) = &storage_entry {
             self.continue_entry(new_run, storage_entry);
         }
-        self.editor.keep_run(new_run);
+        self.editor.protect_run(new_run);
         self.send_updates();
     }
 }

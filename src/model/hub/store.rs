@@ -14,7 +14,7 @@ use kvorum_playground::{Input, Problem, RunId};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::Action;
 
-use super::{Player, ServerSession};
+use super::{RunOwner, ServerSession};
 use crate::model::event::Visibility;
 use crate::model::guide::request::GuideRequest;
 use crate::model::notice::{Notice, Offer};
@@ -98,7 +98,7 @@ pub(crate) enum StoreStatus {
     Past,
     Disconnected,
     /// The app is showing a copy or an unrelated run.
-    Aside,
+    Detached,
 }
 
 impl ServerSession {
@@ -107,13 +107,13 @@ impl ServerSession {
     }
 
     /// Whether the server is a store but the app is showing a copy or an unrelated run.
-    pub(crate) fn is_aside(&self) -> bool {
+    pub(crate) fn is_detached(&self) -> bool {
         matches!(self.store, Some(Store { state: FollowState::Detached, .. }))
     }
 
     /// Whether the app is showing a store's cluster, or is about to.
     pub(crate) fn shows_store(&self) -> bool {
-        self.is_store() && !self.is_aside()
+        self.is_store() && !self.is_detached()
     }
 
     /// Whether *Undo* can bring back the store's cluster from before *Start over*.
@@ -130,7 +130,7 @@ impl ServerSession {
     }
 
     /// Whether the store has this run, so the browser doesn't need to save it.
-    pub(in crate::model) fn keeps(&self, run: RunId) -> bool {
+    pub(in crate::model) fn stores_run(&self, run: RunId) -> bool {
         let is_store_run = self.store.as_ref().is_some_and(|store| store.mirrored_run == Some(run));
         // An in-memory store that's unreachable may have stopped and lost the run.
         is_store_run && (self.has_folder() || self.is_connected())
@@ -143,7 +143,7 @@ impl ServerSession {
     }
 
     fn is_connected(&self) -> bool {
-        matches!(self.player, Player::Store | Player::ThisTab(_))
+        matches!(self.run_owner, RunOwner::Store | RunOwner::ThisTab(_))
     }
 
     pub(super) fn follower(&self) -> Option<&Follower> {
@@ -162,10 +162,10 @@ impl AppState {
     /// server isn't a store.
     #[inline(never)]
     pub(crate) fn store_status(&self) -> Option<(Rc<StoreLocation>, StoreStatus)> {
-        let store = self.hub.store.as_ref()?;
+        let store = self.server.store.as_ref()?;
         let status = match &store.state {
-            FollowState::Detached => StoreStatus::Aside,
-            _ if !self.hub.is_connected() => StoreStatus::Disconnected,
+            FollowState::Detached => StoreStatus::Detached,
+            _ if !self.server.is_connected() => StoreStatus::Disconnected,
             FollowState::Following(follower) if follower.shows_past(&self.playground) => {
                 StoreStatus::Past
             }
@@ -180,12 +180,12 @@ impl AppState {
     /// Whether an input would go to the store and leave it without a majority.
     #[inline(never)]
     pub(in crate::model) fn costs_store_majority(&self, input: &Input) -> bool {
-        let Some(follower) = self.hub.follower() else { return false };
-        self.hub.is_connected() && follower.costs_majority(input, &self.playground)
+        let Some(follower) = self.server.follower() else { return false };
+        self.server.is_connected() && follower.costs_majority(input, &self.playground)
     }
 
     fn set_store_state(&mut self, state: FollowState) {
-        let Some(store) = &mut self.hub.store else { return };
+        let Some(store) = &mut self.server.store else { return };
         match state {
             FollowState::Following(_) => store.mirrored_run = Some(self.playground.run_id()),
             FollowState::Detached => store.mirrored_run = None,
@@ -199,14 +199,14 @@ impl AppState {
     /// Sets up the connection once the server has identified itself as a store. This also happens
     /// after every reconnection.
     pub(super) fn join_store(&mut self, location: StoreLocation) {
-        let previous_state = self.hub.store.take().map(|store| store.state);
+        let previous_state = self.server.store.take().map(|store| store.state);
         let prefers_own_run =
-            std::mem::take(&mut self.hub.is_run_from_url) || self.activity.owns_run();
-        self.hub.store = Some(Store::new(location));
-        self.hub.player = Player::Store;
-        self.hub.was_last_host = false;
+            std::mem::take(&mut self.server.is_run_from_url) || self.activity.owns_run();
+        self.server.store = Some(Store::new(location));
+        self.server.run_owner = RunOwner::Store;
+        self.server.was_last_host = false;
 
-        self.close_take_back();
+        self.close_confirmation();
         self.notice.take_if(|notice| notice.text == NO_SERVER_ERROR);
         self.emit(Effect::Joined);
         self.announce_to_store();
@@ -218,7 +218,7 @@ impl AppState {
             _ if prefers_own_run => self.detach_from_store(),
             _ => {
                 // The seed is irrelevant here.
-                let autoplay = !self.visit.start_options(0).paused;
+                let autoplay = !self.startup.start_options(0).paused;
                 self.request_store_run(FromFollower::Begin, autoplay);
             }
         }
@@ -226,14 +226,14 @@ impl AppState {
 
     /// Tells the store that this tab is watching, and sends its token in case it's hosting a class.
     pub(super) fn announce_to_store(&mut self) {
-        if let Role::Host { token, .. } = &self.visit.role {
+        if let Role::Host { token, .. } = &self.startup.role {
             self.send_to_server(FromFollower::Join { token: token.clone() });
         }
     }
 
     /// Stops waiting for the store to acknowledge actions, and warns the user if any were pending.
     pub(super) fn on_store_disconnect(&mut self) {
-        if self.hub.follower_mut().is_some_and(Follower::disconnect) {
+        if self.server.follower_mut().is_some_and(Follower::disconnect) {
             self.show_problem(
                 "The connection to the server was lost. Your last action may or may not have \
                  taken effect.",
@@ -256,13 +256,13 @@ impl AppState {
 
     /// Returns to the store's cluster, including everything that clients have written in the
     /// meantime.
-    pub(in crate::model) fn rejoin(&mut self) {
-        if !self.hub.is_connected() {
+    pub(in crate::model) fn return_to_store(&mut self) {
+        if !self.server.is_connected() {
             return self.show_problem(NO_SERVER_ERROR);
         }
 
         if self.activity.owns_run() {
-            self.ask_guide(GuideRequest::Leave);
+            self.run_guide_request(GuideRequest::Leave);
         }
         self.finish_requests();
         self.previous = None;
@@ -274,12 +274,12 @@ impl AppState {
     /// Returns to the store's cluster and applies the actions that will restore its majority.
     #[inline(never)]
     pub(in crate::model) fn repair_store(&mut self) {
-        let Some(store) = &self.hub.store else { return };
+        let Some(store) = &self.server.store else { return };
         let repairs = store.repairs.clone();
-        self.rejoin();
+        self.return_to_store();
 
         // The input waits until the store's run has loaded, so it never reaches the copy.
-        if self.hub.is_waiting_for_store() {
+        if self.server.is_waiting_for_store() {
             self.handle_or_queue(Input::Together(repairs).into());
         }
     }
@@ -287,12 +287,12 @@ impl AppState {
     /// Asks the store to start over with a new cluster or, if `is_undo` is set, to bring back the
     /// previous one. The user must have confirmed this already.
     pub(in crate::model) fn replace_store(&mut self, is_undo: bool) {
-        if !self.hub.is_connected() {
+        if !self.server.is_connected() {
             return self.show_problem(NO_SERVER_ERROR);
         }
 
         let seed = self.random_seed();
-        let options = self.visit.start_options(seed);
+        let options = self.startup.start_options(seed);
         let replacement = if is_undo {
             Replacement::Previous
         } else {
@@ -304,7 +304,7 @@ impl AppState {
     pub(super) fn on_store_message(&mut self, message: ToFollower) {
         match message {
             ToFollower::NotHost => {
-                self.hub.store = None;
+                self.server.store = None;
                 self.yield_to_other_tab();
             }
             ToFollower::Run { run, text, has_previous } => {
@@ -316,12 +316,12 @@ impl AppState {
                         self.show_notice(Notice::refusal(sentence(error)));
                     }
                     // The server is responding, so give any other pending actions more time.
-                    if let Some(store) = &mut self.hub.store {
+                    if let Some(store) = &mut self.server.store {
                         store.action_deadline_ms = self.now_ms + ACTION_TIMEOUT_MS;
                     }
                 }
 
-                if let Some(follower) = self.hub.follower_mut() {
+                if let Some(follower) = self.server.follower_mut() {
                     follower.hear(message, &mut self.playground);
                 }
             }
@@ -330,7 +330,7 @@ impl AppState {
 
     /// Opens the run that the store has sent, unless the app is no longer waiting for it.
     fn open_store_run(&mut self, server_run: u64, text: &str, has_previous: bool) {
-        let Some(store) = &mut self.hub.store else { return };
+        let Some(store) = &mut self.server.store else { return };
         let FollowState::Requested { autoplay, .. } = store.state else { return };
 
         store.state = FollowState::Opening { server_run, local_run: None };
@@ -350,8 +350,8 @@ impl AppState {
 
     /// Records the ID that the playground gave the store's run, so that the app can tell when that
     /// run has finished opening.
-    pub(in crate::model) fn mark_live(&mut self, run: RunId) {
-        if let Some(store) = &mut self.hub.store
+    pub(in crate::model) fn set_opening_store_run(&mut self, run: RunId) {
+        if let Some(store) = &mut self.server.store
             && let FollowState::Opening { local_run, .. } = &mut store.state
         {
             *local_run = Some(run);
@@ -361,7 +361,7 @@ impl AppState {
     /// Starts following the store once its run has opened. Detaches if that run doesn't arrive in
     /// time, or if something else has changed or replaced it.
     pub(super) fn reconcile_store(&mut self) {
-        let Some(store) = &self.hub.store else { return };
+        let Some(store) = &self.server.store else { return };
         let (shown_run, opening_run) = self.run_ids();
         let has_moved_on =
             self.activity.owns_run() || self.observation().is_some() || opening_run.is_some();
@@ -391,7 +391,7 @@ impl AppState {
 
     fn render_if_store_status_changed(&mut self) {
         let status = self.store_status().map(|(_, status)| status);
-        if let Some(store) = &mut self.hub.store
+        if let Some(store) = &mut self.server.store
             && store.rendered_status != status
         {
             store.rendered_status = status;
@@ -402,10 +402,10 @@ impl AppState {
     /// Asks the store for its next update, or for the whole run if the app has lost track of it.
     #[inline(never)]
     pub(super) fn poll_store(&mut self) {
-        if !self.hub.is_connected() || self.hub.visibility == Visibility::Hidden {
+        if !self.server.is_connected() || self.server.visibility == Visibility::Hidden {
             return;
         }
-        let Some(store) = &mut self.hub.store else { return };
+        let Some(store) = &mut self.server.store else { return };
         let FollowState::Following(follower) = &mut store.state else { return };
 
         // Without an acknowledgment, only the whole run can show whether an action took effect.
@@ -437,12 +437,12 @@ impl AppState {
     #[inline(never)]
     pub(in crate::model) fn apply_to_store(&mut self, input: &Input) -> Option<Result<(), String>> {
         // The current event may have just replaced the run, in which case the app has to detach.
-        if self.hub.follower().is_some() {
+        if self.server.follower().is_some() {
             self.reconcile_store();
         }
 
-        let is_connected = self.hub.is_connected();
-        let store = self.hub.store.as_mut()?;
+        let is_connected = self.server.is_connected();
+        let store = self.server.store.as_mut()?;
         let follower = match &mut store.state {
             FollowState::Following(follower) => follower,
             FollowState::Requested { .. } if is_action(input) => {
@@ -482,7 +482,7 @@ impl AppState {
     #[inline(never)]
     pub(in crate::model) fn advance_store(&mut self, elapsed: RealTime) -> Result<(), Problem> {
         let Some(Store { state: FollowState::Following(follower), mirrored_run, .. }) =
-            &mut self.hub.store
+            &mut self.server.store
         else {
             return self.playground.apply(Input::Advance(elapsed));
         };
@@ -494,7 +494,7 @@ impl AppState {
         let current_run = self.playground.run_id();
         if *mirrored_run != Some(current_run) {
             *mirrored_run = Some(current_run);
-            self.editor.keep_run(current_run);
+            self.editor.protect_run(current_run);
         }
 
         if had_pending_input && !follower.has_pending_input() {
@@ -507,7 +507,7 @@ impl AppState {
 /// Tells the user that they've moved to a copy, which may look healthy while the store isn't.
 fn copy_notice(repairs: &[Action]) -> Notice {
     if repairs.is_empty() {
-        return Notice::news(ON_COPY_NOTICE).offering(Offer::Store);
+        return Notice::info(ON_COPY_NOTICE).with_offer(Offer::ReturnToStore);
     }
 
     let describe = |repair: &Action| match repair {
@@ -520,5 +520,5 @@ fn copy_notice(repairs: &[Action]) -> Notice {
          Kvorum can {}.",
         steps.join(" and ")
     );
-    Notice::problem(text).offering(Offer::RepairStore).offering(Offer::Store)
+    Notice::problem(text).with_offer(Offer::RepairStore).with_offer(Offer::ReturnToStore)
 }

@@ -28,7 +28,7 @@ struct CustomBinding {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BindError {
     /// The key is reserved for navigation, or doesn't mean anything on its own.
-    Needed,
+    Reserved,
     /// The key is already bound to the command with this description.
     Taken(&'static str),
 }
@@ -65,7 +65,7 @@ impl Keymap {
                 && let Some(row) = KEYS.iter().position(|binding| binding.keys[0] == default_key)
             {
                 // Skip the key if another command has claimed it since it was saved.
-                let _ = keymap.choose(row, custom_key);
+                let _ = keymap.bind(row, custom_key);
             }
         }
         keymap
@@ -73,9 +73,9 @@ impl Keymap {
 
     /// Binds a custom key to the command in this row of [`KEYS`], replacing its previous custom
     /// key. If the key isn't available, nothing changes.
-    pub(crate) fn choose(&mut self, row: usize, key: &str) -> Result<(), BindError> {
+    pub(crate) fn bind(&mut self, row: usize, key: &str) -> Result<(), BindError> {
         if RESERVED.contains(&key) || key.is_empty() {
-            return Err(BindError::Needed);
+            return Err(BindError::Reserved);
         }
         if let Some(bound_row) = self.row_for_key(key)
             && bound_row != row
@@ -83,7 +83,7 @@ impl Keymap {
             return Err(BindError::Taken(KEYS[bound_row].description));
         }
 
-        self.forget(row);
+        self.unbind(row);
         let works_by_default = self.has_defaults() && KEYS[row].keys.contains(&key);
         if !works_by_default {
             self.custom.push(CustomBinding { key: key.to_string(), row });
@@ -113,8 +113,8 @@ impl Keymap {
 
     /// The key label to show for the command in this row of [`KEYS`], or an empty string if the
     /// command has no key.
-    pub(crate) fn written(&self, row: usize) -> &str {
-        match self.chosen(row) {
+    pub(crate) fn label(&self, row: usize) -> &str {
+        match self.custom_key(row) {
             Some(custom_key) => key_name(custom_key),
             None if self.are_defaults_off => "",
             None => KEYS[row].label,
@@ -122,12 +122,12 @@ impl Keymap {
     }
 
     /// Unbinds the custom key for the command in this row of [`KEYS`].
-    pub(crate) fn forget(&mut self, row: usize) {
+    pub(crate) fn unbind(&mut self, row: usize) {
         self.custom.retain(|binding| binding.row != row);
     }
 
     /// The custom key for the command in this row of [`KEYS`].
-    pub(crate) fn chosen(&self, row: usize) -> Option<&str> {
+    pub(crate) fn custom_key(&self, row: usize) -> Option<&str> {
         let binding = self.custom.iter().find(|binding| binding.row == row)?;
         Some(&binding.key)
     }
@@ -229,18 +229,18 @@ mod tests {
     #[test]
     fn a_chosen_key_does_the_same_as_the_usual_one() {
         let (mut keymap, share) = (Keymap::default(), row_of(Shortcut::Share));
-        assert_eq!(keymap.choose(share, "F9"), Ok(()));
+        assert_eq!(keymap.bind(share, "F9"), Ok(()));
         assert_eq!(
             (press(&keymap, "F9"), press(&keymap, "s")),
             (Some(Shortcut::Share), Some(Shortcut::Share))
         );
-        assert_eq!(keymap.choose(share, "G"), Ok(()), "in its place");
-        assert_eq!((press(&keymap, "F9"), keymap.chosen(share)), (None, Some("G")));
+        assert_eq!(keymap.bind(share, "G"), Ok(()), "in its place");
+        assert_eq!((press(&keymap, "F9"), keymap.custom_key(share)), (None, Some("G")));
         assert!(keymap.enable_defaults(false).is_empty());
-        assert_eq!(keymap.choose(share, " "), Ok(()));
-        assert_eq!(keymap.written(share), "Space", "a blank is no key that can be read");
+        assert_eq!(keymap.bind(share, " "), Ok(()));
+        assert_eq!(keymap.label(share), "Space", "a blank is no key that can be read");
         keymap.enable_defaults(true);
-        keymap.forget(share);
+        keymap.unbind(share);
         assert_eq!(keymap, Keymap::default());
     }
 
@@ -248,26 +248,26 @@ mod tests {
     fn a_key_that_is_taken_or_needed_is_refused() {
         let mut keymap = Keymap::default();
         assert_eq!(
-            keymap.choose(row_of(Shortcut::Share), "r"),
+            keymap.bind(row_of(Shortcut::Share), "r"),
             Err(BindError::Taken("Show saved runs"))
         );
-        assert_eq!(keymap.choose(row_of(Shortcut::Share), "F9"), Ok(()));
+        assert_eq!(keymap.bind(row_of(Shortcut::Share), "F9"), Ok(()));
         assert_eq!(
-            keymap.choose(row_of(Shortcut::Runs), "F9"),
+            keymap.bind(row_of(Shortcut::Runs), "F9"),
             Err(BindError::Taken("Share this run"))
         );
         for key in ["Tab", "Enter", "Escape", "Shift", ""] {
-            assert_eq!(keymap.choose(row_of(Shortcut::Runs), key), Err(BindError::Needed), "{key}");
+            assert_eq!(keymap.bind(row_of(Shortcut::Runs), key), Err(BindError::Reserved), "{key}");
         }
-        assert_eq!(keymap.chosen(row_of(Shortcut::Runs)), None);
+        assert_eq!(keymap.custom_key(row_of(Shortcut::Runs)), None);
     }
 
     #[test]
     fn without_the_usual_keys_only_chosen_ones_do_something() {
         let mut keymap = Keymap::default();
         assert!(keymap.enable_defaults(false).is_empty());
-        assert_eq!(keymap.choose(row_of(Shortcut::Share), "r"), Ok(()), "it is free now");
-        assert_eq!(keymap.choose(row_of(Shortcut::Help), "?"), Ok(()), "the usual one again");
+        assert_eq!(keymap.bind(row_of(Shortcut::Share), "r"), Ok(()), "it is free now");
+        assert_eq!(keymap.bind(row_of(Shortcut::Help), "?"), Ok(()), "the usual one again");
         assert_eq!((press(&keymap, "r"), press(&keymap, "s")), (Some(Shortcut::Share), None));
         assert_eq!(press(&keymap, "?"), Some(Shortcut::Help));
         assert_eq!(
@@ -275,8 +275,8 @@ mod tests {
             Some(Shortcut::Commands),
             "Ctrl+K"
         );
-        assert_eq!(keymap.written(row_of(Shortcut::Share)), "r");
-        assert_eq!(keymap.written(row_of(Shortcut::Runs)), "");
+        assert_eq!(keymap.label(row_of(Shortcut::Share)), "r");
+        assert_eq!(keymap.label(row_of(Shortcut::Runs)), "");
         assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
         assert_eq!(keymap.enable_defaults(true), ["r"], "it is the usual one of something else");
         assert_eq!(
@@ -289,7 +289,7 @@ mod tests {
     #[test]
     fn what_a_browser_kept_is_read_as_far_as_it_makes_sense() {
         let mut keymap = Keymap::default();
-        assert_eq!(keymap.choose(row_of(Shortcut::PlayOrPause), "F5"), Ok(()));
+        assert_eq!(keymap.bind(row_of(Shortcut::PlayOrPause), "F5"), Ok(()));
         assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
         for text in ["", "nonsense", "F9\tnobody\n\n\t\n", "Tab\ts", "s\tr"] {
             assert_eq!(Keymap::parse(text), Keymap::default(), "{text:?}");

@@ -125,7 +125,7 @@ impl Shortcut {
     }
 
     /// Whether the command also works on a real cluster or a recording of one.
-    pub(crate) fn is_for_observed(self) -> bool {
+    pub(crate) fn works_on_real_cluster(self) -> bool {
         !matches!(
             self,
             Self::Runs

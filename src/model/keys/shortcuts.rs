@@ -23,7 +23,7 @@ use crate::model::{AppState, Effect, Event};
 
 impl AppState {
     pub(in crate::model) fn run_shortcut(&mut self, shortcut: Shortcut) {
-        if self.observation().is_some() && !shortcut.is_for_observed() {
+        if self.observation().is_some() && !shortcut.works_on_real_cluster() {
             return self.show_problem(
                 "That only works with simulated clusters. To keep what you see here, click “Save \
                  recording”.",
@@ -137,7 +137,7 @@ impl AppState {
             Shortcut::Mode => {
                 self.set_mode(self.appearance.screen.mode.next(self.appearance.has_lesson()));
             }
-            Shortcut::Code => self.open_code(),
+            Shortcut::Code => self.open_editor(),
             Shortcut::Projector => self.toggle_projector(),
             Shortcut::Spotlight => {
                 self.appearance.screen.spotlight = !self.appearance.screen.spotlight;

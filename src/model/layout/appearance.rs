@@ -81,7 +81,7 @@ fn initial_mode(startup: &StartupContext) -> Option<Mode> {
 
 impl Appearance {
     /// The appearance at startup, based on the URL and the stored settings.
-    pub(in crate::model) fn of(startup: &StartupContext) -> Self {
+    pub(in crate::model) fn from_startup(startup: &StartupContext) -> Self {
         let mut screen = Screen::from_query(&startup.query);
         if let Some(mode) = initial_mode(startup) {
             screen.mode = mode;
@@ -118,13 +118,13 @@ impl Appearance {
     }
 
     /// The short answer to *Why?*, if it's open and there's a caption to show it in.
-    pub(crate) fn reason(&self) -> Option<&str> {
+    pub(crate) fn short_answer_text(&self) -> Option<&str> {
         let answer = self.short_answer()?;
         self.has_caption().then_some(&answer.text)
     }
 
     /// The caption that the short answer to *Why?* explains. It stays up while that answer is open.
-    pub(crate) fn explained(&self) -> Option<&Beat> {
+    pub(crate) fn explained_caption(&self) -> Option<&Beat> {
         self.short_answer().map(|answer| &answer.caption)
     }
 
@@ -146,9 +146,9 @@ impl AppState {
             AppearanceMessage::Drawer(drawer) => self.toggle_drawer(drawer),
             AppearanceMessage::Sheet(drawer) => self.toggle_sheet(drawer),
             AppearanceMessage::Code if self.appearance.screen.mode == Mode::Code => {
-                self.close_code()
+                self.close_editor()
             }
-            AppearanceMessage::Code => self.open_code(),
+            AppearanceMessage::Code => self.open_editor(),
             AppearanceMessage::LogTable => {
                 self.appearance.hides_log_table = !self.appearance.hides_log_table;
                 let stored = self.appearance.hides_log_table.then(|| "yes".to_string());
@@ -200,7 +200,7 @@ impl AppState {
             self.appearance.before_code = old_mode;
         }
         if opens_editor || closes_editor {
-            self.follow_code();
+            self.on_code_mode_change();
         }
 
         if !mode.has(Drawer::Details) {
@@ -210,8 +210,8 @@ impl AppState {
 
     /// Switches to Lesson mode during a lesson or challenge, or while following a class. Afterward,
     /// restores the earlier mode unless the user has chosen another one in the meantime.
-    pub(in crate::model) fn follow_lesson(&mut self) {
-        let is_guided = self.activity.is_course() || self.follows();
+    pub(in crate::model) fn reconcile_lesson_mode(&mut self) {
+        let is_guided = self.activity.is_course() || self.is_mirror();
         if is_guided {
             if !self.appearance.has_lesson() {
                 self.appearance.begin_lesson(false);
@@ -224,7 +224,7 @@ impl AppState {
             self.appearance.screen.mode = earlier_mode;
         }
         self.store(StorageKey::TabMode, Some(self.appearance.screen.mode.name().into()));
-        self.follow_code();
+        self.on_code_mode_change();
     }
 
     /// Stores the view, the tab, and the selected node so that they survive a reload.
@@ -238,8 +238,8 @@ impl AppState {
 
     /// Restores what [`Self::store_view`] stored, using the default for anything that's missing or
     /// invalid.
-    pub(in crate::model) fn recall_view(&mut self) {
-        let stored = self.visit.stored(StorageKey::View).unwrap_or_default();
+    pub(in crate::model) fn restore_view(&mut self) {
+        let stored = self.startup.stored(StorageKey::View).unwrap_or_default();
         let mut fields = stored.split(' ');
         let mut next_number = || fields.next()?.parse::<usize>().ok();
 
@@ -302,7 +302,8 @@ impl AppState {
         match message {
             MainViewMessage::View(view_mode) => {
                 if let Some(cluster) = self.observed()
-                    && let Some(reason) = view_mode.refuses(cluster.source, cluster.system)
+                    && let Some(reason) =
+                        view_mode.unavailable_reason(cluster.source, cluster.system)
                 {
                     return self.show_problem(reason);
                 }
@@ -310,7 +311,7 @@ impl AppState {
                     // A real cluster needs a simulated twin to be compared with.
                     self.begin_twin();
                 }
-                self.emit(Effect::Point(None));
+                self.emit(Effect::Highlight(None));
             }
             // An embedded app has no view switcher, so the user couldn't get back to the cluster.
             MainViewMessage::ShowKey(_) if self.appearance.screen.embed.is_some() => return,
@@ -350,8 +351,8 @@ impl AppState {
     }
 
     /// Closes the popup if the node or message that it describes no longer exists.
-    pub(in crate::model) fn close_what_is_gone(&mut self) {
-        if self.main_view.opened.is_none() {
+    pub(in crate::model) fn close_stale_popup(&mut self) {
+        if self.main_view.popup.is_none() {
             return;
         }
 
@@ -370,7 +371,7 @@ impl AppState {
     /// caption has no short answer, shows the full explanation in the inspector instead.
     #[inline(never)]
     pub(in crate::model) fn explain_briefly(&mut self, node: NodeId, question: Question) {
-        if self.appearance.reason().is_some() {
+        if self.appearance.short_answer_text().is_some() {
             return self.close_why();
         }
 
@@ -430,13 +431,13 @@ impl AppState {
 
     /// Handles the Escape key by closing the topmost layer: a dialog, a popup, the answer to
     /// *Why?*, a sheet on a phone, a notice, or the note.
-    pub(in crate::model) fn close_top(&mut self, has_sheet: bool) {
+    pub(in crate::model) fn close_topmost(&mut self, has_sheet: bool) {
         // Dialogs normally handle Escape themselves, but this one may not have rendered yet.
         if self.panels.dialog.is_some() {
             self.panels.dialog = None;
             return;
         }
-        if self.main_view.opened.is_some() {
+        if self.main_view.popup.is_some() {
             return self.change_main_view(MainViewMessage::Open(None));
         }
 
@@ -450,7 +451,7 @@ impl AppState {
         if has_sheet {
             self.panels.sheet = None;
         } else if self.notice().is_some() {
-            self.dismiss();
+            self.dismiss_notice();
         } else {
             self.main_view.note = Note::default();
         }

@@ -33,7 +33,7 @@ impl ViewMode {
 
     /// Why this view can't show a real cluster or a recording of one, or `None` if it can.
     #[inline(never)]
-    pub(crate) fn refuses(self, source: Source, system: System) -> Option<&'static str> {
+    pub(crate) fn unavailable_reason(self, source: Source, system: System) -> Option<&'static str> {
         match self {
             Self::Difference | Self::Rules => Some(
                 "That view is only available for simulated clusters because it has to replay \
@@ -51,7 +51,7 @@ impl ViewMode {
     }
 
     /// Whether this is the ordinary cluster view, as opposed to the split view or any other.
-    pub(crate) fn is_stage(self) -> bool {
+    pub(crate) fn is_cluster(self) -> bool {
         self == Self::Cluster
     }
 }
@@ -144,7 +144,7 @@ pub(crate) enum PopupChange {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MainView {
     pub(crate) view_mode: ViewMode,
-    pub(crate) opened: Option<Popup>,
+    pub(crate) popup: Option<Popup>,
     pub(crate) note: Note,
     /// The key that the user clicked to open the Data view.
     pub(crate) key: Option<String>,
@@ -180,7 +180,7 @@ impl MainView {
 
     /// Replaces the popup, and reports whether that went from none to one or from one to none.
     fn set_popup(&mut self, popup: Option<Popup>) -> Option<PopupChange> {
-        let old_popup = std::mem::replace(&mut self.opened, popup);
+        let old_popup = std::mem::replace(&mut self.popup, popup);
         match (old_popup, popup) {
             (None, Some(_)) => Some(PopupChange::Opened),
             (Some(_), None) => Some(PopupChange::Closed),
@@ -194,7 +194,7 @@ impl MainView {
         node_exists: impl Fn(NodeId) -> bool,
         is_in_flight: impl Fn(u64) -> bool,
     ) -> Option<PopupChange> {
-        let is_still_valid = match self.opened {
+        let is_still_valid = match self.popup {
             None | Some(Popup::Messages) => true,
             Some(Popup::Menu(node) | Popup::Part(node, _) | Popup::Links(node)) => {
                 node_exists(node)
@@ -206,7 +206,7 @@ impl MainView {
             return None;
         }
 
-        if let Some(Popup::Message(id)) = self.opened {
+        if let Some(Popup::Message(id)) = self.popup {
             self.note = format!("Message m{id} is no longer in flight.").into();
         }
         self.set_popup(None)
@@ -214,8 +214,8 @@ impl MainView {
 
     /// Closes the popup without moving the focus or resuming playback, as when a new cluster
     /// starts.
-    pub(crate) fn forget_opened(&mut self) {
-        self.opened = None;
+    pub(crate) fn discard_popup(&mut self) {
+        self.popup = None;
         self.resumes_on_close = false;
     }
 }
@@ -267,7 +267,7 @@ mod tests {
             main_view.update(MainViewMessage::Open(Some(opened)));
             assert_eq!(main_view.close_stale_popup(|node| node <= NodeId(3), |id| id == 8), change);
             assert_eq!(
-                main_view.opened.is_none(),
+                main_view.popup.is_none(),
                 change == Some(PopupChange::Closed),
                 "{opened:?}"
             );

@@ -98,7 +98,7 @@ pub(crate) struct Panels {
     pub(crate) sheet: Option<Sheet>,
     pub(crate) dialog: Option<Dialog>,
     /// Increases whenever a dialog opens, so that it identifies the current one.
-    pub(crate) opening: u32,
+    pub(crate) dialog_generation: u32,
     /// The topic that the *Explore* dialog is showing.
     pub(crate) topic: Topic,
     /// The most recently selected node.
@@ -119,14 +119,18 @@ impl Panels {
             }
             PanelMessage::ShowSheet(sheet) => self.sheet = Some(sheet),
             PanelMessage::CloseSheet(sheet) if self.sheet == Some(sheet) => self.sheet = None,
-            PanelMessage::CloseDialog(opening) if opening == self.opening => self.dialog = None,
+            PanelMessage::CloseDialog(dialog_generation)
+                if dialog_generation == self.dialog_generation =>
+            {
+                self.dialog = None
+            }
             PanelMessage::CloseSheet(_) | PanelMessage::CloseDialog(_) => {}
         }
     }
 
     pub(in crate::model) fn open(&mut self, dialog: Dialog) {
         self.dialog = Some(dialog);
-        self.opening = self.opening.wrapping_add(1);
+        self.dialog_generation = self.dialog_generation.wrapping_add(1);
     }
 
     /// The selected node, while the inspector is the active tab.
@@ -162,13 +166,13 @@ mod tests {
         for next in [Dialog::Help, Dialog::Commands] {
             let mut panels = Panels::default();
             panels.open(Dialog::Commands);
-            let closed = PanelMessage::CloseDialog(panels.opening);
+            let closed = PanelMessage::CloseDialog(panels.dialog_generation);
             panels.update(closed);
             assert_eq!(panels.dialog, None);
             panels.open(next);
             panels.update(closed);
             assert_eq!(panels.dialog, Some(next));
-            panels.update(PanelMessage::CloseDialog(panels.opening));
+            panels.update(PanelMessage::CloseDialog(panels.dialog_generation));
             assert_eq!(panels.dialog, None);
         }
     }

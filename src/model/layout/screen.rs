@@ -179,7 +179,7 @@ impl Screen {
 
     /// The value of the `data-mode` attribute, which CSS uses to pick a layout. An embedded app
     /// doesn't have one.
-    pub(crate) fn mode_of_styles(&self) -> Option<&'static str> {
+    pub(crate) fn css_mode(&self) -> Option<&'static str> {
         if self.embed.is_some() {
             return None;
         }

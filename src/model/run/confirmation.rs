@@ -23,27 +23,29 @@ pub(crate) enum Confirmation {
 impl AppState {
     /// What the confirmation dialog is asking, if it's open. HTTP requests to this tab wait until
     /// the user decides, so the number of writes in the dialog stays accurate.
-    pub(crate) fn take_back(&self) -> Option<Confirmation> {
-        if !self.asks_to_take_back() {
+    pub(crate) fn pending_confirmation(&self) -> Option<Confirmation> {
+        if !self.is_confirmation_open() {
             return None;
         }
 
         match self.unconfirmed_event.as_ref()? {
             // A live store keeps running, so the input may have become harmless since the dialog
             // opened. The user still has to answer the original question.
-            Event::Input(_) | Event::Try(_) if self.hub.is_store() => Some(Confirmation::Majority),
+            Event::Input(_) | Event::Try(_) if self.server.is_store() => {
+                Some(Confirmation::Majority)
+            }
             event => self.risk_of(event),
         }
     }
 
     /// Whether the confirmation dialog is open.
-    pub(crate) fn asks_to_take_back(&self) -> bool {
+    pub(crate) fn is_confirmation_open(&self) -> bool {
         self.panels.dialog == Some(Dialog::Confirmation)
     }
 
     /// Closes the confirmation dialog if it's open, and returns the event that it was asking about.
-    pub(in crate::model) fn close_take_back(&mut self) -> Option<Event> {
-        if !self.asks_to_take_back() {
+    pub(in crate::model) fn close_confirmation(&mut self) -> Option<Event> {
+        if !self.is_confirmation_open() {
             return None;
         }
 
@@ -63,7 +65,7 @@ impl AppState {
 
         // If the cluster is free to run, finish the requests in progress so that the dialog counts
         // their writes too.
-        if self.can_be_left() {
+        if self.can_hand_over_run() {
             self.finish_requests();
         }
 
@@ -76,8 +78,8 @@ impl AppState {
     /// Closes the confirmation dialog and does what the user agreed to.
     #[inline(never)]
     pub(in crate::model) fn confirm(&mut self) {
-        let confirmation = self.take_back();
-        let held_event = self.close_take_back();
+        let confirmation = self.pending_confirmation();
+        let held_event = self.close_confirmation();
 
         if let Some(Confirmation::Store { is_undo, .. }) = confirmation {
             self.replace_store(is_undo);
@@ -88,7 +90,7 @@ impl AppState {
 
     /// Works out how `event` could harm HTTP clients, if it could at all.
     fn risk_of(&self, event: &Event) -> Option<Confirmation> {
-        if self.hub.shows_store() {
+        if self.server.shows_store() {
             return self.risk_to_store(event);
         }
 
@@ -102,12 +104,12 @@ impl AppState {
 
     /// Checks whether `event` would replace the live store's cluster or cost it its majority.
     fn risk_to_store(&self, event: &Event) -> Option<Confirmation> {
-        let has_folder = self.hub.has_folder();
+        let has_folder = self.server.has_folder();
         match event {
             Event::Key(Shortcut::StartOver) => {
                 Some(Confirmation::Store { is_undo: false, has_folder })
             }
-            Event::Key(Shortcut::Undo) if self.hub.has_previous_cluster() => {
+            Event::Key(Shortcut::Undo) if self.server.has_previous_cluster() => {
                 Some(Confirmation::Store { is_undo: true, has_folder })
             }
             Event::Input(input) | Event::Try(input) if self.costs_store_majority(input) => {

@@ -16,7 +16,7 @@ impl AppState {
             && matches!(self.activity, Activity::Free { .. })
             && self.observation().is_none()
             && self.appearance.screen.embed.is_none()
-            && !self.hub.is_store()
+            && !self.server.is_store()
     }
 
     /// Sets up a demonstration on the current cluster and plays it, or explains why that isn't

@@ -101,7 +101,7 @@ impl AppState {
         self.reconcile();
 
         self.loaded_board = LoadedBoard::new(board, self.playground.recording());
-        self.store(StorageKey::StagedBoard, self.loaded_board.as_ref().map(LoadedBoard::to_saved));
+        self.store(StorageKey::LoadedBoard, self.loaded_board.as_ref().map(LoadedBoard::to_saved));
         self.playground.say(caption_after_loading(board));
     }
 
@@ -113,11 +113,11 @@ impl AppState {
         };
 
         // Once it's in the URL, the walkthrough survives a reload and can be shared like any other.
-        self.emit(Effect::LinkTalk(story.text));
+        self.emit(Effect::LinkWalkthrough(story.text));
 
         // Every board's walkthrough has the same ID, so this one could otherwise resume at the step
         // where the user left a different one.
-        self.upcoming.left = None;
+        self.upcoming.resume_position = None;
 
         let keeps_drawers = false;
         self.begin_lesson(lesson, story.first_step, keeps_drawers);

@@ -14,7 +14,7 @@ impl StartupContext {
         self.stored(StorageKey::Away).is_some()
             && !self.is_reload
             && !self.asks_for_content
-            && matches!(self.role, Role::Alone | Role::Host { is_back: false, .. })
+            && matches!(self.role, Role::Alone | Role::Host { was_host_before_reload: false, .. })
     }
 }
 
@@ -22,7 +22,7 @@ impl AppState {
     /// Records whether the run on screen comes from a lesson or challenge, rather than being the
     /// user's own. This decides which run the next visit restores.
     pub(in crate::model) fn set_away(&mut self, is_away: bool) {
-        if self.saving.is_on() && self.saving.is_away != is_away {
+        if self.saving.is_enabled() && self.saving.is_away != is_away {
             self.saving.is_away = is_away;
             self.store(StorageKey::Away, is_away.then(String::new));
         }
@@ -33,11 +33,11 @@ impl AppState {
     pub(in crate::model) fn return_home(&mut self) {
         self.set_away(false);
 
-        // The rest of startup reads the copy in `visit`, so that has to be cleared too.
-        self.visit.stored[StorageKey::Guide as usize] = None;
+        // Later steps read the copy in `self.startup`, so that has to be cleared too.
+        self.startup.stored[StorageKey::Guide as usize] = None;
         self.store(StorageKey::Guide, None);
 
-        let own_run = self.visit.stored(StorageKey::OwnRun).map(String::from);
+        let own_run = self.startup.stored(StorageKey::OwnRun).map(String::from);
         self.store(StorageKey::Run, own_run);
     }
 }

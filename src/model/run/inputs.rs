@@ -103,7 +103,7 @@ impl AppState {
             return result;
         }
 
-        if self.hub.is_store()
+        if self.server.is_store()
             && let Some(result) = self.apply_to_store(&input)
         {
             return result;
@@ -115,7 +115,7 @@ impl AppState {
         {
             let request = ClientRequest::new(operation, *via)
                 .ok_or_else(|| error_message(Problem::IsMirror))?;
-            return self.ask_host(&request);
+            return self.send_request_to_host(&request);
         }
 
         self.apply_to_playground(input).map_err(error_message)
@@ -132,9 +132,9 @@ impl AppState {
             self.stop_tour_if_active();
         }
 
-        let departure = self.leave_run();
+        let departure = self.before_replacing_run();
         let result = self.playground.apply(input);
-        self.offer_way_back(departure);
+        self.after_replacing_run(departure);
         result
     }
 
@@ -149,9 +149,9 @@ impl AppState {
         self.close_recording();
         self.stop_tour_if_active();
 
-        let departure = self.leave_run();
+        let departure = self.before_replacing_run();
         let result = self.playground.open(run);
-        self.offer_way_back(departure);
+        self.after_replacing_run(departure);
         result.map_err(error_message)
     }
 
@@ -174,7 +174,7 @@ impl AppState {
         }
 
         if should_simulate {
-            let result = if self.hub.is_store() {
+            let result = if self.server.is_store() {
                 self.advance_store(elapsed)
             } else {
                 self.playground.apply(Input::Advance(elapsed))
@@ -185,8 +185,8 @@ impl AppState {
             }
         }
 
-        if self.hub.exists() {
-            self.hurry_stream();
+        if self.server.exists() {
+            self.fast_forward_request_stream();
         }
         self.advance_activity(elapsed);
     }

@@ -23,9 +23,9 @@ pub(in crate::model) fn for_shared_run(
     let position = describe_position(playground.now(), start);
     let text = if intro.note().is_empty() { &position } else { intro.note() };
 
-    let mut notice = Notice::news(text).titled(intro.title()).offering(Offer::FromTheStart);
+    let mut notice = Notice::info(text).with_title(intro.title()).with_offer(Offer::FromTheStart);
     if start != LinkStart::LastAction && playground.before_last_action().is_some() {
-        notice = notice.offering(Offer::AtTheLastAction);
+        notice = notice.with_offer(Offer::AtTheLastAction);
     }
     Some(notice)
 }
@@ -55,26 +55,26 @@ pub(in crate::model) fn for_recording_file(recording: &mut Observation) -> Optio
 
     // Seeking within a recording can't fail.
     let _ = recording.apply(Input::Return(first_violation.broken_by.spot));
-    Some(violation_notice("This recording", first_violation).offering(Offer::FromTheStart))
+    Some(violation_notice("This recording", first_violation).with_offer(Offer::FromTheStart))
 }
 
 /// Builds the notice for a recording that was opened from a link.
 pub(in crate::model) fn for_linked_recording(recording: &Observation) -> Notice {
     let notice = match recording.contradictions().first() {
         Some(violation) => violation_notice("This shared recording", violation),
-        None => Notice::news(format!(
+        None => Notice::info(format!(
             "You're viewing a recording at {}, the point where it was shared.",
             clock_text(recording.now())
         )),
     };
-    notice.offering(Offer::FromTheStart)
+    notice.with_offer(Offer::FromTheStart)
 }
 
 /// Builds a notice that says which property `subject` violates, and when.
 fn violation_notice(subject: &str, violation: &Contradiction) -> Notice {
     let property = &violation.property;
     let time = clock_text(violation.broken_by.at);
-    Notice::problem(format!("{subject} violates {property} at {time}.")).offering(Offer::Checks)
+    Notice::problem(format!("{subject} violates {property} at {time}.")).with_offer(Offer::Checks)
 }
 
 /// Builds a notice from a recording's notes. For imported logs, it also describes the first leader
@@ -92,7 +92,7 @@ fn summarize_recording(recording: &mut Observation) -> Option<Notice> {
     // Add periods but don't capitalize, because a note may start with a file name.
     let sentences: Vec<String> =
         sentences.iter().map(|text| format!("{}.", text.trim_end_matches('.'))).collect();
-    Some(Notice::news(sentences.join(" ")))
+    Some(Notice::info(sentences.join(" ")))
 }
 
 /// Returns the leader history of the whole recording, and leaves it playing from the beginning.

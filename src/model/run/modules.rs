@@ -115,7 +115,7 @@ impl AppState {
 
         let needed = modules.missing.clone();
         if !needed.is_empty() || !all_branch_modules.is_empty() {
-            self.emit(Effect::FetchModules { needed, of_branches: all_branch_modules });
+            self.emit(Effect::FetchModules { needed, for_all_branches: all_branch_modules });
         }
     }
 
@@ -147,7 +147,7 @@ impl AppState {
         self.on_observed_event(ObservedEvent::Recording(Box::new(trace)));
 
         // The trace may have produced its own notice, so add to that one instead of replacing it.
-        let notice = self.notice.take().unwrap_or_else(|| Notice::news(""));
+        let notice = self.notice.take().unwrap_or_else(|| Notice::info(""));
         let text = format!("{} {SHOWING_TRACE}", notice.text).trim_start().to_owned();
         self.show_notice(Notice { text, ..notice });
     }

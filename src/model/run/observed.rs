@@ -40,9 +40,9 @@ pub(crate) enum ObservedEvent {
     /// Returns from a recording to the playground.
     Close,
     /// The server sent an update about the real cluster.
-    Heard(FromObserver),
+    Update(FromObserver),
     /// The connection to the server was lost for this reason. `None` means that it's back.
-    Lost(Option<String>),
+    ConnectionChanged(Option<String>),
     /// Holds one of the real cluster's messages while the user looks at it, or releases it. The
     /// message may already have been delivered.
     Hold(u64, HoldRequest),
@@ -149,9 +149,11 @@ impl AppState {
         // Updates from the cluster are too frequent to render each one, unless the list of messages
         // is open. There, a fast message could be delivered before the next frame had listed it.
         let needs_render = match &event {
-            ObservedEvent::Heard(_) => self.main_view.opened == Some(Popup::Messages),
+            ObservedEvent::Update(_) => self.main_view.popup == Some(Popup::Messages),
             ObservedEvent::Hold(..) => false,
-            ObservedEvent::Recording(_) | ObservedEvent::Close | ObservedEvent::Lost(_) => true,
+            ObservedEvent::Recording(_)
+            | ObservedEvent::Close
+            | ObservedEvent::ConnectionChanged(_) => true,
         };
         if needs_render {
             self.emit(Effect::Render);
@@ -164,14 +166,14 @@ impl AppState {
                 self.show_recording(*recording, notice);
             }
             ObservedEvent::Close => self.close_recording(),
-            ObservedEvent::Heard(update) => {
+            ObservedEvent::Update(update) => {
                 if let Some(observation) = self.observation_mut()
                     && let Err(error) = apply_update(observation, update)
                 {
                     self.show_error(&error);
                 }
             }
-            ObservedEvent::Lost(reason) => self.on_observed_connection_change(reason),
+            ObservedEvent::ConnectionChanged(reason) => self.on_observed_connection_change(reason),
             ObservedEvent::Hold(message_id, request) => {
                 if let Some(observation) = self.observation() {
                     let command = hold_command(observation, message_id, request);

@@ -86,7 +86,7 @@ impl Event {
 impl AppState {
     /// Whether the run on screen is about to be replaced by one from storage or from the server.
     pub(crate) fn is_loading(&self) -> bool {
-        self.is_placeholder_run() || self.hub.is_awaited(self.now_ms)
+        self.is_placeholder_run() || self.server.is_waiting_for_run(self.now_ms)
     }
 
     /// Whether the run on screen is just standing in while the tab's run is looked up or opened.
@@ -98,7 +98,7 @@ impl AppState {
     /// run, and the server must not be about to send another one.
     pub(in crate::model) fn can_cancel_loading(&self) -> bool {
         matches!(self.origin, Origin::Loading { copy: Some(_), .. })
-            && !self.hub.is_awaited(self.now_ms)
+            && !self.server.is_waiting_for_run(self.now_ms)
     }
 
     /// Stops opening the tab's run and returns a copy of it. Does nothing if there's no copy.
@@ -112,7 +112,7 @@ impl AppState {
     }
 
     /// Whether this tab mirrors the run of a class's host or another window.
-    pub(crate) fn follows(&self) -> bool {
+    pub(crate) fn is_mirror(&self) -> bool {
         self.playground.is_mirror()
     }
 
@@ -151,7 +151,7 @@ impl AppState {
 
     /// Opens the tab's run once it arrives from storage or from the server. If there's no run, or
     /// it can't be parsed, the user keeps the placeholder.
-    pub(in crate::model) fn load(&mut self, run: Option<LiveRun>, is_live: bool) {
+    pub(in crate::model) fn load_tab_run(&mut self, run: Option<LiveRun>, is_live: bool) {
         let Some(run) = run else { return self.keep_placeholder() };
 
         match Event::open_saved(&run.text, RunSource::Tab(run.kept_as)) {
@@ -172,12 +172,12 @@ impl AppState {
     /// The speed in the URL, if it should override the speed of a saved run. It shouldn't after a
     /// reload, or if the user has since chosen another speed.
     fn speed_from_url(&self) -> Option<Speed> {
-        if self.visit.is_reload {
+        if self.startup.is_reload {
             return None;
         }
 
         let unused_seed = 0;
-        let speed = self.visit.start_options(unused_seed).speed?;
+        let speed = self.startup.start_options(unused_seed).speed?;
         (speed == self.playground.speed()).then_some(speed)
     }
 
@@ -204,7 +204,7 @@ impl AppState {
                 fallback = Some(TraceFallback::new(&run.archive, trace))
             }
             RunSource::Tab(entry) => {
-                copy = RunCopy::of_unopened(&run, entry.clone(), self.hub.exists());
+                copy = RunCopy::of_unopened(&run, entry.clone(), self.server.exists());
                 previous = self.previous.take_if(|previous| previous.outlives_loading(is_live));
             }
             _ => {}
@@ -216,7 +216,7 @@ impl AppState {
         }
         let Some(id) = self.playground.opening_id() else { return };
         if is_live {
-            self.mark_live(id);
+            self.set_opening_store_run(id);
         }
 
         let link = match source {
@@ -236,7 +236,7 @@ impl AppState {
         self.programs.modules.set_fallback(fallback);
 
         let has_only_go_modules = !has_javascript && !programs.is_empty();
-        if has_only_go_modules && self.visit.parameter("mode").is_none() {
+        if has_only_go_modules && self.startup.parameter("mode").is_none() {
             self.open_module_code();
         }
     }
@@ -253,7 +253,7 @@ impl AppState {
         self.previous = previous;
 
         let Some(id) = self.playground.opening_id() else { return };
-        self.editor.keep_run(id);
+        self.editor.protect_run(id);
 
         let Some(entry) = entry else { return };
         if self.is_placeholder_run() {
@@ -295,7 +295,7 @@ impl AppState {
                     self.reset_origin();
                 } else if opening_run != Some(*id) {
                     // Opening failed or was canceled, so a reload should restore what's on screen.
-                    self.remember_run();
+                    self.restore_run_on_reload();
                     self.reset_origin();
                 }
             }
@@ -305,7 +305,7 @@ impl AppState {
                 if just_reached_start {
                     run.phase = Phase::Introduced;
                     let start = run.start;
-                    self.introduce(start);
+                    self.introduce_shared_run(start);
                 }
             }
             // The shared run is neither on screen nor on its way.
@@ -322,7 +322,7 @@ impl AppState {
 
     /// Shows the notice that introduces a shared run, unless the app is embedded in another page.
     #[inline(never)]
-    fn introduce(&mut self, start: LinkStart) {
+    fn introduce_shared_run(&mut self, start: LinkStart) {
         if self.appearance.screen.embed.is_none()
             && let Some(notice) = introductions::for_shared_run(&self.playground, start)
         {

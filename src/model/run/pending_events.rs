@@ -48,7 +48,7 @@ impl Event {
                     | Shortcut::Pin
                     | Shortcut::Counterexample(_)
             ),
-            Self::Guide(GuideRequest::Talk(request)) => {
+            Self::Guide(GuideRequest::Walkthrough(request)) => {
                 !matches!(request, WalkthroughRequest::Edit(_))
             }
             Self::Guide(request) => request.begins_run(),
@@ -71,22 +71,22 @@ impl Event {
 
 impl AppState {
     /// Whether anything that the user asked for is still in the queue.
-    pub(crate) fn is_waiting(&self) -> bool {
-        self.waiting.iter().any(|event| !matches!(event, Event::Background(_)))
+    pub(crate) fn has_pending_user_events(&self) -> bool {
+        self.pending_events.iter().any(|event| !matches!(event, Event::Background(_)))
     }
 
     /// Handles an event now if possible, and otherwise adds it to the queue.
     pub(in crate::model) fn handle_or_queue(&mut self, event: Event) {
         if self.has_deferred {
-            self.ask_for_engine(&event);
+            self.load_engine_if_needed(&event);
         }
 
-        let would_overtake = event.concerns_run() && !self.waiting.is_empty();
+        let would_overtake = event.concerns_run() && !self.pending_events.is_empty();
         if !would_overtake && !self.must_wait(&event) {
             return self.handle(event);
         }
 
-        if event.is_visible() {
+        if event.always_needs_render() {
             self.emit(Effect::Render);
         }
         self.emit(Effect::LoadDeferred { is_awaited: true });
@@ -94,20 +94,20 @@ impl AppState {
         // The tab's own run has to go first, because the other events are waiting for it.
         let opens_tab_run =
             matches!(&event, Event::Open(opening) if matches!(opening.source, RunSource::Tab(_)));
-        let index = if opens_tab_run { 0 } else { self.waiting.len() };
-        self.waiting.insert(index, event);
+        let index = if opens_tab_run { 0 } else { self.pending_events.len() };
+        self.pending_events.insert(index, event);
     }
 
     /// Handles the first event in the queue if it's ready. Returns whether it did.
     pub(in crate::model) fn handle_next_pending(&mut self) -> bool {
-        let Some(first) = self.waiting.first() else { return false };
+        let Some(first) = self.pending_events.first() else { return false };
         if self.must_wait(first) {
             return false;
         }
 
-        let event = self.waiting.remove(0);
+        let event = self.pending_events.remove(0);
         self.handle(event.postponed());
-        if self.waiting.is_empty() {
+        if self.pending_events.is_empty() {
             self.clear_unsaved_actions();
         }
         true
@@ -126,7 +126,7 @@ impl AppState {
         }
 
         let waits_for_run = event.concerns_run() && self.is_loading();
-        waits_for_run || self.needs_engine(event)
+        waits_for_run || self.must_wait_for_engine(event)
     }
 
     /// Whether handling `event` would call code in the deferred module.
@@ -150,7 +150,7 @@ impl AppState {
             Event::Board(_) | Event::Practice(_) => true,
             Event::Guide(GuideRequest::Tour) => self.playground.before_last_action().is_some(),
             // Finishing the tour starts the first lesson.
-            Event::Guide(GuideRequest::Next) => self.activity.ends_tour(),
+            Event::Guide(GuideRequest::Next) => self.activity.is_last_tour_step(),
             Event::MainView(MainViewMessage::Open(popup)) => popup.is_some(),
             event => event.concerns_run(),
         }
@@ -160,12 +160,12 @@ impl AppState {
     /// module are dropped, and the user can try them again.
     pub(in crate::model) fn on_deferred(&mut self, is_loaded: bool) {
         if is_loaded {
-            return self.take_deferred();
+            return self.on_deferred_loaded();
         }
 
-        let mut pending = std::mem::take(&mut self.waiting);
+        let mut pending = std::mem::take(&mut self.pending_events);
         pending.retain(|event| !self.needs_deferred(event));
-        self.waiting = pending;
+        self.pending_events = pending;
 
         self.show_problem(
             "Part of the app failed to load. The cluster is still running, and you can try again.",
@@ -174,7 +174,7 @@ impl AppState {
 
     /// Starts the features that were waiting for the deferred module, which has now loaded.
     #[inline(never)]
-    fn take_deferred(&mut self) {
+    fn on_deferred_loaded(&mut self) {
         if self.has_deferred {
             return;
         }
@@ -184,7 +184,7 @@ impl AppState {
         self.resume_windows();
 
         // Resubmit the queued events, since only now can we tell which need the JavaScript engine.
-        for event in std::mem::take(&mut self.waiting) {
+        for event in std::mem::take(&mut self.pending_events) {
             self.handle_or_queue(event);
         }
         self.clear_unsaved_actions();
@@ -193,12 +193,12 @@ impl AppState {
     /// Stores the actions that aren't in any saved run yet, in case the tab is about to close.
     pub(in crate::model) fn store_unsaved_actions(&mut self) {
         let text = if self.has_deferred {
-            self.waiting_actions()
+            self.serialize_pending_actions()
         } else {
             // Nothing can be saved without the deferred module. Store an empty string instead, so
             // that the next visit can tell the user that their changes were lost.
             let has_acted = self.playground.before_last_action().is_some();
-            let has_changes = has_acted || self.waiting.iter().any(is_action);
+            let has_changes = has_acted || self.pending_events.iter().any(is_action);
             has_changes.then(String::new)
         };
 
@@ -210,9 +210,9 @@ impl AppState {
 
     /// Serializes the queued actions as script commands. Returns `None` if there aren't any.
     #[inline(never)]
-    fn waiting_actions(&self) -> Option<String> {
+    fn serialize_pending_actions(&self) -> Option<String> {
         let mut commands = Vec::new();
-        for event in &self.waiting {
+        for event in &self.pending_events {
             match event {
                 Event::Key(Shortcut::AddNode) => commands.push(ADD_NODE.to_string()),
                 Event::Input(input) | Event::Try(input) => match input {
@@ -241,9 +241,9 @@ impl AppState {
     /// Repeats the actions that were still queued when the user reloaded. If they can't be
     /// recovered, tells the user that they were lost.
     pub(in crate::model) fn recover_unsaved_actions(&mut self) {
-        let Some(text) = self.visit.stored(StorageKey::Unsaved).map(String::from) else { return };
+        let Some(text) = self.startup.stored(StorageKey::Unsaved).map(String::from) else { return };
         self.store(StorageKey::Unsaved, None);
-        if !self.visit.is_reload {
+        if !self.startup.is_reload {
             return;
         }
 
@@ -259,7 +259,7 @@ impl AppState {
         }
     }
 
-    /// Resubmits the actions that [`AppState::waiting_actions`] serialized.
+    /// Resubmits the actions that [`AppState::serialize_pending_actions`] serialized.
     #[inline(never)]
     fn repeat_actions(&mut self, text: &str) {
         for command in text.split(SEPARATOR) {

@@ -141,8 +141,8 @@ pub(in crate::model) struct Departure {
 
 impl AppState {
     /// Saves the run before doing something that might replace it. Afterward, pass the result to
-    /// [`AppState::offer_way_back`].
-    pub(in crate::model) fn leave_run(&mut self) -> Departure {
+    /// [`AppState::after_replacing_run`].
+    pub(in crate::model) fn before_replacing_run(&mut self) -> Departure {
         // The code that saves and copies runs is in the deferred module.
         if !self.has_deferred {
             return Departure { run_ids: self.run_ids(), own_run: None };
@@ -156,7 +156,7 @@ impl AppState {
 
         // After a reload, the server's copy replaces the saved run, so it must not be older. A run
         // that the server has never seen is only a placeholder, so there's nothing to update.
-        if self.hub.has_shown_run() {
+        if self.server.has_sent_run() {
             self.send_updates();
         }
 
@@ -169,14 +169,14 @@ impl AppState {
         RunCopy {
             id: Some(self.playground.run_id()),
             saved: self.playground.saved_run(),
-            was_live: !self.hub.is_aside(),
-            entry: self.entry(),
+            was_live: !self.server.is_detached(),
+            entry: self.storage_entry(),
         }
     }
 
-    /// If the run has been replaced since [`AppState::leave_run`], offers to go back to the user's
-    /// own run.
-    pub(in crate::model) fn offer_way_back(&mut self, departure: Departure) {
+    /// If the run has been replaced since [`AppState::before_replacing_run`], offers to go back to
+    /// the user's own run.
+    pub(in crate::model) fn after_replacing_run(&mut self, departure: Departure) {
         let was_replaced = departure.run_ids != self.run_ids();
         if was_replaced {
             self.upcoming.cancel_challenge();
@@ -222,7 +222,7 @@ impl AppState {
 
     /// Whether the run on screen replaced the user's own, and nobody has acted on it since.
     pub(in crate::model) fn is_only_visiting(&self) -> bool {
-        self.way_back() == Some(WayBack::Offered) && !self.hub.is_store()
+        self.way_back() == Some(WayBack::Offered) && !self.server.is_store()
     }
 
     /// How the user can get back to the previous run, if there is one.
@@ -236,14 +236,14 @@ impl AppState {
     }
 
     /// Whether the app should offer to return to the cluster that was replaced.
-    pub(crate) fn offers_way_back(&self) -> bool {
+    pub(crate) fn can_go_back(&self) -> bool {
         if !matches!(self.activity, Activity::Free { .. }) || self.observation().is_some() {
             return false;
         }
 
         // With a live store, going back means leaving a private copy and returning to the store.
-        if self.hub.is_store() {
-            return self.hub.is_aside();
+        if self.server.is_store() {
+            return self.server.is_detached();
         }
 
         match self.way_back() {
@@ -276,7 +276,7 @@ impl AppState {
     /// `None` if *Undo* should lead to the existing previous run instead.
     fn prepare_undo_for_start_over(&mut self) -> Option<RunCopy> {
         if let Some(loading_run) = self.cancel_loading() {
-            return Some(RunCopy { was_live: !self.hub.is_aside(), ..loading_run });
+            return Some(RunCopy { was_live: !self.server.is_detached(), ..loading_run });
         }
 
         // Starting over twice in a row, or from a lesson, shouldn't lose the user's earlier run.
@@ -286,7 +286,7 @@ impl AppState {
         }
 
         // Finish the requests in progress, so that the copy contains every acknowledged write.
-        if self.hub.has_shown_run() {
+        if self.server.has_sent_run() {
             self.finish_requests();
         }
         self.save_run();
@@ -298,7 +298,7 @@ impl AppState {
     /// Otherwise, a choice of the paper's Raft carries over.
     fn restart_with_same_setup(&mut self) -> Result<(), String> {
         let fallback_seed = self.random_seed();
-        let options = self.visit.start_options(fallback_seed);
+        let options = self.startup.start_options(fallback_seed);
 
         let go_module = self.playground.program().filter(|program| !is_javascript(&program.source));
         let mut nodes = options.nodes;
@@ -311,7 +311,7 @@ impl AppState {
         }
 
         self.apply_for_user(Input::Restart { nodes, seed: options.seed })?;
-        self.ask_guide(GuideRequest::Leave);
+        self.run_guide_request(GuideRequest::Leave);
         if let Some(setup) = setup {
             self.apply_or_notify(setup);
         }
@@ -333,9 +333,8 @@ impl AppState {
     /// program and no earlier cluster is on offer, this returns to the built-in Raft instead.
     #[inline(never)]
     pub(in crate::model) fn go_back(&mut self) {
-        let returns_to_store = self.hub.is_aside() && !self.has_started_over();
-        let returns_to_builtin_raft =
-            self.playground.program().is_some() && !self.offers_way_back();
+        let returns_to_store = self.server.is_detached() && !self.has_started_over();
+        let returns_to_builtin_raft = self.playground.program().is_some() && !self.can_go_back();
 
         let mut previous = if self.way_back().is_some() { self.previous.take() } else { None };
         if returns_to_builtin_raft {
@@ -345,13 +344,13 @@ impl AppState {
         // The editor only stays open if the run that we're returning to has a program.
         if !previous.as_ref().is_some_and(PreviousRun::has_program) {
             self.editor.forget_preview();
-            self.close_code();
+            self.close_editor();
         }
         self.change_main_view(MainViewMessage::View(ViewMode::Cluster));
         self.focus(".stage");
 
         if returns_to_store {
-            self.rejoin();
+            self.return_to_store();
         } else if let Some(previous) = previous {
             self.restore_run(previous.run);
         } else if returns_to_builtin_raft {
@@ -369,7 +368,7 @@ impl AppState {
         self.store(StorageKey::Previous, None);
 
         // With a live store, a reload returns to the store's cluster anyway.
-        if !self.offers_way_back() || self.hub.is_store() {
+        if !self.can_go_back() || self.server.is_store() {
             return;
         }
 
@@ -382,7 +381,7 @@ impl AppState {
 
     /// Reads the previous run that the tab stored before a reload, if there is one.
     pub(in crate::model) fn load_previous_run(&mut self) {
-        let stored = self.visit.stored(StorageKey::Previous);
+        let stored = self.startup.stored(StorageKey::Previous);
         if let Some(previous) = stored.and_then(PreviousRun::from_stored) {
             self.previous = Some(previous);
         }
@@ -394,8 +393,8 @@ impl AppState {
         self.set_away(false);
 
         // A live store has kept running, so rejoin it rather than opening an outdated copy.
-        if copy.was_live && self.hub.is_aside() {
-            return self.rejoin();
+        if copy.was_live && self.server.is_detached() {
+            return self.return_to_store();
         }
 
         let source = RunSource::Tab(copy.entry);

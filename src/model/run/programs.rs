@@ -10,7 +10,7 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
 use kvorum_sim::program::module::ModuleRef;
 
-use crate::model::guide::activity::Next;
+use crate::model::guide::activity::PendingStart;
 use crate::model::notice::{Expiry, Notice};
 use crate::model::run::modules::MissingModules;
 use crate::model::{AppState, Effect, Event};
@@ -142,7 +142,7 @@ impl AppState {
             ProgramEvent::Engine(LoadState::Loaded) => self.on_engine_loaded(),
             ProgramEvent::Engine(LoadState::Failed) => self.on_engine_failed(),
             ProgramEvent::Engine(LoadState::Loading | LoadState::NotRequested) => {
-                let is_awaited = self.waiting.iter().any(contains_javascript);
+                let is_awaited = self.pending_events.iter().any(contains_javascript);
                 self.programs.engine = Engine::Loading { is_building: false, is_awaited };
             }
             ProgramEvent::EngineIsBuilding => {
@@ -152,8 +152,8 @@ impl AppState {
             }
             ProgramEvent::Consent => {
                 self.grant_consent();
-                if self.can_code() {
-                    self.open_code();
+                if self.is_editor_available() {
+                    self.open_editor();
                 }
             }
             ProgramEvent::Opened(modules) => self.programs.modules.mark_loaded(&modules),
@@ -188,10 +188,10 @@ impl AppState {
             return;
         }
 
-        if matches!(self.upcoming.next.as_deref(), Some(Next::Lesson { .. })) {
-            self.show_notice(Notice::news(LESSON_WAITS_FOR_BUILD));
+        if matches!(self.upcoming.next.as_deref(), Some(PendingStart::Lesson { .. })) {
+            self.show_notice(Notice::info(LESSON_WAITS_FOR_BUILD));
         } else if self.programs.is_engine_awaited() {
-            self.show_notice(Notice::news(PROGRAM_WAITS_FOR_BUILD).until(Expiry::EndOfLoading));
+            self.show_notice(Notice::info(PROGRAM_WAITS_FOR_BUILD).until(Expiry::EndOfLoading));
         }
     }
 
@@ -199,7 +199,7 @@ impl AppState {
     pub(in crate::model) fn await_engine_for_lesson(&mut self) {
         let text = "Loading the JavaScript engine (a one-time download of about 1 MB). The lesson \
             will start automatically.";
-        self.show_notice(Notice::news(text));
+        self.show_notice(Notice::info(text));
 
         self.load_engine();
         self.explain_engine_build();
@@ -211,7 +211,9 @@ impl AppState {
         self.programs.engine = Engine::Loaded;
         self.notice.take_if(|notice| notice.expiry == Some(Expiry::EndOfLoading));
 
-        if let Some(Next::Lesson { lesson, step, keeps_drawers }) = self.take_waiting_lesson() {
+        if let Some(PendingStart::Lesson { lesson, step, keeps_drawers }) =
+            self.take_waiting_lesson()
+        {
             self.notice = None;
             self.begin_lesson(lesson, step, keeps_drawers);
         }
@@ -228,7 +230,7 @@ impl AppState {
         }
 
         if was_awaited_by_run {
-            self.waiting.clear();
+            self.pending_events.clear();
             // This fails in a tab that mirrors another one, where there's nothing to cancel.
             let _ = self.apply(Input::GiveUp);
             self.show_problem(
@@ -239,18 +241,19 @@ impl AppState {
     }
 
     /// Takes the upcoming activity if it's a lesson, which only ever waits for the engine.
-    fn take_waiting_lesson(&mut self) -> Option<Next> {
-        let lesson = self.upcoming.next.take_if(|next| matches!(**next, Next::Lesson { .. }))?;
+    fn take_waiting_lesson(&mut self) -> Option<PendingStart> {
+        let lesson =
+            self.upcoming.next.take_if(|next| matches!(**next, PendingStart::Lesson { .. }))?;
         Some(*lesson)
     }
 
     /// Starts loading the JavaScript engine if `event` contains a program that needs it.
     #[inline(never)]
-    pub(in crate::model) fn ask_for_engine(&mut self, event: &Event) {
+    pub(in crate::model) fn load_engine_if_needed(&mut self, event: &Event) {
         // The host keeps sending its position while a mirror waits for the engine. Only the latest
         // update matters, so don't let them pile up.
         if matches!(event, Event::Background(Input::Mirror(_))) {
-            self.waiting.retain(|queued| !is_position_update(queued));
+            self.pending_events.retain(|queued| !is_position_update(queued));
         }
 
         if self.programs.engine == Engine::Loaded || !contains_javascript(event) {
@@ -266,7 +269,7 @@ impl AppState {
 
     /// Whether `event` has to wait for the JavaScript engine or a Go module.
     #[inline(never)]
-    pub(in crate::model) fn needs_engine(&self, event: &Event) -> bool {
+    pub(in crate::model) fn must_wait_for_engine(&self, event: &Event) -> bool {
         // Catching up with the host's position would run the program.
         if is_position_update(event) {
             return self.programs.is_engine_awaited() || self.awaits_module();

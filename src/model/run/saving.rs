@@ -132,7 +132,7 @@ impl Saving {
     }
 
     /// Whether this tab tries to save its runs, even if the database turns out to be unavailable.
-    pub(in crate::model) fn is_on(&self) -> bool {
+    pub(in crate::model) fn is_enabled(&self) -> bool {
         self.database != Database::Unused
     }
 }
@@ -140,7 +140,7 @@ impl Saving {
 impl AppState {
     /// Whether the user can browse the saved runs.
     pub(crate) fn lists_runs(&self) -> bool {
-        self.saving.is_on()
+        self.saving.is_enabled()
     }
 
     /// The entry that the run on screen is saved to, if it has one yet.
@@ -149,7 +149,7 @@ impl AppState {
     }
 
     /// Identifies the entry that the run on screen is saved to, so that it can be found again.
-    pub(in crate::model) fn entry(&self) -> Option<StorageEntry> {
+    pub(in crate::model) fn storage_entry(&self) -> Option<StorageEntry> {
         let Entry { id, line, name, .. } = self.saved_as()?.clone();
         Some(StorageEntry { id, line, name })
     }
@@ -208,7 +208,7 @@ impl AppState {
 
         let run = run.map(|run| LiveRun { kept_as: Some(run.entry()), text: run.text });
         let is_live = false;
-        self.load(run, is_live);
+        self.load_tab_run(run, is_live);
     }
 
     /// Handles the result of writing `run` to the database.
@@ -220,7 +220,7 @@ impl AppState {
             self.saving.entries.mark_unsaved(&run.id);
             let warning = "This run is no longer being saved because your browser's storage is \
                 full or blocked. Delete some older runs, or save this one as a file.";
-            return self.warn_once(Notice::problem(warning).offering(Offer::Save));
+            return self.warn_once(Notice::problem(warning).with_offer(Offer::Save));
         }
 
         // Saving works, so the next failure deserves a new warning.
@@ -234,7 +234,7 @@ impl AppState {
 
         let added_entry = self.saving.entries.mark_saved(&run.id);
         if added_entry {
-            self.emit(Effect::Tidy(run.id.clone()));
+            self.emit(Effect::PruneSavedRuns(run.id.clone()));
         }
     }
 
@@ -256,7 +256,7 @@ impl AppState {
     /// Saves everything that a reload needs when the tab is hidden or closed, since the app may not
     /// get another chance.
     pub(in crate::model) fn save_on_visibility_change(&mut self, visibility: Visibility) {
-        if !self.saving.is_on() {
+        if !self.saving.is_enabled() {
             return;
         }
 
@@ -264,7 +264,7 @@ impl AppState {
             Visibility::Visible => {}
             // While this page was in the back/forward cache, another page in the same tab may have
             // recorded its own run as the one to restore.
-            Visibility::Restored => self.remember_run(),
+            Visibility::Restored => self.restore_run_on_reload(),
             Visibility::Hidden | Visibility::Gone => {
                 self.store_unsaved_actions();
                 self.store_view();
@@ -291,7 +291,7 @@ impl AppState {
     /// Saves the run on screen if it has changed and is worth saving.
     #[inline(never)]
     pub(in crate::model) fn save_run(&mut self) {
-        if !self.saving.is_on() {
+        if !self.saving.is_enabled() {
             return;
         }
 
@@ -301,20 +301,20 @@ impl AppState {
         }
 
         // The server already has this run.
-        if self.hub.keeps(self.playground.run_id()) {
+        if self.server.stores_run(self.playground.run_id()) {
             return;
         }
 
         // A private copy of a large store may not fit. That isn't worth a warning if the server has
         // the original on disk.
         let is_large = self.playground.base().is_some_and(|base| base.bytes() > MAX_RUN_BYTES / 2);
-        if is_large && self.hub.has_folder() {
+        if is_large && self.server.has_folder() {
             return;
         }
 
         let Some(run) = self.serialize_if_changed() else { return };
         self.write_run(run);
-        self.remember_run();
+        self.restore_run_on_reload();
     }
 
     /// Saves a serialized run that isn't on screen to a new entry.
@@ -352,10 +352,10 @@ impl AppState {
 
     /// Records `entry` as the run to restore when this tab is reloaded.
     pub(in crate::model) fn set_tab_run(&mut self, entry: &StorageEntry) {
-        let text = format!("{} {} {}", entry.id, entry.line, self.visit.query);
+        let text = format!("{} {} {}", entry.id, entry.line, self.startup.query);
 
         // The user's own run is also where a plain URL returns to after a lesson.
-        let is_own_run = !self.saving.is_away && !self.visit.asks_for_content;
+        let is_own_run = !self.saving.is_away && !self.startup.asks_for_content;
         if is_own_run {
             self.store(StorageKey::OwnRun, Some(text.clone()));
         }
@@ -364,11 +364,11 @@ impl AppState {
 
     /// Makes a reload of this tab restore the run on screen, provided that it has a storage entry.
     #[inline(never)]
-    pub(in crate::model) fn remember_run(&mut self) {
-        if !self.saving.is_on() {
+    pub(in crate::model) fn restore_run_on_reload(&mut self) {
+        if !self.saving.is_enabled() {
             return;
         }
-        let Some(entry) = self.entry() else { return };
+        let Some(entry) = self.storage_entry() else { return };
         self.set_tab_run(&entry);
 
         // Mark a shared run's link as opened, or a reload would open it again instead of restoring
@@ -408,7 +408,7 @@ impl AppState {
             let warning = "This run has grown too long to store in your browser, so anything you \
                 do from now on will be lost when you close the page. Save it as a file if you want \
                 to open it later.";
-            self.warn_once(Notice::problem(warning).offering(Offer::Save));
+            self.warn_once(Notice::problem(warning).with_offer(Offer::Save));
             return None;
         };
 

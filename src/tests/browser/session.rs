@@ -16,10 +16,10 @@ async fn an_input_sent_while_the_page_is_read_is_refused_in_a_notice() {
     let input = Input::Act(Action::Kill(NodeId(9)));
     let why = session.apply(input.clone()).expect_err("there is no n9");
     {
-        let page = session.page();
+        let state = session.state();
         assert_eq!(session.apply(input), Ok(()));
-        assert_eq!(page.notice(), None);
+        assert_eq!(state.notice(), None);
     }
     TimeoutFuture::new(0).await;
-    assert_eq!(session.page().notice().map(|notice| notice.text), Some(why));
+    assert_eq!(session.state().notice().map(|notice| notice.text), Some(why));
 }

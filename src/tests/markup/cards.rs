@@ -96,9 +96,9 @@ fn node() -> NodeView {
 fn card_props(node: NodeView, density: Density) -> card::Props {
     card::Props {
         tally: None,
-        shift: (0.0, 0.0),
+        partition_offset: (0.0, 0.0),
         node: Rc::new(node),
-        place: Rect::around(120.0, 80.0, (210.0, 130.0)),
+        rect: Rect::around(120.0, 80.0, (210.0, 130.0)),
         store: StoreRows::default(),
         notes: Vec::new(),
         membership: Membership::Member,
@@ -108,10 +108,10 @@ fn card_props(node: NodeView, density: Density) -> card::Props {
         density,
         side: None,
         selected: false,
-        named: false,
+        highlighted: false,
         menu_open: false,
         other_branch: None,
-        on_act: Callback::noop(),
+        on_action: Callback::noop(),
         on_menu: Callback::noop(),
         on_click: Callback::noop(),
         on_inspect: Callback::noop(),
@@ -247,9 +247,9 @@ async fn a_note_takes_no_row_from_a_key() {
 #[tokio::test]
 async fn a_note_does_not_replace_the_log_on_a_phone() {
     let notes = vec![CardNote { text: "members n1–n6".to_string(), is_warning: false }];
-    let place = Rect::around(100.0, 100.0, (128.0, 96.0));
+    let rect = Rect::around(100.0, 100.0, (128.0, 96.0));
 
-    let markup = markup(card::Props { notes, place, ..card_props(node(), Density::Narrow) }).await;
+    let markup = markup(card::Props { notes, rect, ..card_props(node(), Density::Narrow) }).await;
 
     let document = Document::parse(&markup).expect("markup");
     assert_eq!(text(find(&document, "class", "card-notes")), "members n1–n6");

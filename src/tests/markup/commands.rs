@@ -10,40 +10,40 @@ use crate::model::keys::keymap::Keymap;
 use crate::model::startup::StartupContext;
 use crate::model::{AppState, Event};
 
-fn page() -> AppState {
-    let mut page =
+fn state() -> AppState {
+    let mut state =
         AppState::new(StartupContext { has_deferred: true, ..StartupContext::default() });
-    page.update(Event::Start);
-    page
+    state.update(Event::Start);
+    state
 }
 
 fn find(text: &str) -> Result<Vec<Command>, String> {
-    let page = page();
-    let nodes: Vec<_> = page.shown().view().nodes.into_iter().map(Rc::new).collect();
-    search(&page, &nodes, &Keymap::default(), text)
+    let state = state();
+    let nodes: Vec<_> = state.shown().view().nodes.into_iter().map(Rc::new).collect();
+    search(&state, &nodes, &Keymap::default(), text)
 }
 
 fn titles(text: &str, count: usize) -> String {
     let rows = find(text).unwrap_or_else(|why| panic!("{text}: {why}"));
-    rows.into_iter().take(count).map(|row| row.words + "\n").collect()
+    rows.into_iter().take(count).map(|row| row.label + "\n").collect()
 }
 
 #[test]
 fn each_common_question_is_found_and_opens_its_step() {
     for CommonQuestion { question, step, .. } in CommonQuestion::all() {
-        let row = find(question).unwrap().into_iter().take(3).find(|row| row.words == question);
+        let row = find(question).unwrap().into_iter().take(3).find(|row| row.label == question);
         let row = row.unwrap_or_else(|| panic!("{question} finds {}", titles(question, 3)));
         assert_eq!(row.hint, if step.is_some() { "Show me" } else { "" }, "{question}");
         let Some((id, step)) = step else { continue };
-        let CommandAction::Key(show) = row.action else { panic!("{question} opens nothing") };
-        let mut page = page();
-        page.update(show.into());
+        let CommandAction::Shortcut(show) = row.action else { panic!("{question} opens nothing") };
+        let mut state = state();
+        state.update(show.into());
         let lesson = Lesson::parse(Entry::named(id).expect(id).text).unwrap();
         if lesson.has_program() {
             // It waits for the JavaScript engine, whose own tests play all its steps.
-            assert!(page.has_or_resumes_course() && step <= lesson.steps.len(), "{question}");
+            assert!(state.has_or_resumes_course() && step <= lesson.steps.len(), "{question}");
         } else {
-            let caption = page.caption().expect(question);
+            let caption = state.caption().expect(question);
             assert_eq!((caption.id.as_str(), caption.number, caption.trouble), (id, step, None));
         }
     }

@@ -14,7 +14,7 @@ use crate::model::keys::keymap::Keymap;
 
 fn finds(words: &str, shortcut: Shortcut) -> bool {
     let rows = matching_commands(commands(&[], &Keymap::default()), words);
-    rows.iter().any(|row| row.action == CommandAction::Key(shortcut))
+    rows.iter().any(|row| row.action == CommandAction::Shortcut(shortcut))
 }
 
 /// Opens a run, and goes to its end.

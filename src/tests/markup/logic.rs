@@ -131,9 +131,9 @@ fn a_postponed_input_of_a_form_is_refused_in_a_notice() {
     let session = Session::new(AppState::new(StartupContext::default()));
     let input = Input::Act(Action::Kill(NodeId(9)));
     let why = session.apply(input.clone()).expect_err("there is no n9");
-    assert_eq!(session.page().notice(), None);
+    assert_eq!(session.state().notice(), None);
     session.send(Event::Try(input).postponed());
-    assert_eq!(session.page().notice().map(|notice| notice.text), Some(why));
+    assert_eq!(session.state().notice().map(|notice| notice.text), Some(why));
 }
 
 /// The command of a key in the default keymap.
@@ -197,7 +197,7 @@ fn every_key_of_a_card_is_in_the_dialog() {
 #[test]
 fn commands_are_found_by_any_of_their_words() {
     let all = || commands(&[Rc::new(node(1)), Rc::new(node(2))], &Keymap::default());
-    let words = |text| matching_commands(all(), text).into_iter().map(|command| command.words);
+    let words = |text| matching_commands(all(), text).into_iter().map(|command| command.label);
     assert!(words("n2 kil").eq(["Kill n2"]));
     assert_eq!(words("").count(), all().len());
     assert_eq!(words("nonsense").count(), 0);
@@ -307,8 +307,8 @@ fn announcements_are_few_and_spaced() {
         say(2, Topic::Fault, false, "n3 is killed."),
     ];
     let leads = Summary { leader: Some(NodeId(1)), term: 4, ..Summary::default() };
-    announcer.listen(sentences.iter().cloned(), &leads, &[]);
-    assert_eq!(announcer.speak(10_000.0), "n3 is killed. n1 is the leader for term 4.");
+    announcer.queue_updates(sentences.iter().cloned(), &leads, &[]);
+    assert_eq!(announcer.announce(10_000.0), "n3 is killed. n1 is the leader for term 4.");
     let answer = Some(AnswerView { kind: AnswerKind::Success, text: "success".to_string() });
     let operation = "set color blue".to_string();
     let request_trace = RequestTraceView {
@@ -319,11 +319,11 @@ fn announcements_are_few_and_spaced() {
         answer,
         hops: Vec::new(),
     };
-    announcer.listen(sentences.iter().cloned(), &leads, &[request_trace]);
+    announcer.queue_updates(sentences.iter().cloned(), &leads, &[request_trace]);
     assert_eq!(
-        announcer.speak(10_100.0),
+        announcer.announce(10_100.0),
         "n3 is killed. n1 is the leader for term 4.",
         "still being heard"
     );
-    assert_eq!(announcer.speak(12_000.0), "set color blue: success.");
+    assert_eq!(announcer.announce(12_000.0), "set color blue: success.");
 }

@@ -19,19 +19,19 @@ use crate::app::header::bar;
 async fn header_markup(summary: Summary) -> String {
     let props = bar::Props {
         heading: None,
-        unasked: 0,
-        nodes: 0,
+        not_contacted: 0,
+        node_count: 0,
         store: None,
         summary,
         violated: None,
         engine: None,
-        sides: Vec::new(),
+        side_sizes: Vec::new(),
         chaos: 0,
         past: None,
         children: yew::Html::default(),
         session: Session::new(AppState::new(StartupContext::default())),
         screen: Default::default(),
-        is_own: true,
+        is_own_cluster: true,
         shows_data: false,
         menu: Default::default(),
     };

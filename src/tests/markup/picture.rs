@@ -31,7 +31,7 @@ async fn the_first_picture_is_up_to_date() {
         let five = (1..=5).map(NodeId).collect::<Vec<_>>();
         let layout = Layout::new(f64::from(stage.0), f64::from(stage.1), &five);
         assert_eq!(layout.density, density, "{stage:?}");
-        let props = Props { saves_runs: true, stage };
+        let props = Props { saves_runs: true, initial_cluster_size: stage };
         pages.push(LocalServerRenderer::<App>::with_props(props).hydratable(false).render().await);
     }
     let (before, rest) = pages[0].split_once("<main").expect("a stage");

@@ -22,7 +22,7 @@ fn logs(world: &World) -> String {
         log.iter().map(|entry| entry.term.to_string()).collect::<Vec<_>>().join(" ")
     };
     world
-        .page
+        .state
         .shown()
         .view()
         .nodes
@@ -33,8 +33,8 @@ fn logs(world: &World) -> String {
 }
 
 fn is_named_paper(world: &World) -> bool {
-    world.page.playground.is_paper()
-        && world.page.shown().view().summary.modified == RaftDeviation::No
+    world.state.playground.is_paper()
+        && world.state.shown().view().summary.modified == RaftDeviation::No
 }
 
 #[test]
@@ -47,13 +47,13 @@ fn the_raft_of_the_paper_outlives_start_over_a_reload_and_a_talk() {
     }
     world.reload();
     world.settle();
-    world.send(GuideRequest::Talk(WalkthroughRequest::RecordNew));
+    world.send(GuideRequest::Walkthrough(WalkthroughRequest::RecordNew));
     assert!(is_named_paper(&world));
     world.send(GuideRequest::Leave);
     world.send(Shortcut::Paper);
     world.send(Shortcut::StartOver);
-    assert!(!world.page.playground.is_paper());
-    assert_eq!(world.page.shown().view().summary.modified, RaftDeviation::No);
+    assert!(!world.state.playground.is_paper());
+    assert_eq!(world.state.shown().view().summary.modified, RaftDeviation::No);
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn bad_logs_cost_neither_the_text_nor_the_run() {
     for text in ["1 x", "0", "1 _ 2", "567", "1/1/1/1/1/1/1/1/1/1", "1 1 / 1 2 2 / 1 3"] {
         let mut world = paused("?nodes=3");
         world.send(Input::Act(action("kill n2")));
-        let before = sight(&world.page);
+        let before = sight(&world.state);
         for event in [
             BoardEvent::Open,
             BoardEvent::Type(text.into()),
@@ -73,27 +73,27 @@ fn bad_logs_cost_neither_the_text_nor_the_run() {
         }
         world.reload();
         world.settle();
-        assert!(world.page.shows_blackboard() && world.page.blackboard.text == text, "{text}");
-        assert_eq!(sight(&world.page), before, "{text}");
+        assert!(world.state.shows_blackboard() && world.state.blackboard.text == text, "{text}");
+        assert_eq!(sight(&world.state), before, "{text}");
     }
 }
 
 #[test]
 fn a_linked_board_is_staged_and_the_old_cluster_stays_within_reach() {
     let mut world = paused("?logs=5+6+7/5+8/5+8&guess");
-    assert!(world.page.shows_blackboard() && world.page.blackboard.hidden == [true; 3]);
+    assert!(world.state.shows_blackboard() && world.state.blackboard.hidden == [true; 3]);
     world.send(Input::Act(action("kill n2")));
     world.send(BoardEvent::LoadIntoCluster);
     world.reload();
     world.settle();
     assert_eq!(logs(&world), "5 6 7 / 5 8 / 5 8");
-    assert!(!world.page.shows_blackboard() && !world.page.playground.is_playing());
-    assert!(is_named_paper(&world) && world.page.offers_way_back());
+    assert!(!world.state.shows_blackboard() && !world.state.playground.is_playing());
+    assert!(is_named_paper(&world) && world.state.can_go_back());
     for (event, board) in [(Shortcut::StartOver, None), (Shortcut::Undo, Some("5 6 7 / 5 8 / 5 8"))]
     {
         world.send(event);
         world.settle();
-        assert_eq!(world.page.played_board(), board);
+        assert_eq!(world.state.played_board(), board);
     }
 }
 
@@ -104,11 +104,11 @@ fn an_example_costs_neither_the_typed_logs_nor_the_answers() {
         world.send(event);
         world.settle();
     }
-    assert_eq!(world.page.blackboard.replaced_text(), None);
+    assert_eq!(world.state.blackboard.replaced_text(), None);
     for (event, hidden) in [(BoardEvent::Exercise, true), (BoardEvent::Figure(0), false)] {
         world.send(event);
-        assert_eq!(world.page.blackboard.replaced_text(), Some("1 2 / 1"));
-        assert_eq!(world.page.blackboard.hidden, [hidden; 3]);
+        assert_eq!(world.state.blackboard.replaced_text(), Some("1 2 / 1"));
+        assert_eq!(world.state.blackboard.hidden, [hidden; 3]);
     }
 }
 
@@ -127,8 +127,8 @@ fn figure_8_leads_to_both_of_its_endings() {
         assert_eq!(logs(&world), last);
         world.send(BoardEvent::Open);
         assert!(
-            world.page.shows_blackboard()
-                && !world.page.activity.is_course()
+            world.state.shows_blackboard()
+                && !world.state.activity.is_course()
                 && is_named_paper(&world)
         );
     }
@@ -143,20 +143,20 @@ fn by_hand_each_choice_takes_effect_during_the_pause_and_play_ends_it() {
         for (line, leader) in [("timeout n2", 2), ("kill n2", 0), ("timeout n3", 3)] {
             world.send(Input::Act(action(line)));
             while let Some((id, _)) =
-                world.page.playground.held_events().unwrap().messages.first().cloned()
+                world.state.playground.held_events().unwrap().messages.first().cloned()
             {
                 let which = MessageRef::Numbered(id);
                 world.send(Input::Act(Action::Mail { which, handling: MessageAction::Deliver }));
             }
-            let summary = world.page.shown().view().summary;
+            let summary = world.state.shown().view().summary;
             assert_eq!(
                 (summary.leader.map_or(0, |it| it.0), summary.violation),
                 (leader, None),
                 "{query}: {line}"
             );
-            assert!(!world.page.playground.is_playing());
+            assert!(!world.state.playground.is_playing());
         }
         world.send(Shortcut::PlayOrPause);
-        assert!(world.page.playground.is_playing() && !world.page.playground.is_by_hand());
+        assert!(world.state.playground.is_playing() && !world.state.playground.is_by_hand());
     }
 }

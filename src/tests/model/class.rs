@@ -20,25 +20,25 @@ fn start(role: Role, stored: &[Effect]) -> AppState {
         })
     };
     let stored = StorageKey::ALL.map(|(key, _)| last(key).flatten());
-    let mut page = AppState::new(StartupContext {
+    let mut state = AppState::new(StartupContext {
         role,
         stored,
         has_deferred: true,
         ..StartupContext::default()
     });
-    page.update(Event::Start);
-    page
+    state.update(Event::Start);
+    state
 }
 
 /// Delivers a message, and lets the cluster catch up with it.
-fn hear(page: &mut AppState, message: ToParticipant) -> Vec<Effect> {
-    let effects = page.update(ParticipantEvent::Message { message, has_sheets: false }.into());
-    (0..10).for_each(|_| drop(page.update(Event::Tick(RealTime::from_millis(16)))));
+fn hear(state: &mut AppState, message: ToParticipant) -> Vec<Effect> {
+    let effects = state.update(ParticipantEvent::Message { message, has_sheets: false }.into());
+    (0..10).for_each(|_| drop(state.update(Event::Tick(RealTime::from_millis(16)))));
     effects
 }
 
-fn status(page: &AppState) -> Connection {
-    page.participant().expect("a participant").status.clone()
+fn status(state: &AppState) -> Connection {
+    state.participant().expect("a participant").status.clone()
 }
 
 /// A participant in a class whose paused cluster has lost n2.
@@ -47,12 +47,12 @@ fn participant() -> AppState {
     for input in [Input::Pause, Input::Step, Input::Act(action("kill n2"))] {
         host.apply(input).expect("it is allowed");
     }
-    let mut page = start(Role::Participant { window: None }, &[]);
-    hear(&mut page, ToParticipant::Welcome { client: Some(4) });
+    let mut state = start(Role::Participant { window: None }, &[]);
+    hear(&mut state, ToParticipant::Welcome { client: Some(4) });
     let news = UpdateTracker::new(Extent::Branch).news(&host).expect("the whole run");
-    hear(&mut page, ToParticipant::Shows(news));
-    assert_eq!(page.playground.recording(), host.recording());
-    page
+    hear(&mut state, ToParticipant::Shows(news));
+    assert_eq!(state.playground.recording(), host.recording());
+    state
 }
 
 #[test]
@@ -75,26 +75,26 @@ fn a_second_window_mirrors_its_host_and_each_notices_the_end_of_the_other() {
             }
         }
     }
-    assert_eq!((sight(&window), status(&window)), (sight(&host), Connection::Follows));
-    assert!(host.windows.is_open());
+    assert_eq!((sight(&window), status(&window)), (sight(&host), Connection::Following));
+    assert!(host.second_window.is_open());
     host.update(Event::Upkeep(20_000.0));
     window.update(Event::Upkeep(20_000.0));
-    assert_eq!((host.windows.is_open(), status(&window)), (false, Connection::Disconnected));
+    assert_eq!((host.second_window.is_open(), status(&window)), (false, Connection::Disconnected));
 }
 
 #[test]
 fn a_request_is_refused_while_the_connection_is_lost_and_the_page_reconnects() {
-    let mut page = participant();
+    let mut state = participant();
     let set = || Event::Try(Input::Act(action("set city Oslo")));
     let is_sent = |it: &Effect| matches!(it, Effect::ToHost(FromParticipant::Request(_)));
-    assert!(page.update(set()).iter().any(is_sent));
-    page.update(ParticipantEvent::Closed(None).into());
-    let effects = page.update(set());
+    assert!(state.update(set()).iter().any(is_sent));
+    state.update(ParticipantEvent::Closed(None).into());
+    let effects = state.update(set());
     assert!(!effects.iter().any(is_sent));
     assert!(
         effects.iter().any(|it| matches!(it, Effect::Refused(why) if why.contains("wasn't sent")))
     );
-    let mut connects = |event| page.update(event).iter().any(|it| matches!(it, Effect::Connect));
+    let mut connects = |event| state.update(event).iter().any(|it| matches!(it, Effect::Connect));
     let attempts = [2_000.0, 2_100.0, 4_000.0].map(|ms| connects(Event::Upkeep(ms)));
     assert_eq!(attempts, [true, false, true]);
 }
@@ -102,22 +102,22 @@ fn a_request_is_refused_while_the_connection_is_lost_and_the_page_reconnects() {
 #[test]
 fn a_private_copy_and_the_cluster_of_an_ended_class_outlive_a_reload() {
     for is_copy in [true, false] {
-        let mut page = participant();
-        assert_eq!(page.own_client(), Some(4));
+        let mut state = participant();
+        assert_eq!(state.own_client(), Some(4));
         if is_copy {
-            page.update(ParticipantEvent::TakeCopy.into());
+            state.update(ParticipantEvent::TakeCopy.into());
         } else {
-            hear(&mut page, ToParticipant::Ended);
-            page.update(ParticipantEvent::Closed(None).into());
-            page.update(Event::Upkeep(100.0));
-            assert_eq!(status(&page), Connection::Over);
+            hear(&mut state, ToParticipant::Ended);
+            state.update(ParticipantEvent::Closed(None).into());
+            state.update(Event::Upkeep(100.0));
+            assert_eq!(status(&state), Connection::Over);
         }
-        page.update(Input::Pause.into());
-        page.update(Input::Act(action("kill n3")).into());
-        assert_eq!((page.own_client(), page.playground.recording().actions.len()), (None, 2));
-        let stored = page.update(Visibility::Gone.into());
+        state.update(Input::Pause.into());
+        state.update(Input::Act(action("kill n3")).into());
+        assert_eq!((state.own_client(), state.playground.recording().actions.len()), (None, 2));
+        let stored = state.update(Visibility::Gone.into());
         let mut reloaded = start(Role::Participant { window: None }, &stored);
         hear(&mut reloaded, ToParticipant::Welcome { client: Some(4) });
-        assert_eq!(sight(&reloaded), sight(&page));
+        assert_eq!(sight(&reloaded), sight(&state));
     }
 }

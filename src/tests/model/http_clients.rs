@@ -66,7 +66,9 @@ fn keys_of_hub(world: &World) -> Vec<String> {
 }
 
 fn writes_asked_about(world: &World) -> Option<u64> {
-    let Confirmation::Writes { writes, .. } = world.page.take_back()? else { panic!("no store") };
+    let Confirmation::Writes { writes, .. } = world.state.pending_confirmation()? else {
+        panic!("no store")
+    };
     Some(writes)
 }
 
@@ -79,7 +81,7 @@ fn no_write_is_acknowledged_between_the_question_and_its_answer() {
         assert_eq!(writes_asked_about(&world), Some(2));
         send_write(&mut world, 1, "late", "1");
         assert_eq!((await_answer(&mut world, 1), writes_asked_about(&world)), (None, Some(2)));
-        let keep = PanelMessage::CloseDialog(world.page.panels.opening);
+        let keep = PanelMessage::CloseDialog(world.state.panels.dialog_generation);
         world.send(if confirms { Event::Confirmed } else { keep.into() });
         assert!(await_answer(&mut world, 1).is_some());
         assert_eq!(keys_of_hub(&world), keys);
@@ -99,7 +101,7 @@ fn a_lone_request_is_told_and_a_stream_is_answered_in_each_frame() {
 fn a_request_waits_while_the_page_opens_the_run() {
     let mut world = World::with_hub("", shop());
     while world.step(Part::Hub) {}
-    assert!(world.page.is_loading());
+    assert!(world.state.is_loading());
     assert_eq!(set(&mut world, "early", "1").0, Some(200));
     assert_eq!(keys_of_hub(&world), ["early", "order"]);
 }
@@ -112,7 +114,7 @@ fn the_page_drops_history_and_keeps_the_data_and_its_dead_node() {
     }
     world.reload();
     world.settle();
-    let playground = &world.page.playground;
+    let playground = &world.state.playground;
     assert_eq!((playground.saved_run().earlier_runs(), playground.view().summary.running), (2, 2));
     assert_eq!(keys_of_hub(&world), ["large", "order"]);
     assert!(!hub(&world).has_lost_writes);

@@ -41,7 +41,7 @@ impl Hub {
             return store.hear(message);
         }
         match message {
-            PageMessage::Hello => Some(HubEvent::Folder(None)),
+            PageMessage::Hello => Some(HubEvent::StoreLocation(None)),
             PageMessage::StepAside | PageMessage::Follower(_) => None,
             PageMessage::TakeOver { brings, token } => {
                 let brings = if self.has_other_page { OfferedRun::Nothing } else { brings };

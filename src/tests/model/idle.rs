@@ -17,22 +17,22 @@ fn paused(has_hub: bool) -> World {
 }
 
 fn wakes(world: &mut World, event: impl Into<Event>) -> bool {
-    world.page.update_and_detect_activity(event.into()).1
+    world.state.update_and_detect_activity(event.into()).1
 }
 
 #[test]
 fn a_paused_app_needs_no_timers_until_it_plays() {
     let mut world = paused(false);
-    assert!(!world.page.needs_ticks() && !world.page.needs_upkeep());
+    assert!(!world.state.needs_ticks() && !world.state.needs_upkeep());
     assert!(!wakes(&mut world, TICK) && !wakes(&mut world, Event::Upkeep(60_000.0)));
     assert!(wakes(&mut world, Input::Play));
-    assert!(world.page.needs_ticks() && world.page.needs_upkeep());
+    assert!(world.state.needs_ticks() && world.state.needs_upkeep());
 }
 
 #[test]
 fn a_paused_app_with_a_server_keeps_only_its_upkeep() {
     let mut world = paused(true);
-    assert!(!world.page.needs_ticks() && world.page.needs_upkeep());
+    assert!(!world.state.needs_ticks() && world.state.needs_upkeep());
     assert!(!wakes(&mut world, Event::Upkeep(60_000.0)));
 }
 
@@ -42,7 +42,7 @@ fn a_resting_lesson_needs_ticks_only_if_it_advances_automatically() {
     world.send(GuideRequest::Begin("first-election"));
     world.settle();
     world.tick();
-    assert!(!world.page.needs_ticks() && !wakes(&mut world, TICK));
-    world.send(GuideRequest::ByItself(true));
-    assert!(world.page.needs_ticks());
+    assert!(!world.state.needs_ticks() && !wakes(&mut world, TICK));
+    world.send(GuideRequest::AutoAdvance(true));
+    assert!(world.state.needs_ticks());
 }

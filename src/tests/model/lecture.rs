@@ -33,9 +33,9 @@ fn press(world: &mut World, request: GuideRequest) -> Vec<Command> {
 
 /// The active lesson and its step, or the active challenge.
 fn place(world: &World) -> Option<(String, usize)> {
-    match &world.page.activity {
+    match &world.state.activity {
         Activity::Challenge(active) => Some((active.view.challenge.id().to_string(), 1)),
-        _ => world.page.caption().map(|caption| (caption.id.to_string(), caption.number)),
+        _ => world.state.caption().map(|caption| (caption.id.to_string(), caption.number)),
     }
 }
 
@@ -47,9 +47,13 @@ fn next_alone_leads_through_every_step_and_question_of_a_plan() {
         for part in lecture.parts {
             let lesson = part.entry().and_then(|entry| Lesson::parse(entry.text).ok());
             let steps = lesson.map(|lesson| lesson.steps).unwrap_or_default();
-            let notice = world.page.notice().map(|notice| notice.text);
-            assert!(world.page.plan_prompt().or(notice.as_deref()).unwrap().contains(part.prompt));
-            assert_eq!(world.page.can_be_left(), part.id.is_none(), "students write in free play");
+            let notice = world.state.notice().map(|notice| notice.text);
+            assert!(world.state.plan_prompt().or(notice.as_deref()).unwrap().contains(part.prompt));
+            assert_eq!(
+                world.state.can_hand_over_run(),
+                part.id.is_none(),
+                "students write in free play"
+            );
             for number in 1..=steps.len().max(1) {
                 let here = part.id.map(|id| (id.to_string(), number));
                 assert_eq!(place(&world), here);
@@ -64,19 +68,19 @@ fn next_alone_leads_through_every_step_and_question_of_a_plan() {
                 assert_eq!(commands.contains(&Command::Reveal), asks, "{here:?}");
             }
         }
-        assert_eq!((place(&world), world.page.plan), (None, None));
-        assert_eq!(world.page.panels.dialog, Some(Dialog::PlanHomework(plan)));
+        assert_eq!((place(&world), world.state.plan), (None, None));
+        assert_eq!(world.state.panels.dialog, Some(Dialog::PlanHomework(plan)));
     }
 }
 
 #[test]
 fn a_plan_offers_projector_mode_until_the_teacher_moves_on() {
-    let offers = |world: &World| world.page.notice().map(|notice| notice.offers);
+    let offers = |world: &World| world.state.notice().map(|notice| notice.offers);
     let mut world = host();
     press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part: 0 }));
     assert_eq!(offers(&world), Some(vec![Offer::Projector]));
     press(&mut world, GuideRequest::Next);
-    assert_eq!((offers(&world), world.page.appearance.screen.projector), (None, false));
+    assert_eq!((offers(&world), world.state.appearance.screen.projector), (None, false));
     let part = LECTURE_PLANS[0].parts.len() - 1;
     press(&mut world, GuideRequest::BeginPart(PlanPosition { plan: 0, part }));
     assert_eq!(offers(&world), Some(vec![Offer::Homework]));
@@ -89,7 +93,7 @@ fn a_plan_outlives_a_reload_goes_back_and_ends_when_it_is_left() {
     world.reload();
     world.settle();
     press(&mut world, GuideRequest::Back);
-    assert!(world.page.caption().is_some_and(|at| at.id.as_str() == "one-copy" && at.is_last()));
+    assert!(world.state.caption().is_some_and(|at| at.id.as_str() == "one-copy" && at.is_last()));
     press(&mut world, GuideRequest::Begin("old-news"));
     press(&mut world, GuideRequest::Next);
     assert_eq!(place(&world), Some(("first-election".into(), 1)));
@@ -120,13 +124,13 @@ fn next_reveals_a_poll_puts_it_away_and_then_reveals_the_board() {
     }
     report_class(&mut world, None);
     for revealed in 0..=3 {
-        assert_eq!(world.page.blackboard.hidden, [0, 1, 2].map(|answer| answer >= revealed));
+        assert_eq!(world.state.blackboard.hidden, [0, 1, 2].map(|answer| answer >= revealed));
         press(&mut world, GuideRequest::Next);
     }
     assert_eq!(
-        (world.page.shows_blackboard(), place(&world)),
+        (world.state.shows_blackboard(), place(&world)),
         (false, Some(("one-copy".into(), 1)))
     );
     world.send(BoardEvent::Figure(2));
-    assert_eq!(world.page.blackboard.hidden, [true; 3]);
+    assert_eq!(world.state.blackboard.hidden, [true; 3]);
 }

@@ -55,8 +55,8 @@ const DIALOGS: [(Shortcut, Dialog); 11] = [
 ];
 
 /// What looking must not change: the branch, its instant, and whether it plays.
-fn sight(page: &AppState) -> (Recording, Time, bool) {
-    let playground = &page.playground;
+fn sight(state: &AppState) -> (Recording, Time, bool) {
+    let playground = &state.playground;
     (playground.recording().clone(), playground.now(), playground.is_playing())
 }
 
@@ -135,7 +135,7 @@ impl Order {
 
     fn reload(&mut self) {
         self.world.reload();
-        if self.world.page.notice().is_some_and(|it| it.text.contains("weren't saved")) {
+        if self.world.state.notice().is_some_and(|it| it.text.contains("weren't saved")) {
             // Without its second module, the page can only say so.
             assert!(self.world.database.is_empty());
             self.actions.clear();
@@ -162,12 +162,13 @@ impl Order {
 
     fn look(&mut self) {
         // Dialogs are modal.
-        self.world.send(PanelMessage::CloseDialog(self.world.page.panels.opening));
-        let (page, before) = (&self.world.page, sight(&self.world.page));
+        self.world.send(PanelMessage::CloseDialog(self.world.state.panels.dialog_generation));
+        let (state, before) = (&self.world.state, sight(&self.world.state));
         // Leaving a program that was only looked at brings the user's cluster back.
-        let is_preview = page.shows_code() && page.playground.program().is_some();
-        let is_calm = !page.is_waiting() && !page.is_loading() && page.visit.has_deferred;
-        let is_calm = is_calm && page.playground.progress().is_none();
+        let is_preview = state.is_editor_open() && state.playground.program().is_some();
+        let is_calm =
+            !state.has_pending_user_events() && !state.is_loading() && state.startup.has_deferred;
+        let is_calm = is_calm && state.playground.progress().is_none();
         let events: Vec<Event> = match self.rng.range(0..=8) {
             8 => vec![Shortcut::Blackboard(Some(0)).into()],
             0 => vec![AppearanceMessage::Drawer(Drawer::Faults).into()],
@@ -183,16 +184,16 @@ impl Order {
             ],
             _ => vec![AppearanceMessage::Code.into()],
         };
-        let is_own = is_calm && !page.shows_code() && page.playground.program().is_none();
+        let is_own = is_calm && !state.is_editor_open() && state.playground.program().is_none();
         events.into_iter().for_each(|event| self.world.send(event));
         if !is_preview {
-            assert_eq!(sight(&self.world.page), before, "looking has changed the run");
+            assert_eq!(sight(&self.world.state), before, "looking has changed the run");
         }
-        if is_own && self.world.page.shows_code() {
+        if is_own && self.world.state.is_editor_open() {
             self.world.tick();
             self.world.step(Part::Network);
             self.world.tick();
-            assert_eq!(sight(&self.world.page).0, before.0, "opening Code has changed the run");
+            assert_eq!(sight(&self.world.state).0, before.0, "opening Code has changed the run");
         }
     }
 
@@ -201,20 +202,20 @@ impl Order {
     fn open_dialog(&mut self) {
         let (shortcut, dialog) = *self.rng.pick(&DIALOGS).expect("a dialog");
         let world = &mut self.world;
-        let before = sight(&world.page);
-        let closed = PanelMessage::CloseDialog(world.page.panels.opening);
+        let before = sight(&world.state);
+        let closed = PanelMessage::CloseDialog(world.state.panels.dialog_generation);
         world.send(closed);
-        assert_eq!(world.page.panels.dialog, None);
+        assert_eq!(world.state.panels.dialog, None);
         world.send(shortcut);
         world.send(closed);
-        assert_eq!(world.page.panels.dialog, Some(dialog), "the dialog does not open");
-        assert_eq!(sight(&world.page), before, "a dialog has changed the run");
+        assert_eq!(world.state.panels.dialog, Some(dialog), "the dialog does not open");
+        assert_eq!(sight(&world.state), before, "a dialog has changed the run");
     }
 
     fn check_the_end(&mut self) {
         let world = &mut self.world;
         world.settle_paused();
-        let shown = world.page.playground.archive().to_string();
+        let shown = world.state.playground.archive().to_string();
         for action in &self.actions[self.earlier..] {
             assert!(shown.contains(action), "`{action}` is not in the shown run");
         }
@@ -222,16 +223,17 @@ impl Order {
             let is_saved = world.database.values().any(|run| run.text.contains(action));
             assert!(is_saved, "`{action}` is in no saved run");
         }
-        let shown = |page: &AppState| {
-            let panels = (page.appearance.screen.mode, page.main_view.view_mode, page.panels.tab);
-            (sight(page), panels, page.offers_way_back())
+        let shown = |state: &AppState| {
+            let panels =
+                (state.appearance.screen.mode, state.main_view.view_mode, state.panels.tab);
+            (sight(state), panels, state.can_go_back())
         };
-        let before = shown(&world.page);
+        let before = shown(&world.state);
         world.reload();
         world.settle();
         if !self.is_in_lesson {
-            assert!(!world.page.activity.is_course());
-            assert_eq!(shown(&world.page), before, "after a reload");
+            assert!(!world.state.activity.is_course());
+            assert_eq!(shown(&world.state), before, "after a reload");
         }
     }
 }

@@ -21,14 +21,14 @@ fn open(query: &str) -> World {
 }
 
 fn round(world: &World) -> Round {
-    world.page.practice.round.as_deref().expect("a round").clone()
+    world.state.practice.round.as_deref().expect("a round").clone()
 }
 
 /// Checks the correct answer, and returns the effects of the check.
 fn solve(world: &mut World) -> Vec<Effect> {
     let key = round(world).attempt.expect("a problem").problem.key().clone();
     world.send(PracticeEvent::Edit(key));
-    world.page.update(PracticeEvent::Check.into())
+    world.state.update(PracticeEvent::Check.into())
 }
 
 #[test]
@@ -36,25 +36,25 @@ fn the_covered_cluster_pauses_and_continues_even_after_a_reload() {
     let mut world = open("");
     world.send(Shortcut::Practice(Some(Kinds::MIXED)));
     world.settle();
-    assert!(!world.page.playground.is_playing());
+    assert!(!world.state.playground.is_playing());
     let before = round(&world).session;
     world.reload();
     world.settle();
-    assert_eq!((world.page.practice.view, round(&world).session), (PracticeView::Round, before));
+    assert_eq!((world.state.practice.view, round(&world).session), (PracticeView::Round, before));
     world.send(PracticeEvent::Exit);
-    assert!(world.page.playground.is_playing());
+    assert!(world.state.playground.is_playing());
 }
 
 #[test]
 fn a_command_for_the_cluster_uncovers_it_and_keeps_the_set() {
     let mut world = open("?practice=vote");
     world.send(Shortcut::Lessons);
-    assert!(world.page.practice.is_open());
+    assert!(world.state.practice.is_open());
     world.send(Input::Act(action("kill n2")));
     world.reload();
-    assert!(!world.page.practice.is_open());
+    assert!(!world.state.practice.is_open());
     world.send(PracticeEvent::Continue);
-    assert_eq!(world.page.practice.view, PracticeView::Round);
+    assert_eq!(world.state.practice.view, PracticeView::Round);
 }
 
 #[test]
@@ -62,23 +62,23 @@ fn watching_any_kind_of_problem_returns_to_the_users_run() {
     let mut world = open("?nodes=2&paused");
     world.send(Input::Act(action("kill n2")));
     world.settle();
-    let own_run = sight(&world.page);
+    let own_run = sight(&world.state);
     for kind in Kind::ALL {
         world.send(PracticeEvent::Open(Link::Study(kind.into())));
         world.send(PracticeEvent::Watch);
-        assert!(world.page.practice.is_open(), "{kind:?} can be watched before it's checked");
+        assert!(world.state.practice.is_open(), "{kind:?} can be watched before it's checked");
         solve(&mut world);
         world.send(PracticeEvent::Watch);
-        assert!(world.page.practice.is_watching() && world.page.notice().is_none(), "{kind:?}");
+        assert!(world.state.practice.is_watching() && world.state.notice().is_none(), "{kind:?}");
         let has_message = matches!(kind, Kind::Vote | Kind::Append | Kind::Leader);
-        assert_eq!(world.page.can_deliver_watched_message(), has_message, "{kind:?}");
-        assert_eq!(world.page.shows_blackboard(), !has_message, "{kind:?}");
+        assert_eq!(world.state.can_deliver_watched_message(), has_message, "{kind:?}");
+        assert_eq!(world.state.shows_blackboard(), !has_message, "{kind:?}");
         world.send(PracticeEvent::Deliver);
-        assert!(!world.page.can_deliver_watched_message() && world.page.notice().is_none());
+        assert!(!world.state.can_deliver_watched_message() && world.state.notice().is_none());
         world.send(PracticeEvent::Continue);
         world.settle();
-        assert!(world.page.practice.is_open() && round(&world).feedback().is_some(), "{kind:?}");
-        assert_eq!(sight(&world.page), own_run, "{kind:?}");
+        assert!(world.state.practice.is_open() && round(&world).feedback().is_some(), "{kind:?}");
+        assert_eq!(sight(&world.state), own_run, "{kind:?}");
     }
 }
 
@@ -91,7 +91,7 @@ fn only_a_reply_from_the_current_term_is_drawn_as_a_new_copy() {
         solve(&mut world);
         world.send(PracticeEvent::Watch);
 
-        let messages = world.page.playground.still_facts().traffic.messages;
+        let messages = world.state.playground.still_facts().traffic.messages;
         assert_eq!(messages[0].content, content);
     }
 }
@@ -107,7 +107,7 @@ fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check()
     };
     let mut world = open("");
     world.send(PracticeEvent::OpenHomework(set, Vec::new()));
-    assert_eq!(saved(world.page.update(PracticeEvent::Check.into())), None);
+    assert_eq!(saved(world.state.update(PracticeEvent::Check.into())), None);
     let (position, first) = saved(solve(&mut world)).expect("a saved response");
     assert_eq!((position, saved(solve(&mut world))), (0, None));
     world.send(PracticeEvent::TrySimilar);
@@ -118,7 +118,7 @@ fn homework_continues_after_its_saved_responses_and_saves_only_the_first_check()
     world.send(PracticeEvent::Next);
     assert_eq!((round(&world).session.solved(), round(&world).session.current()), (2, None));
     world.send(PracticeEvent::BackToAssignment);
-    assert_eq!(world.page.panels.dialog, Some(Dialog::Homework(HomeworkDialog::Assignment)));
+    assert_eq!(world.state.panels.dialog, Some(Dialog::Homework(HomeworkDialog::Assignment)));
 }
 
 #[test]
@@ -139,13 +139,13 @@ fn a_review_survives_a_reload_and_neither_reveals_nor_records_answers() {
 
     assert_eq!(round(&world).position(), 1);
     assert!(round(&world).feedback().is_some_and(|feedback| feedback.is_correct));
-    let progress = world.page.practice.progress.as_ref().expect("loaded results");
+    let progress = world.state.practice.progress.as_ref().expect("loaded results");
     assert_eq!(progress.tally(second.id().kind).attempted, 0);
 }
 
 #[test]
 fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
-    let results = |world: &World| world.page.practice.progress.clone().expect("loaded results");
+    let results = |world: &World| world.state.practice.progress.clone().expect("loaded results");
     let mut world = open("?practice=vote");
     solve(&mut world);
     let old = results(&world);
@@ -157,8 +157,8 @@ fn deleted_results_do_not_return_from_another_tab_or_after_a_reload() {
 
     world.reload();
     world.settle();
-    assert_eq!(world.page.practice.view, PracticeView::Menu);
-    assert!(world.page.practice.round.is_none());
+    assert_eq!(world.state.practice.view, PracticeView::Menu);
+    assert!(world.state.practice.round.is_none());
     world.send(PracticeEvent::MergeProgress(old));
     assert_eq!(results(&world).tally(Kind::Vote).attempted, 0);
 }

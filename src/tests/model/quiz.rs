@@ -16,10 +16,10 @@ fn press(world: &mut World, request: GuideRequest) {
 /// Gives the same answer to every question until the summary appears.
 fn finish(world: &mut World, chosen: Option<usize>) {
     for _ in 0..100 {
-        if matches!(&world.page.activity, Activity::Lesson(lesson) if lesson.is_after) {
+        if matches!(&world.state.activity, Activity::Lesson(lesson) if lesson.shows_summary) {
             return;
         }
-        let asks = world.page.caption().unwrap().asks();
+        let asks = world.state.caption().unwrap().asks();
         press(world, if asks { GuideRequest::Answer(chosen) } else { GuideRequest::Next });
     }
     panic!("the lesson doesn't end");
@@ -36,33 +36,33 @@ fn after_lesson(query: &str) -> World {
 #[test]
 fn a_retry_continues_after_a_reload() {
     let mut world = after_lesson("");
-    let first = world.page.score().unwrap();
+    let first = world.state.score().unwrap();
     assert!(first.missed() > 0 && first.skipped == 0);
     press(&mut world, GuideRequest::RetryQuestions);
     world.reload();
     world.settle();
-    let caption = world.page.caption().unwrap();
+    let caption = world.state.caption().unwrap();
     assert!(caption.asks());
-    assert_eq!(world.page.retry_position(caption.number), Some((1, first.missed())));
+    assert_eq!(world.state.retry_position(caption.number), Some((1, first.missed())));
     finish(&mut world, Some(1));
-    let second = world.page.score().unwrap();
+    let second = world.state.score().unwrap();
     assert!(second.right > first.right && second.right_on_first_try == first.right);
 }
 
 #[test]
 fn resuming_a_lesson_keeps_the_score_and_restarting_it_does_not() {
     let mut world = after_lesson("");
-    let score = world.page.score();
+    let score = world.state.score();
     press(&mut world, GuideRequest::Leave);
     press(&mut world, GuideRequest::BeginAtStep(LESSON, 2));
-    assert_eq!(world.page.score(), score);
+    assert_eq!(world.state.score(), score);
     press(&mut world, GuideRequest::Begin(LESSON));
-    assert_eq!(world.page.score(), None);
+    assert_eq!(world.state.score(), None);
 }
 
 #[test]
 fn a_projector_shows_no_score() {
-    assert_eq!(after_lesson("?projector").page.score(), None);
+    assert_eq!(after_lesson("?projector").state.score(), None);
 }
 
 #[test]
@@ -72,10 +72,10 @@ fn the_default_raft_returns_after_a_lesson() {
         world.settle();
         press(&mut world, GuideRequest::Begin("one-write"));
         finish(&mut world, None);
-        assert!(world.page.playground.is_paper());
+        assert!(world.state.playground.is_paper());
         world.send(exit);
         world.settle();
-        assert!(!world.page.playground.is_paper());
-        assert_eq!(world.page.playground.default_rules(), []);
+        assert!(!world.state.playground.is_paper());
+        assert_eq!(world.state.playground.default_rules(), []);
     }
 }

@@ -49,7 +49,7 @@ fn server(world: &mut World) -> &mut StoreServer {
 }
 
 fn status(world: &World) -> StoreStatus {
-    world.page.store_status().expect("a store").1
+    world.state.store_status().expect("a store").1
 }
 
 fn play(world: &mut World, frames: usize) {
@@ -65,8 +65,8 @@ fn catch_up(world: &mut World) -> usize {
     let place = |it: &Playground| (it.saved_run().earlier_runs(), it.spot().position.done);
     let frames = (1..3_000).find(|_| {
         play(world, 1);
-        let has_all = place(&world.page.playground) == place(&server(world).playground);
-        has_all && status(world) == StoreStatus::Present && !world.page.is_loading()
+        let has_all = place(&world.state.playground) == place(&server(world).playground);
+        has_all && status(world) == StoreStatus::Present && !world.state.is_loading()
     });
     frames.expect("the page catches up")
 }
@@ -77,7 +77,7 @@ fn assert_same_cluster(world: &mut World) {
     world.send(Shortcut::Heal);
     play(world, 30);
     let digest = server(world).playground.digest();
-    assert_eq!((status(world), world.page.playground.digest()), (StoreStatus::Present, digest));
+    assert_eq!((status(world), world.state.playground.digest()), (StoreStatus::Present, digest));
 }
 
 fn caption(playground: &Playground) -> Option<String> {
@@ -99,12 +99,12 @@ fn the_four_verbs_act_on_the_store_at_the_shown_instant_and_are_told_as_without_
         for _ in 0..100 {
             let [ours, theirs] = [&mut world, &mut alone].map(|world| {
                 play(world, 10);
-                (world.page.playground.digest(), caption(&world.page.playground))
+                (world.state.playground.digest(), caption(&world.state.playground))
             });
             assert_eq!(ours, theirs, "after `{line}`");
         }
     }
-    assert_eq!(server(&mut world).playground.recording(), alone.page.playground.recording());
+    assert_eq!(server(&mut world).playground.recording(), alone.state.playground.recording());
     assert_eq!(server(&mut world).ask("dump"), r#"{"key":"city","value":"Oslo"}"#);
 }
 
@@ -112,22 +112,22 @@ fn the_four_verbs_act_on_the_store_at_the_shown_instant_and_are_told_as_without_
 fn a_lone_request_is_told_afterwards_and_a_stream_is_skipped_without_going_back() {
     let mut world = open_shop();
     play(&mut world, 600);
-    let jumps = world.page.playground.jumps();
+    let jumps = world.state.playground.jumps();
     server(&mut world).ask("set?key=a&value=1");
     assert!(catch_up(&mut world) > 20);
     for _ in 0..5 {
         for _ in 0..10 {
             server(&mut world).ask("set?key=a&value=2");
         }
-        let before = world.page.playground.instant();
+        let before = world.state.playground.instant();
         let pictures = (0..32).map(|_| {
             play(&mut world, 1);
-            world.page.playground.instant()
+            world.state.playground.instant()
         });
         let pictures: BTreeSet<_> = pictures.filter(|instant| *instant != before).collect();
         assert_eq!(pictures, [server(&mut world).playground.instant()].into(), "one leap");
     }
-    assert_eq!(world.page.playground.jumps(), jumps);
+    assert_eq!(world.state.playground.jumps(), jumps);
     assert_same_cluster(&mut world);
 }
 
@@ -149,13 +149,16 @@ fn a_page_begins_the_next_run_itself_unless_it_has_missed_too_many() {
     for (runs, whole_runs) in [(1, 1), (2, 1), (4, 2)] {
         let mut world = open_shop();
         world.send(Input::Pause);
-        let instant = world.page.playground.instant();
+        let instant = world.state.playground.instant();
         for run in 0..runs {
             server(&mut world).ask(&format!("set?key=k{run}&value=1"));
             server(&mut world).drop_history();
             play(&mut world, 5);
         }
-        assert_eq!((status(&world), world.page.playground.instant()), (StoreStatus::Past, instant));
+        assert_eq!(
+            (status(&world), world.state.playground.instant()),
+            (StoreStatus::Past, instant)
+        );
         world.send(Shortcut::End);
         catch_up(&mut world);
         assert_same_cluster(&mut world);
@@ -171,11 +174,11 @@ fn an_experiment_runs_on_a_copy_and_the_page_says_so() {
     for (case, events) in typed.into_iter().chain(clicked).enumerate() {
         let mut world = open_shop();
         events.into_iter().for_each(|event| world.send(event));
-        let notice = world.page.notice();
+        let notice = world.state.notice();
         assert!(notice.as_ref().is_some_and(|it| it.text.contains("copy")), "{case}: {notice:?}");
         world.send(Input::Act(action("set order lost")));
         play(&mut world, 10);
-        assert_eq!(status(&world), StoreStatus::Aside);
+        assert_eq!(status(&world), StoreStatus::Detached);
         assert_eq!(server(&mut world).playground.recording().actions.len(), 1, "{case}");
         world.send(Shortcut::Back);
         catch_up(&mut world);
@@ -189,14 +192,14 @@ fn start_over_and_its_undo_ask_also_after_a_reload() {
     for (key, before, after) in [(Shortcut::StartOver, PAID, ""), (Shortcut::Undo, "", PAID)] {
         world.send(key);
         world.settle();
-        assert!(world.page.take_back().is_some());
+        assert!(world.state.pending_confirmation().is_some());
         assert_eq!(server(&mut world).ask("dump"), before);
         world.send(Event::Confirmed);
         world.settle();
         assert_eq!(server(&mut world).ask("dump"), after);
         world.reload();
         world.settle();
-        assert!(!world.page.offers_way_back(), "that button never replaces the store");
+        assert!(!world.state.can_go_back(), "that button never replaces the store");
     }
 }
 
@@ -227,12 +230,12 @@ fn a_lesson_plays_aside_and_the_way_back_leads_to_the_store() {
         }
         server(&mut world).ask("set?key=meanwhile&value=1");
         play(&mut world, 5);
-        assert!(status(&world) == StoreStatus::Aside && world.page.activity.is_course());
+        assert!(status(&world) == StoreStatus::Detached && world.state.activity.is_course());
         world.send(GuideRequest::Leave);
-        assert!(world.page.offers_way_back());
+        assert!(world.state.can_go_back());
         world.send(Shortcut::Back);
         catch_up(&mut world);
-        assert_eq!(world.page.playground.keys().len(), 2);
+        assert_eq!(world.state.playground.keys().len(), 2);
     }
 }
 
@@ -242,7 +245,7 @@ fn a_page_without_its_server_refuses_a_write_and_follows_again_later() {
     let hub = world.hub.replace(Hub::default());
     world.toggle_hub();
     world.send(Input::Act(action("set order lost")));
-    assert!(world.page.notice().is_some_and(|it| it.text.contains("didn't respond")));
+    assert!(world.state.notice().is_some_and(|it| it.text.contains("didn't respond")));
     assert_eq!(status(&world), StoreStatus::Disconnected);
     world.hub = hub;
     catch_up(&mut world);
@@ -275,7 +278,7 @@ fn a_page_stops_waiting_for_an_acknowledgment_that_never_comes() {
     while world.step(Part::Hub) {}
     world.hub = hub;
     world.upkeep(31_000.0);
-    assert!(world.page.notice().is_some_and(|it| it.text.contains("may or may not")));
+    assert!(world.state.notice().is_some_and(|it| it.text.contains("may or may not")));
     world.settle();
     assert_eq!(server(&mut world).whole_runs, 2);
     assert_same_cluster(&mut world);
@@ -287,7 +290,7 @@ fn an_action_that_costs_the_store_its_majority_waits_for_confirmation() {
     for (line, question) in [("kill n1", None), ("kill n2", Some(Confirmation::Majority))] {
         world.send(Input::Act(action(line)));
         play(&mut world, 5);
-        assert_eq!(world.page.take_back(), question);
+        assert_eq!(world.state.pending_confirmation(), question);
         assert_eq!(server(&mut world).playground.recording().actions.len(), 2);
     }
     world.send(Event::Confirmed);
@@ -301,7 +304,7 @@ fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
         [("kill n2", "restart n2"), ("pause n2", "resume n2"), ("partition n2", "heal the network")]
     {
         let mut world = open_shop();
-        assert!(!world.page.offers_demonstrations());
+        assert!(!world.state.offers_demonstrations());
         for line in ["kill n1", fault] {
             world.send(Input::Act(action(line)));
             world.send(Event::Confirmed);
@@ -310,15 +313,15 @@ fn undo_says_that_the_store_is_still_offline_and_offers_to_repair_it() {
 
         world.send(Shortcut::Undo);
         play(&mut world, 5);
-        let notice = world.page.notice().expect("a notice about the copy");
+        let notice = world.state.notice().expect("a notice about the copy");
         assert!(notice.text.ends_with(&format!("Kvorum can {repair}.")), "{}", notice.text);
-        assert_eq!(notice.offers, [Offer::RepairStore, Offer::Store]);
+        assert_eq!(notice.offers, [Offer::RepairStore, Offer::ReturnToStore]);
         assert!(server(&mut world).playground.check_health().is_err());
 
         world.send(Event::RepairStore);
         play(&mut world, 30);
         assert!(server(&mut world).playground.check_health().is_ok(), "{fault}");
-        assert!(world.page.hub.shows_store());
+        assert!(world.state.server.shows_store());
     }
 }
 
@@ -330,7 +333,7 @@ fn click(world: &mut World, choice: u64, rng: &mut Rng) {
         6 => world.send(GuideRequest::Begin("one-copy")),
         7 => world.send(GuideRequest::Leave),
         8 => world.send(GuideRequest::Tour),
-        9 => world.send(GuideRequest::Talk(WalkthroughRequest::RecordRun)),
+        9 => world.send(GuideRequest::Walkthrough(WalkthroughRequest::RecordRun)),
         10 => world.send(Input::Seek(Time::from_micros(1))),
         11 => world.send(Shortcut::AddNode),
         12 => world.send(Input::Restart { nodes: 2, seed: 2 }),

@@ -53,7 +53,7 @@ impl StoreServer {
         match message {
             PageMessage::Hello => {
                 self.awaited = None;
-                Some(HubEvent::Folder(Some(StoreLocation::Folder("shop".into()))))
+                Some(HubEvent::StoreLocation(Some(StoreLocation::Folder("shop".into()))))
             }
             PageMessage::Run(FromPage::Offer { .. }) => Some(HubEvent::Message(FromHub::Hosted)),
             PageMessage::Follower(message) => self.hear_follower(message).map(HubEvent::Store),

@@ -36,8 +36,8 @@ enum Task {
 }
 
 pub(super) struct World {
-    pub(super) page: AppState,
-    visit: StartupContext,
+    pub(super) state: AppState,
+    startup: StartupContext,
     stored: BTreeMap<StorageKey, String>,
     pub(super) database: BTreeMap<String, Rc<StoredRun>>,
     backup: Vec<Rc<StoredRun>>,
@@ -69,9 +69,13 @@ impl Engine for IdleEngine {
 impl World {
     pub(super) fn open(query: &str, has_hub: bool, random: u64) -> Self {
         program::install(&IdleEngine);
-        let host = Role::Host { token: String::new(), is_back: false, is_early: false };
+        let host = Role::Host {
+            token: String::new(),
+            was_host_before_reload: false,
+            is_server_starting: false,
+        };
         let role = if has_hub { host } else { Role::Alone };
-        let visit = StartupContext {
+        let startup = StartupContext {
             query: query.into(),
             role,
             saves_runs: true,
@@ -79,8 +83,8 @@ impl World {
             ..StartupContext::default()
         };
         let mut world = Self {
-            page: AppState::new(visit.clone()),
-            visit,
+            state: AppState::new(startup.clone()),
+            startup,
             stored: BTreeMap::new(),
             database: BTreeMap::new(),
             backup: Vec::new(),
@@ -94,16 +98,16 @@ impl World {
     }
 
     fn load(&mut self) {
-        let visit = &mut self.visit;
-        visit.stored = StorageKey::ALL.map(|(key, _)| self.stored.get(&key).cloned());
-        visit.random = visit.random.wrapping_mul(31).wrapping_add(7);
-        visit.asks_for_content = ["challenge", "lesson", "logs", "practice", "raft"]
+        let startup = &mut self.startup;
+        startup.stored = StorageKey::ALL.map(|(key, _)| self.stored.get(&key).cloned());
+        startup.random = startup.random.wrapping_mul(31).wrapping_add(7);
+        startup.asks_for_content = ["challenge", "lesson", "logs", "practice", "raft"]
             .iter()
-            .any(|name| visit.query.contains(name));
-        visit.has_deferred = !visit.is_plain();
+            .any(|name| startup.query.contains(name));
+        startup.has_deferred = !startup.can_start_without_deferred();
         self.now_ms = 0.0;
-        self.page = AppState::new(visit.clone());
-        if !self.visit.has_deferred {
+        self.state = AppState::new(startup.clone());
+        if !self.startup.has_deferred {
             self.later(Part::Network, Task::Send(Event::Deferred { is_loaded: true }));
         }
         self.send(Event::Start);
@@ -115,7 +119,7 @@ impl World {
 
     /// Enters an address in the same tab.
     pub(super) fn go(&mut self, query: &str) {
-        self.visit.query = query.into();
+        self.startup.query = query.into();
         self.load_again(false);
     }
 
@@ -124,12 +128,12 @@ impl World {
         self.send(Visibility::Hidden);
         self.send(Visibility::Gone);
         self.tasks.clear();
-        self.visit.is_reload = is_reload;
+        self.startup.is_reload = is_reload;
         self.load();
     }
 
     pub(super) fn send(&mut self, event: impl Into<Event>) {
-        let mut effects = VecDeque::from(self.page.update(event.into()));
+        let mut effects = VecDeque::from(self.state.update(event.into()));
         while let Some(effect) = effects.pop_front() {
             effects.extend(self.perform(effect));
         }
@@ -160,7 +164,7 @@ impl World {
                     Part::Network,
                     Task::Send(ProgramEvent::Engine(LoadState::Loaded).into()),
                 );
-                return self.page.update(ProgramEvent::Engine(LoadState::Loading).into());
+                return self.state.update(ProgramEvent::Engine(LoadState::Loading).into());
             }
             _ => {}
         }
@@ -228,7 +232,7 @@ impl World {
     /// Ends the hub, or starts a new one.
     pub(super) fn toggle_hub(&mut self) {
         if self.hub.take().is_none() {
-            self.hub = (self.visit.role != Role::Alone).then(Hub::default);
+            self.hub = (self.startup.role != Role::Alone).then(Hub::default);
         } else if std::mem::take(&mut self.is_connected) {
             self.tasks.remove(&Part::Hub);
             self.send(HubEvent::Closed(None));
@@ -238,12 +242,12 @@ impl World {
     /// A frame, in which the editor does what it does without the user.
     pub(super) fn tick(&mut self) {
         self.send(Event::Tick(RealTime::from_millis(16)));
-        if self.page.shows_code() {
+        if self.state.is_editor_open() {
             self.send(ProgramEvent::LoadEngine);
         }
-        if self.page.is_editor_ready()
-            && self.page.may_run_program()
-            && self.page.playground.program().is_none()
+        if self.state.is_editor_ready()
+            && self.state.may_run_program()
+            && self.state.playground.program().is_none()
         {
             self.send(EditorEvent::Preview(Self::program(), None));
         }
@@ -269,9 +273,9 @@ impl World {
             while [Part::Network, Part::Database, Part::Hub].into_iter().any(|part| self.step(part))
             {
             }
-            if self.page.is_loading()
-                || self.page.is_waiting()
-                || self.page.playground.progress().is_some()
+            if self.state.is_loading()
+                || self.state.has_pending_user_events()
+                || self.state.playground.progress().is_some()
             {
                 self.tick();
                 continue;

@@ -6,7 +6,7 @@ use web_sys::CanvasRenderingContext2d;
 
 use crate::ui::canvas::palette::Palette;
 use crate::ui::canvas::signs::{SignStyle, draw_at};
-use crate::ui::canvas::surface::place;
+use crate::ui::canvas::surface::set_origin_and_scale;
 
 /// Draws the list, and restores the canvas's state. `ratio` is the device pixel ratio.
 pub(crate) fn draw(
@@ -15,7 +15,7 @@ pub(crate) fn draw(
     palette: &Palette,
     list: &DisplayList,
 ) {
-    place(ctx, 0.0, 0.0, ratio);
+    set_origin_and_scale(ctx, 0.0, 0.0, ratio);
     ctx.set_text_baseline("middle");
     ctx.save();
     for item in &list.items {

@@ -1,4 +1,4 @@
-//! Canvas drawing: display lists, signs, sprites and colors.
+//! Helpers for drawing on a canvas: display lists, signs, and colors.
 
 pub(crate) mod cached_canvas;
 pub(crate) mod display;

@@ -11,7 +11,7 @@ use kvorum_render::geometry::{Point, signs};
 use web_sys::{CanvasRenderingContext2d, Path2d};
 
 use crate::ui::canvas::palette::Palette;
-use crate::ui::canvas::surface::place;
+use crate::ui::canvas::surface::set_origin_and_scale;
 
 /// The colors and the label with which a sign is drawn.
 #[derive(Clone, Copy)]
@@ -72,7 +72,7 @@ pub(crate) fn draw_at(
     look: &SignStyle<'_>,
 ) {
     ctx.save();
-    place(ctx, x * ratio, y * ratio, scale * ratio);
+    set_origin_and_scale(ctx, x * ratio, y * ratio, scale * ratio);
     draw(ctx, sign, look);
     ctx.restore();
 }

@@ -86,7 +86,7 @@ impl WatchedCanvas {
 }
 
 /// Moves the origin to this point and sets the scale.
-pub(crate) fn place(ctx: &CanvasRenderingContext2d, x: f64, y: f64, scale: f64) {
+pub(crate) fn set_origin_and_scale(ctx: &CanvasRenderingContext2d, x: f64, y: f64, scale: f64) {
     // Only a canvas without a context refuses this.
     let _ = ctx.set_transform(scale, 0.0, 0.0, scale, x, y);
 }

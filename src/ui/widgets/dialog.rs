@@ -107,7 +107,7 @@ impl Drop for Modal {
 
 /// The callback that closes the page's dialog, unless another one has been opened since.
 pub(crate) fn closer(session: &Session) -> Callback<()> {
-    let closed = PanelMessage::CloseDialog(session.page().panels.opening);
+    let closed = PanelMessage::CloseDialog(session.state().panels.dialog_generation);
     session.sender().reform(move |()| closed)
 }
 
@@ -115,7 +115,7 @@ pub(crate) fn closer(session: &Session) -> Callback<()> {
 /// must do so before the action that the user has chosen in the dialog moves it.
 pub(crate) fn close_now(session: &Session) {
     focus::close_modal();
-    let opening = session.page().panels.opening;
+    let opening = session.state().panels.dialog_generation;
     session.send(PanelMessage::CloseDialog(opening));
 }
 

@@ -58,7 +58,7 @@ pub(crate) fn HandOut(props: &Props) -> Html {
             "Part of Kvorum failed to load. Check your connection and try again.".into()
         }
     };
-    let warning = props.base.reach.warning().filter(|_| props.has_link);
+    let warning = props.base.scope.warning().filter(|_| props.has_link);
     html! {
         <div class="hand-out" data-warns={warning.map(|_| "")}>
             <p hidden={warning.is_none()}>
@@ -71,7 +71,7 @@ pub(crate) fn HandOut(props: &Props) -> Html {
                 </button>
                 <p aria-live="polite">{ status }</p>
             </div>
-            if let Some(typed) = props.base.typed.as_ref().filter(|_| props.has_link) {
+            if let Some(typed) = props.base.typed_address.as_ref().filter(|_| props.has_link) {
                 { address_field(typed, props) }
             }
         </div>
@@ -95,7 +95,7 @@ fn address_field(typed: &str, props: &Props) -> Html {
                     {oninput}
                 />
             </label>
-            if props.base.has_mistake() {
+            if props.base.has_invalid_address() {
                 <p class="problem">
                     { "This isn't a valid website URL, so it won't be used in links." }
                 </p>

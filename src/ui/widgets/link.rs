@@ -55,7 +55,7 @@ pub(crate) fn Link(props: &Props) -> Html {
     let field = use_node_ref();
     let on_address = use_render_again();
     let link = public_address::link(&props.target);
-    let (status, shows_code) = (use_state(String::new), use_state(|| false));
+    let (status, is_editor_open) = (use_state(String::new), use_state(|| false));
     {
         let status = status.setter();
         use_effect_with(link.clone(), move |_| status.set(String::new()));
@@ -108,7 +108,7 @@ pub(crate) fn Link(props: &Props) -> Html {
                     </button>
                 }
                 if link.len() <= MAX_QR_BYTES && LinkScope::of(&link) != LinkScope::Nobody {
-                    <button type="button" class="button" onclick={toggle(&shows_code)}>
+                    <button type="button" class="button" onclick={toggle(&is_editor_open)}>
                         { "Show QR code" }
                     </button>
                 }
@@ -117,7 +117,9 @@ pub(crate) fn Link(props: &Props) -> Html {
                 </button>
             </div>
             <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *shows_code { <QrDialog link={link.clone()} on_close={switch_off(&shows_code)} /> }
+            if *is_editor_open {
+                <QrDialog link={link.clone()} on_close={switch_off(&is_editor_open)} />
+            }
         </div>
     }
 }
@@ -151,7 +153,7 @@ fn advice(props: &Props, on_address: Callback<()>) -> Html {
             html! { <HandOut content={move |()| content.clone()} {on_address} /> }
         }
         Audience::Teacher => {
-            let warning = public_address::link_base().reach.warning();
+            let warning = public_address::link_base().scope.warning();
             html! {
                 <p class="quiet" hidden={warning.is_none()}>
                     { warning }
@@ -237,8 +239,8 @@ pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
             { close_button(&props.on_close) }
             if let Some(code) = code {
                 { squares(&code) }
-                if let reach @ (LinkScope::Nobody | LinkScope::ThisComputer) = LinkScope::of(&props.link) {
-                    <p class="code-warning">{ reach.warning() }{ " It won't work on a phone." }</p>
+                if let scope @ (LinkScope::Nobody | LinkScope::ThisComputer) = LinkScope::of(&props.link) {
+                    <p class="code-warning">{ scope.warning() }{ " It won't work on a phone." }</p>
                 }
                 if props.link.len() < MAX_TYPED_LINK_BYTES {
                     <p class="code-address">{ props.link.clone() }</p>

@@ -22,10 +22,10 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Permit(props: &Props) -> Html {
     let permission = use_context::<PermissionContext>().flatten();
-    let refuses = |permission: &Permission| {
+    let unavailable_reason = |permission: &Permission| {
         props.action.as_ref().is_some_and(|action| !permission.allows(action))
     };
-    match permission.filter(refuses) {
+    match permission.filter(unavailable_reason) {
         Some(permission) => disabled(props, &permission),
         None => props.children.clone(),
     }

@@ -59,8 +59,8 @@ pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
         let in_field = event.target_dyn_into::<HtmlInputElement>().is_some();
         match event.key().as_str() {
             "Escape" => on_close.emit(()),
-            "ArrowDown" if !in_field => focus::next(PLACE, true),
-            "ArrowUp" if !in_field => focus::next(PLACE, false),
+            "ArrowDown" if !in_field => focus::next(POPUP_SELECTOR, true),
+            "ArrowUp" if !in_field => focus::next(POPUP_SELECTOR, false),
             _ => return,
         }
         event.prevent_default();
@@ -69,4 +69,4 @@ pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
 }
 
 /// The selector of the open popup.
-pub(crate) const PLACE: &str = ".menu";
+pub(crate) const POPUP_SELECTOR: &str = ".menu";

@@ -153,7 +153,7 @@ impl ExerciseState {
             ExerciseMessage::HandIn => {
                 let source = self.own.as_deref().map_or(trial.source, Source::new);
                 self.keep_answer(&ExerciseProgram { source, ..trial }, props);
-                props.session.send(GuideRequest::HandIn);
+                props.session.send(GuideRequest::SubmitHomework);
             }
             ExerciseMessage::Version(choice) => return self.choose_version(choice, text),
         }

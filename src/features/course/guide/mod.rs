@@ -50,16 +50,16 @@ impl Guide {
         Self { session, progress, solutions, shown: None, subjects, stopwatch, history_run }
     }
 
-    pub(crate) fn look(&mut self) {
-        let (before, page) = (self.shown.take(), self.session.page());
-        self.shown = match &page.activity {
+    pub(crate) fn refresh(&mut self) {
+        let (before, state) = (self.shown.take(), self.session.state());
+        self.shown = match &state.activity {
             Activity::Free { .. } => None,
             Activity::Tour(tour) => Some(GuideContent::Tour(*tour)),
             Activity::Lesson(lesson) => {
-                page.caption().map(|at| self.lesson(at, lesson.is_after, before.as_ref()))
+                state.caption().map(|at| self.lesson(at, lesson.shows_summary, before.as_ref()))
             }
             Activity::Challenge(challenge) => Some(self.challenge(challenge, before.as_ref())),
-            Activity::Recording(_) => page.recording().map(GuideContent::Recording),
+            Activity::Recording(_) => state.recording().map(GuideContent::Recording),
         };
         // A question replaces the “Next” button, so move the focus to the answers.
         let asks = |shown: Option<&GuideContent>| match shown {
@@ -70,7 +70,7 @@ impl Guide {
             focus::set_when_rendered(".answers");
         }
 
-        self.switch_view_for_step(page.playground.run_id());
+        self.switch_view_for_step(state.playground.run_id());
     }
 
     /// Whether the current lesson step is about the clients' history.
@@ -89,7 +89,7 @@ impl Guide {
 
         if self.shows_history() {
             self.session.send(MainViewMessage::View(ViewMode::Clients));
-        } else if self.session.page().main_view.view_mode == ViewMode::Clients {
+        } else if self.session.state().main_view.view_mode == ViewMode::Clients {
             self.session.send(MainViewMessage::View(ViewMode::Cluster));
         }
     }

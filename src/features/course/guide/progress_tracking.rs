@@ -6,7 +6,7 @@ use crate::browser::page;
 use crate::features::course::guide::Guide;
 use crate::features::course::guide::content::{GuideContent, NextLinks, onward_from};
 use crate::model::guide::activity::ActiveChallenge;
-use crate::model::guide::is_over;
+use crate::model::guide::is_lesson_finished;
 use crate::model::guide::request::GuideRequest;
 
 impl Guide {
@@ -15,10 +15,11 @@ impl Guide {
     pub(super) fn lesson(
         &self,
         caption: Caption,
-        is_after: bool,
+        shows_summary: bool,
         before: Option<&GuideContent>,
     ) -> GuideContent {
-        let place = |caption: &Caption| (caption.id.clone(), caption.number, is_over(caption));
+        let place =
+            |caption: &Caption| (caption.id.clone(), caption.number, is_lesson_finished(caption));
         let here = place(&caption);
         let (known, known_onward) = match before {
             Some(GuideContent::Lesson(known, _)) => (Some(place(known)), None),
@@ -32,7 +33,7 @@ impl Guide {
                 progress.at_step(&id, number, is_done);
             });
         }
-        if !is_after || !is_done {
+        if !shows_summary || !is_done {
             let mut subject = self.subjects.borrow_mut().of_step(&self.session, number);
             // Once a question is answered, the message that it was about has arrived. Spelling out
             // a later message of the same kind would contradict the explanation.

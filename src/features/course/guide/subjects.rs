@@ -34,9 +34,9 @@ impl LessonSubjects {
     /// The subject of the active lesson's step with this number, counted from 1.
     #[inline(never)]
     pub(super) fn of_step(&mut self, session: &Session, number: usize) -> Subject {
-        let page = session.page();
-        let run = Some(page.playground.run_id());
-        if let Activity::Lesson(active) = &page.activity
+        let state = session.state();
+        let run = Some(state.playground.run_id());
+        if let Activity::Lesson(active) = &state.activity
             && self.run != run
         {
             let lesson = active.player.lesson();

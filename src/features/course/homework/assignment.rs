@@ -110,7 +110,7 @@ fn PartList(PartListProps { assignment, student }: &PartListProps) -> Html {
                 <button
                     type="button"
                     class={if is_ready { "button primary" } else { "button" }}
-                    onclick={student.session.on_click(GuideRequest::HandIn)}
+                    onclick={student.session.on_click(GuideRequest::SubmitHomework)}
                 >
                     { "Hand in a solution" }
                 </button>
@@ -231,6 +231,6 @@ fn next_step(finished: &Slug, session: &Session) -> Option<NextStep> {
     Some(NextStep {
         caption: "All parts are done ",
         title: "Hand them in".to_string(),
-        action: PartAction::Guide(GuideRequest::HandIn),
+        action: PartAction::Guide(GuideRequest::SubmitHomework),
     })
 }

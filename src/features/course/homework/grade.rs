@@ -246,8 +246,8 @@ pub(super) fn watch(session: &Session, run: Bookmark) -> Callback<yew::MouseEven
         // The session reports the outcome when the run has opened.
         if session.apply(Input::Open(Box::new(archive))).is_ok() {
             let words = "You're viewing the end of the submitted run.";
-            let notice = Notice::news(words).offering(Offer::FromTheStart);
-            session.send(notice.offering(Offer::AtTheLastAction));
+            let notice = Notice::info(words).with_offer(Offer::FromTheStart);
+            session.send(notice.with_offer(Offer::AtTheLastAction));
         }
     })
 }

@@ -32,13 +32,13 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
     let session = &props.session;
     let name_field = use_name_field(props);
     let assignment =
-        use_memo((), |()| Assignment::parse(&session.page().homework.assignment_link).ok());
+        use_memo((), |()| Assignment::parse(&session.state().homework.assignment_link).ok());
     let unsolved = use_memo((), |()| unsolved_attempt(props));
     let selected = use_state_eq(|| 0);
 
     let work = name_field.work();
     let answers = signed_answers(&work, Option::as_ref(&unsolved));
-    let bundles = bundles(&answers, Option::as_ref(&assignment), open_task(&session.page()));
+    let bundles = bundles(&answers, Option::as_ref(&assignment), open_task(&session.state()));
     let labels: Vec<&str> = bundles.iter().map(|bundle| bundle.label.as_str()).collect();
     // Changing the name can shorten the list.
     let index = if *selected < bundles.len() { *selected } else { 0 };
@@ -82,22 +82,22 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
 /// The attempt at the open challenge, if it hasn't succeeded yet.
 fn unsolved_attempt(student: &StudentProps) -> Option<Answer> {
     let progress = student.progress.get();
-    let page = student.session.page();
-    let Activity::Challenge(challenge) = &page.activity else { return None };
+    let state = student.session.state();
+    let Activity::Challenge(challenge) = &state.activity else { return None };
 
-    let answer = challenge.attempt.unsolved_answer(&page.playground)?;
+    let answer = challenge.attempt.unsolved_answer(&state.playground)?;
     Some(Answer { minutes: Some(progress.minutes(&answer.challenge)), ..answer })
 }
 
 /// The challenge or exercise behind the dialog.
-fn open_task(page: &AppState) -> Option<Slug> {
-    if let Activity::Challenge(challenge) = &page.activity {
+fn open_task(state: &AppState) -> Option<Slug> {
+    if let Activity::Challenge(challenge) = &state.activity {
         return Some(challenge.view.challenge.id().clone());
     }
-    if !page.shows_code() {
+    if !state.is_editor_open() {
         return None;
     }
-    Exercise::named(page.editor.exercise.as_ref()?).map(Exercise::slug)
+    Exercise::named(state.editor.exercise.as_ref()?).map(Exercise::slug)
 }
 
 /// Everything that the student can hand in, oldest first and with their name on it.

@@ -87,8 +87,8 @@ impl NameField {
 
     fn shows_solution_of_other_student(&self) -> bool {
         let solutions = self.student.solutions.get();
-        let page = self.student.session.page();
-        let Activity::Challenge(active) = &page.activity else { return false };
+        let state = self.student.session.state();
+        let Activity::Challenge(active) = &state.activity else { return false };
         active.view.solved.is_some() && solutions.belongs_to_others(active.view.challenge.id())
     }
 

@@ -111,8 +111,8 @@ impl Editor {
         }
         self.rehearsal = None;
         let Ok(lesson) = talk.to_lesson() else { return };
-        if lesson.has_program() && session.page().programs.engine() != LoadState::Loaded {
-            if session.page().programs.engine() != LoadState::Failed {
+        if lesson.has_program() && session.state().programs.engine() != LoadState::Loaded {
+            if session.state().programs.engine() != LoadState::Failed {
                 session.send(ProgramEvent::LoadEngine);
             }
             return;
@@ -161,7 +161,7 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
         move |kept: usize, on_ask| {
             let talk = editor.borrow().talk.clone();
             if let Some(talk) = talk {
-                on_ask.emit(GuideRequest::Talk(WalkthroughRequest::RecordAfter(talk, kept)))
+                on_ask.emit(GuideRequest::Walkthrough(WalkthroughRequest::RecordAfter(talk, kept)))
             }
         }
     });
@@ -258,7 +258,7 @@ fn play_buttons(talk: &Rc<Talk>, on_ask: &Callback<GuideRequest>) -> Html {
         })
     };
     let on_share =
-        with_lesson(|lesson| GuideRequest::Talk(WalkthroughRequest::Share(Rc::new(lesson))));
+        with_lesson(|lesson| GuideRequest::Walkthrough(WalkthroughRequest::Share(Rc::new(lesson))));
     let on_present =
         with_lesson(|lesson| GuideRequest::BeginFile(Rc::new(CourseFile::Lesson(lesson)), 1));
     html! {

@@ -29,7 +29,7 @@ pub(crate) fn TalkChapter(props: &Props) -> Html {
         let file = Rc::new(CourseFile::Lesson(talk.to_lesson().ok()?));
         let on_begin =
             props.on_ask.reform(move |_: MouseEvent| GuideRequest::BeginFile(Rc::clone(&file), 1));
-        let edit = GuideRequest::Talk(WalkthroughRequest::Edit(Rc::clone(talk)));
+        let edit = GuideRequest::Walkthrough(WalkthroughRequest::Edit(Rc::clone(talk)));
         let on_edit = props.on_ask.reform(move |_: MouseEvent| edit.clone());
         let steps = counted(talk.steps.len() as u64, "step", "steps");
         Some(html! {
@@ -79,7 +79,8 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
         linked.into_iter().chain(built_in).collect::<Vec<_>>()
     });
     let record = |words: &'static str, about: &'static str, ask: WalkthroughRequest| {
-        let onclick = props.on_ask.reform(move |_: MouseEvent| GuideRequest::Talk(ask.clone()));
+        let onclick =
+            props.on_ask.reform(move |_: MouseEvent| GuideRequest::Walkthrough(ask.clone()));
         html! {
             <button type="button" class="menu-item" aria-description={about} {onclick}>
                 { words }
@@ -94,7 +95,7 @@ pub(crate) fn TalkTools(props: &Props) -> Html {
             let place = select.cast::<HtmlSelectElement>().map(|select| select.selected_index());
             let original = place.and_then(|place| originals.get(usize::try_from(place).ok()?));
             if let Some(Ok(talk)) = original.map(|(_, text)| Talk::parse(text)) {
-                on_ask.emit(GuideRequest::Talk(WalkthroughRequest::Edit(Rc::new(
+                on_ask.emit(GuideRequest::Walkthrough(WalkthroughRequest::Edit(Rc::new(
                     talk.copy(stored::new_id()),
                 ))));
             }

@@ -11,8 +11,8 @@ use crate::ui::widgets::bar::{Parts, bar};
 /// The bar has no keys, so that a stray one can't end the recording.
 #[inline(never)]
 pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideRequest>) -> Html {
-    let on_finish =
-        on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Talk(WalkthroughRequest::Finish));
+    let on_finish = on_ask
+        .reform(|_: web_sys::MouseEvent| GuideRequest::Walkthrough(WalkthroughRequest::Finish));
     let actions = counted(status.actions as u64, "action", "actions");
     let text = match &status.last {
         None => html! {

@@ -67,7 +67,7 @@ pub(crate) fn keep(session: &Session, talk: &Talk) {
     });
     EDITED.set(stored_version(session, &talk.id));
     if let Some(other) = other {
-        session.send(Notice::news(format!(
+        session.send(Notice::info(format!(
             "You also edited this walkthrough in another tab. You can find that version under \
              Lessons as “{}”.",
             other.title
@@ -110,7 +110,7 @@ fn keep_file(session: &Session, text: &str, lesson: Lesson) -> Lesson {
         |talk: &Talk| stored(session).get().texts().any(|text| text == talk.to_string());
     if let Some(copy) = earlier.filter(is_edited).map(|earlier| earlier.copy(new_id())) {
         keep(session, &copy);
-        session.send(Notice::news(format!(
+        session.send(Notice::info(format!(
             "You can still find the previous version under Lessons as “{}”.",
             copy.title
         )));
@@ -136,12 +136,12 @@ fn linked_lesson(session: &Session, has_consent: bool) -> Option<Lesson> {
     let parse = |text: String| Lesson::parse(&text).map_err(|why| sentence(&why.to_string()));
     let notice = match text.and_then(parse) {
         Ok(lesson) if has_consent || !lesson.has_program() => return Some(lesson),
-        Ok(lesson) => Notice::news(
+        Ok(lesson) => Notice::info(
             "This walkthrough runs a JavaScript program. The program can't access the network or \
              your data.",
         )
-        .titled(lesson.heading.title)
-        .offering(Offer::BeginTalk),
+        .with_title(lesson.heading.title)
+        .with_offer(Offer::StartWalkthrough),
         Err(why) => Notice::problem(why),
     };
     session.send(notice);
@@ -168,14 +168,14 @@ pub(crate) fn resume(session: &Session, position: Option<GuidePosition>) {
         EDITED.set(stored.clone());
         let stored = stored.map(Into::into);
         return session
-            .send(GuideRequest::Talk(WalkthroughRequest::RecordAgain(id, stored, number)));
+            .send(GuideRequest::Walkthrough(WalkthroughRequest::RecordAgain(id, stored, number)));
     }
     let own = (!id.is_empty())
         .then(|| find(session, |lesson| lesson.heading.id.as_str() == id))
         .flatten();
     let step = page::parameter("step").and_then(|step| step.parse().ok()).unwrap_or(1);
     if let Some(lesson) = own.map(|(lesson, _)| lesson).or_else(|| linked_lesson(session, false)) {
-        session.send(GuideRequest::AtStart(CourseFile::Lesson(lesson).into(), step));
+        session.send(GuideRequest::BeginAtStartup(CourseFile::Lesson(lesson).into(), step));
     }
 }
 

@@ -122,7 +122,7 @@ fn shown_span(handles: &Handles, operations: &Operations) -> Duration {
 /// One operation in a sentence.
 fn describe_operation(handles: &Handles, bar: &Bar) -> String {
     let Bar { client, operation, began, ended, answer, .. } = bar;
-    let client = handles.session.page().client_name(*client);
+    let client = handles.session.state().client_name(*client);
     let operation = abridged(operation);
     match (ended, answer.as_deref().map(abridged)) {
         (Some(ended), Some(answer)) => {
@@ -212,7 +212,7 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
         html! {
             <tr key={bar.id.to_string()} data-request={bar.id.to_string()}>
                 <td>{ moment(&handles.session, began) }</td>
-                <td>{ handles.session.page().client_name(bar.client) }</td>
+                <td>{ handles.session.state().client_name(bar.client) }</td>
                 <td><code translate="no">{ abridged(&bar.operation) }</code></td>
                 <td>{ took }</td>
                 <td {translate}>
@@ -294,7 +294,7 @@ impl OperationsRenderer {
             chart: chart(handles, &operations, self.picture.size()),
             stale_reads: &stale_reads,
             focus: handles.pointer.highlight().and_then(Highlight::focus),
-            client_name: &|client| handles.session.page().client_name(client),
+            client_name: &|client| handles.session.state().client_name(client),
             text_width: &|text| ctx.measure_text(text).map_or(f64::MAX, |size| size.width()),
         };
         display::draw(&ctx, ratio, palette, &painter.draw(&operations));

@@ -52,8 +52,8 @@ impl Position {
 
 impl Props {
     fn table(&self, query: &Query) -> Table {
-        let page = self.session.page();
-        let cluster = page.observation().is_none().then(|| page.playground.cluster());
+        let state = self.session.state();
+        let cluster = state.observation().is_none().then(|| state.playground.cluster());
         let nodes: Vec<_> = self.nodes.iter().map(Rc::as_ref).collect();
         table(
             &nodes,
