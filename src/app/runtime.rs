@@ -179,13 +179,15 @@ fn move_focus_out_of_guide() {
 }
 
 /// Writes a value to session storage if its key belongs to this tab, and to local storage
-/// otherwise. `None` removes the key, but only from session storage.
+/// otherwise. `None` removes the key.
 fn write_to_storage(key: StorageKey, value: Option<String>) {
+    let name = key.name();
     match value {
-        None => page::session_remove(key.name()),
-        Some(value) if key.is_per_tab() => page::session_set(key.name(), &value),
+        Some(value) if key.is_per_tab() => page::session_set(name, &value),
         Some(value) => {
-            let _ = page::local_set(key.name(), &value);
+            let _ = page::local_set(name, &value);
         }
+        None if key.is_per_tab() => page::session_remove(name),
+        None => page::local_remove(name),
     }
 }

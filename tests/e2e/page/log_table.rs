@@ -85,6 +85,21 @@ async fn hiding_the_table_returns_the_logs_to_the_cards_and_survives_a_reload() 
 }
 
 #[tokio::test]
+async fn showing_the_table_again_survives_a_reload() -> Outcome {
+    Window::LAPTOP
+        .open(START, async |page| {
+            page.click("button", "Hide logs").await?;
+            page.click("button", "Show logs").await?;
+            page.find("table", "Logs of all nodes").await?;
+
+            page.reload().await?;
+            page.find("table", "Logs of all nodes").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
 async fn lessons_and_partitions_are_readable_from_the_back_row() -> Outcome {
     const SMALL_TEXT: &str = "return [...document.querySelectorAll(`.card-name, .card-role,
             .card-term, .card-vote, .card-tally, .card-side, .pairs li, .client-line, .guide-text, .answer,
