@@ -45,10 +45,14 @@ impl PartialEq for HeaderProps {
     /// Ignores the node's log and store, so that new entries don't re-render the header. If you
     /// show another field of the node in the header, compare it here, or Yew won't update it.
     fn eq(&self, other: &Self) -> bool {
+        // The configuration only affects a candidate's vote count, such as "2 of 5".
+        let is_vote_count_unchanged = self.node.votes == other.node.votes
+            && (self.node.votes.is_none() || self.node.config == other.node.config);
+
         let is_node_unchanged = self.node.id == other.node.id
             && self.node.status == other.node.status
             && self.node.role == other.node.role
-            && self.node.votes == other.node.votes
+            && is_vote_count_unchanged
             && self.node.parts() == other.node.parts()
             && self.node.failure == other.node.failure
             && self.node.term == other.node.term
@@ -272,4 +276,48 @@ fn power_button(props: &HeaderProps) -> Html {
         Status::Running | Status::Paused => ("Kill", Action::Kill(id)),
     };
     action_button(&props.on_action, action, label, id, "power")
+}
+
+#[cfg(test)]
+mod tests {
+    use kvorum_playground::Playground;
+    use kvorum_raft::Config;
+
+    use super::*;
+
+    /// The header of a node with these votes, in a cluster with `voters` voters.
+    fn header(votes: Option<(usize, usize)>, voters: u32) -> HeaderProps {
+        let mut node = Playground::new(1, 1).view().nodes.remove(0);
+        node.votes = votes;
+        node.config = Some(Config::new((1..=voters).map(NodeId)));
+
+        HeaderProps {
+            node: Rc::new(node),
+            membership: Membership::Member,
+            has_tally: false,
+            density: Density::Full,
+            has_inspector: true,
+            is_interactive: true,
+            on_inspect: Callback::noop(),
+            on_action: Callback::noop(),
+        }
+    }
+
+    /// Whether Yew would render the header again if the cluster grew from four voters to five.
+    fn rerenders_for_a_fifth_voter(votes: Option<(usize, usize)>) -> bool {
+        let before = header(votes, 4);
+        let after = HeaderProps {
+            on_inspect: before.on_inspect.clone(),
+            on_action: before.on_action.clone(),
+            ..header(votes, 5)
+        };
+        before != after
+    }
+
+    #[test]
+    fn the_header_rerenders_when_the_total_in_its_vote_count_changes() {
+        // A majority is three in both clusters, but "2 of 4" has to become "2 of 5".
+        assert!(rerenders_for_a_fifth_voter(Some((2, 3))));
+        assert!(!rerenders_for_a_fifth_voter(None));
+    }
 }
