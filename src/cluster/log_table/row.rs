@@ -124,7 +124,7 @@ fn log_cells(props: &Props) -> Html {
         props.columns.iter().take_while(|column| column.is_in_snapshot(&props.node)).count();
     let (compacted, remaining) = props.columns.split_at(compacted_count);
 
-    // `snapshot` isn't in the initial download (see `later.txt`), so call it only when it's needed.
+    // The `snapshot_cell` function loads later (see `later.txt`), so call it only when needed.
     let snapshot_cell =
         if compacted.is_empty() { None } else { Some(snapshot_cell(props, compacted)) };
 

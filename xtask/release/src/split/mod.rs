@@ -5,7 +5,7 @@
 //! that only they refer to. The reference graph comes from the linker (`graph.rs`), so data can
 //! move, too. If the first part calls a function that is not loaded yet, a stub loads the rest
 //! synchronously. That is correct but blocks the page, so the page avoids it
-//! (`src/app/deferred_loading.rs`).
+//! (`src/browser/deferred.rs`).
 //!
 //! `later.txt` lists the names of the functions that load later. The compiler merges a function
 //! that has only one caller into its caller, and then it can't load later: `#[inline(never)]`
