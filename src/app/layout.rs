@@ -386,7 +386,6 @@ impl App {
     }
 
     /// Renders the toolbar that opens the panels and navigates the run's history.
-    #[inline(never)]
     fn toolbar(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
 

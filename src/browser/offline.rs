@@ -51,7 +51,6 @@ thread_local! {
 
 /// Caches the page if it is a release and the browser allows it. Calls `changed` when a new version
 /// is ready.
-#[inline(never)]
 pub(crate) fn begin(changed: Callback<()>) {
     spawn_local(async move {
         page::next_task().await;

@@ -435,7 +435,6 @@ fn draw_tails(
 }
 
 /// Circles the message at `(x, y)` and draws a line that connects it to its open card.
-#[inline(never)]
 fn draw_mark(
     ctx: &CanvasRenderingContext2d,
     palette: &Palette,

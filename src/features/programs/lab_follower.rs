@@ -22,7 +22,6 @@ const POLL_MS: u32 = 100;
 const RECONNECT_DELAY_MS: u32 = 3_000;
 
 /// Follows the server's lab for as long as the page is open.
-#[inline(never)]
 pub(crate) fn start(session: &Session) {
     session.send(ProgramEvent::AwaitsLab);
     spawn_local(follow(session.clone()));

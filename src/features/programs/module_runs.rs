@@ -42,7 +42,6 @@ fn begin(session: &Session, program: ModuleRef, nodes: u32, seed: u64) -> Result
 
 /// Begins a new cluster. Its nodes run the module of the shown run or the served lab, if there is
 /// one.
-#[inline(never)]
 pub(crate) fn begin_cluster(session: &Session, nodes: u32, seed: u64) -> Result<(), String> {
     let program = session.state().module().or_else(|| session.state().lab().map(|lab| lab.program));
     match program.filter(|program| go::is_open(program.digest)) {

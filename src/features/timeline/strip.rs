@@ -318,7 +318,6 @@ impl StripPainter<'_> {
     }
 
     /// Draws a fork where two branches diverge.
-    #[inline(never)]
     fn draw_parting(&self, at: Time) {
         if at < self.span.from || at > self.span.to() {
             return;

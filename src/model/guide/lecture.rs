@@ -211,7 +211,6 @@ impl AppState {
 
     /// Starts a part of a plan. If the part is a lesson, it opens at `step`. If the position is
     /// past the last part, shows the homework link over the running cluster.
-    #[inline(never)]
     fn begin_part(&mut self, position: PlanPosition, step: usize) {
         if let Some(entry_id) = position.get().and_then(|part| part.id) {
             self.begin_course_entry(entry_id, step);

@@ -290,7 +290,6 @@ impl AppState {
 
     /// Starts the built-in lesson or challenge with this ID. A lesson opens at `step`, counting
     /// from 1.
-    #[inline(never)]
     pub(super) fn begin_course_entry(&mut self, id: &str, step: usize) {
         if let Some(entry) = Entry::named(id)
             && let Some(file) = self.parse_course_entry(entry)

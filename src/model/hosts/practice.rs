@@ -34,7 +34,6 @@ impl Event {
 
 impl AppState {
     /// Restores the tab's problem set after a reload, or else opens the practice link in the URL.
-    #[inline(never)]
     pub(in crate::model) fn start_practice(&mut self) {
         let query = self.startup.query.as_str();
         let reloaded_query = if self.startup.is_reload { Some(query) } else { None };

@@ -25,7 +25,6 @@ impl AppState {
     }
 
     /// Passes an event to the second window's state and carries out the requests that it returns.
-    #[inline(never)]
     pub(in crate::model) fn on_window_event(&mut self, event: WindowEvent) {
         let context = Context { now_ms: self.now_ms, rng: &mut self.rng };
         let requests = self.second_window.update(event, context);

@@ -124,7 +124,6 @@ impl AppState {
 
     /// If an HTTP client is sending a stream of requests, finishes them right away instead of
     /// making it wait for the animation.
-    #[inline(never)]
     pub(in crate::model) fn fast_forward_request_stream(&mut self) {
         let requests = &self.server.requests;
         let is_streaming =
@@ -136,7 +135,6 @@ impl AppState {
     }
 
     /// Runs the cluster until every request in progress has finished, and sends the responses.
-    #[inline(never)]
     pub(in crate::model) fn finish_requests(&mut self) {
         // An error can only come from a running script, and the console already shows those.
         let _ = self.playground.finish_outside_requests();

@@ -160,7 +160,6 @@ impl ServerSession {
 impl AppState {
     /// Where the store keeps its data and how the cluster on screen relates to it, or `None` if the
     /// server isn't a store.
-    #[inline(never)]
     pub(crate) fn store_status(&self) -> Option<(Rc<StoreLocation>, StoreStatus)> {
         let store = self.server.store.as_ref()?;
         let status = match &store.state {
@@ -272,7 +271,6 @@ impl AppState {
     }
 
     /// Returns to the store's cluster and applies the actions that will restore its majority.
-    #[inline(never)]
     pub(in crate::model) fn repair_store(&mut self) {
         let Some(store) = &self.server.store else { return };
         let repairs = store.repairs.clone();

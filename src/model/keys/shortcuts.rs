@@ -149,7 +149,6 @@ impl AppState {
     }
 
     /// Toggles manual mode, in which the user fires each timer and delivers each message.
-    #[inline(never)]
     fn toggle_by_hand(&mut self) {
         let (hold, caption) = if self.playground.is_by_hand() {
             (Hold::Off, "Manual mode is off. Press Play to let timers and messages run again.")
@@ -210,7 +209,6 @@ impl AppState {
     }
 
     /// Pins the current moment so that the user can compare it with others.
-    #[inline(never)]
     fn pin(&mut self) {
         if let Err(error) = self.apply(Input::Pin(true)) {
             self.show_problem(error);

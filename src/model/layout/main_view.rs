@@ -32,7 +32,6 @@ impl ViewMode {
     };
 
     /// Why this view can't show a real cluster or a recording of one, or `None` if it can.
-    #[inline(never)]
     pub(crate) fn unavailable_reason(self, source: Source, system: System) -> Option<&'static str> {
         match self {
             Self::Difference | Self::Rules => Some(

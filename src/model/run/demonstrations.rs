@@ -21,7 +21,6 @@ impl AppState {
 
     /// Sets up a demonstration on the current cluster and plays it, or explains why that isn't
     /// possible.
-    #[inline(never)]
     pub(in crate::model) fn start_demonstration(&mut self, demonstration: Demonstration) {
         if !self.offers_demonstrations() {
             return self.show_problem("Demonstrations only work on your own simulated cluster.");

@@ -173,7 +173,6 @@ impl AppState {
     }
 
     /// Starts the features that were waiting for the deferred module, which has now loaded.
-    #[inline(never)]
     fn on_deferred_loaded(&mut self) {
         if self.has_deferred {
             return;
@@ -209,7 +208,6 @@ impl AppState {
     }
 
     /// Serializes the queued actions as script commands. Returns `None` if there aren't any.
-    #[inline(never)]
     fn serialize_pending_actions(&self) -> Option<String> {
         let mut commands = Vec::new();
         for event in &self.pending_events {
@@ -260,7 +258,6 @@ impl AppState {
     }
 
     /// Resubmits the actions that [`AppState::serialize_pending_actions`] serialized.
-    #[inline(never)]
     fn repeat_actions(&mut self, text: &str) {
         for command in text.split(SEPARATOR) {
             self.handle_or_queue(parse_stored_action(command));

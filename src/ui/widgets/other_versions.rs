@@ -11,7 +11,6 @@ pub(crate) enum VersionChoice {
     Discard,
 }
 
-#[inline(never)]
 pub(crate) fn other_versions(versions: &Versions, on_choice: &Callback<VersionChoice>) -> Html {
     let count = versions.count_others();
     let (text, switch, discard) = if count == 1 {

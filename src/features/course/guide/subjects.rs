@@ -32,7 +32,6 @@ pub(crate) struct TableNeeds {
 
 impl LessonSubjects {
     /// The subject of the active lesson's step with this number, counted from 1.
-    #[inline(never)]
     pub(super) fn of_step(&mut self, session: &Session, number: usize) -> Subject {
         let state = session.state();
         let run = Some(state.playground.run_id());
