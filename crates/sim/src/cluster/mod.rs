@@ -400,7 +400,8 @@ impl Cluster {
         let server = match self.servers.get_mut(&to) {
             Some(server) if server.status() != Status::Down => server,
             _ => {
-                return self.handle_lost_message(Flight { lost: Some(Loss::Unreachable), ..flight });
+                return self
+                    .handle_lost_message(Flight { lost: Some(Loss::Unreachable), ..flight });
             }
         };
 
