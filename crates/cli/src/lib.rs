@@ -22,6 +22,8 @@
 //! - 1 means that a script, run, or submission failed its checks.
 //! - 2 means that the command couldn't run, or that a test, search, or fault-injection run was
 //!   inconclusive.
+// These macros panic on a closed pipe. Use the ones in `output` instead.
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
 mod arguments;
 mod bench;

@@ -1,6 +1,5 @@
 //! The commands that serve a page: one's own, that of a class, that of a saved run, and that of a
 //! real cluster.
-#![warn(clippy::print_stdout, clippy::print_stderr)]
 
 use std::env;
 use std::net::{Ipv4Addr, SocketAddr};

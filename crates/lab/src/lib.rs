@@ -17,6 +17,8 @@
 //!   student's struct fields mean.
 
 #![cfg(any(unix, windows))]
+// These macros panic on a closed pipe. Let the caller print instead.
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
 mod build;
 #[cfg_attr(not(feature = "runtime"), expect(dead_code, reason = "only the runtime caches code"))]

@@ -18,6 +18,8 @@
 //! - [`supervisor`] starts, pauses, and kills child processes.
 //! - [`platform`] hides the differences between Unix and Windows.
 //! - [`interrupt`] lets a command shut down cleanly after Ctrl-C.
+// These macros panic on a closed pipe. Let the caller print instead.
+#![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
 pub mod etcd;
 pub mod interrupt;

@@ -49,6 +49,21 @@ fn a_closed_pipe_changes_neither_the_status_nor_the_saved_file() {
     }
 }
 
+#[test]
+#[ignore = "needs Python and Node.js"]
+fn a_closed_pipe_changes_neither_the_status_nor_the_trace_of_real_processes() {
+    let echo = include_str!("../../../content/programs/nodes/echo.py");
+
+    for (script, status) in [("cluster 1\nwait 1ms", 0), ("cluster 1\nkill n9", 1)] {
+        let folder = Folder::with(&[("echo.py", echo), ("story", script)]);
+        let mut command = folder.command("run story --save saved --patience 60000 --on");
+        command.arg("python3 -S echo.py").stdout(closed_pipe()).stderr(closed_pipe());
+
+        assert_eq!(command.status().unwrap().code(), Some(status), "{script}");
+        assert!(!folder.read("saved").is_empty(), "{script}");
+    }
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn output_lost_to_a_full_disk_is_an_error_but_the_run_is_still_saved() {

@@ -59,7 +59,7 @@ pub(super) async fn run_scripts<L: Live>(
                 };
                 let data = Scratch::below(folder)?;
                 let cluster = start(data.path().join("data"), nodes).await?;
-                let done = run_script(Arc::clone(&cluster), &text).await;
+                let done = run_script(Arc::clone(&cluster), &text, |line| say!("  {line}")).await;
                 cluster.end().await;
                 if let Some(into) = save.file_for(file) {
                     OutputOption::Save

@@ -17,7 +17,9 @@ fn urls(folder: &TempDir) -> [String; 3] {
 }
 
 pub(crate) async fn on(endpoints: &Arc<Endpoints>, text: &str) -> Result<(), String> {
-    run_script(Arc::clone(endpoints), text).await.map_err(|why| format!("{why:#}"))
+    run_script(Arc::clone(endpoints), text, |line| println!("  {line}"))
+        .await
+        .map_err(|why| format!("{why:#}"))
 }
 
 /// Waits until the member's latest health report says reachable (`wanted`) or unreachable.

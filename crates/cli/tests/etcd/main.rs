@@ -52,7 +52,7 @@ async fn start(members: u32) -> (TempDir, Arc<Cluster>) {
 }
 
 async fn run(cluster: &Arc<Cluster>, text: &str) -> anyhow::Result<()> {
-    run_script(Arc::clone(cluster), text).await
+    run_script(Arc::clone(cluster), text, |line| println!("  {line}")).await
 }
 
 /// One of the ports of a member, if the cluster in `data` has that member.

@@ -184,10 +184,10 @@ impl LiveScriptRunner {
 }
 
 /// Prints events as sentences, as `kvorum run` does for a simulated cluster.
-#[derive(Default)]
 struct EventPrinter {
     cluster: kvorum_trace::Cluster,
     offset: usize,
+    print: fn(&str),
 }
 
 impl EventPrinter {
@@ -195,20 +195,20 @@ impl EventPrinter {
         for event in trace::read(&journal.read_from(&mut self.offset)).unwrap_or_default() {
             self.cluster.apply(&event);
             for fact in self.cluster.facts().iter().filter(|fact| !fact.what.is_detail()) {
-                println!("  {} {}", fact.at, fact.what);
+                (self.print)(&format!("{} {}", fact.at, fact.what));
             }
         }
     }
 }
 
-/// Runs a whole script on a fresh cluster, and prints the events.
+/// Runs a whole script on a fresh cluster, and passes each line of output to `print`.
 ///
 /// Fails at the first line that is invalid, can't be performed, or has an unmet expectation. Also
 /// fails if a property is broken, unless the script expects a violation.
-pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
+pub async fn run_script(cluster: Arc<impl Live>, text: &str, print: fn(&str)) -> Result<()> {
     let mut script = read_script(text, cluster.journal().system())?;
-    let mut printer = EventPrinter::default();
-    let runner = LiveScriptRunner::new(cluster, Arc::new(|line| println!("  {line}")));
+    let mut printer = EventPrinter { cluster: kvorum_trace::Cluster::default(), offset: 0, print };
+    let runner = LiveScriptRunner::new(cluster, Arc::new(move |line| print(&line)));
     let expects_violation = script
         .commands()
         .iter()
@@ -221,7 +221,7 @@ pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
                 if Some(script.line()) != first_line {
                     printer.print_new(runner.cluster.journal());
                 }
-                println!("  > {line}");
+                print(&format!("> {line}"));
             }
             runner.perform(step).await?;
         }

@@ -71,8 +71,9 @@ async fn a_folder_survives_a_kill_and_not_a_wipe() {
     nodes.run("restart n1").await;
     assert_eq!(ask(&nodes, "get a from n1").await, TraceAnswer::Value(None));
     // The lost value breaks linearizability, which fails a script that does not expect it.
-    let failed =
-        kvorum_process::live::run_script(nodes.cluster.clone(), "wait 1ms").await.unwrap_err();
+    let failed = kvorum_process::live::run_script(nodes.cluster.clone(), "wait 1ms", |_| {})
+        .await
+        .unwrap_err();
     assert!(failed.to_string().to_lowercase().contains("linearizab"), "{failed}");
 }
 

@@ -68,7 +68,9 @@ impl Nodes {
 
     /// Runs a script that must pass.
     pub(crate) async fn run(&self, script: &str) {
-        if let Err(why) = run_script(Arc::clone(&self.cluster), script).await {
+        let result =
+            run_script(Arc::clone(&self.cluster), script, |line| println!("  {line}")).await;
+        if let Err(why) = result {
             panic!("{why:#}");
         }
     }
