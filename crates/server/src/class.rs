@@ -176,7 +176,7 @@ impl Class {
     ) -> Result<LiveRequest, CurlAnswer> {
         let policy = self.may_ask;
         let Some(member) = self.member_mut(id) else {
-            return Err(forbidden("this page is not part of the class"));
+            return Err(forbidden("this tab hasn't joined the class"));
         };
         let Some(client) = member.client else {
             return Err(forbidden("only the first hundred participants can send requests"));

@@ -12,8 +12,7 @@ use crate::open_files::OPEN_FILES;
 /// A tab's queue has room for every pending request, plus a few other messages.
 const MAX_QUEUED_MESSAGES: usize = LIMITS.waiting + 32;
 
-pub(crate) const TOO_LARGE: &str =
-    "The cluster is too large for a page. Remove the nodes that are down or behind.";
+pub(crate) const TOO_LARGE: &str = "The cluster is too large to open in the app. Remove any nodes that are down or lagging behind.";
 
 /// Supports tabs that use version 3 of the protocol, which has no [`PageMessage::TakeOver`]. Such a
 /// tab asks to take over by repeating an offer that wasn't accepted.

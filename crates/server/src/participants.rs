@@ -155,7 +155,7 @@ impl Participant {
 
     /// Returns the participant's ID, or an error if they haven't joined yet.
     fn joined_id(&self) -> Result<ParticipantId, &'static str> {
-        self.id.clone().ok_or("this page is not part of the class")
+        self.id.clone().ok_or("this tab hasn't joined the class")
     }
 
     /// Sends a request to the cluster in the background and queues the response for the

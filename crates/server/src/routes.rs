@@ -156,7 +156,7 @@ impl ServerState {
     /// Serves a tab's connection until either side closes it.
     async fn serve_connection(self, role: ConnectionRole, connection: Connection) {
         let Ok(_permit) = self.connection_permits.try_acquire() else {
-            return connection.reject("too many pages are connected").await;
+            return connection.reject("too many browser tabs are connected to the server").await;
         };
 
         let live_run = self.live_run.clone();

@@ -186,7 +186,7 @@ async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
     let mut later = answer.clone();
     later[..2].copy_from_slice(&(VERSION + 1).to_le_bytes());
     for (messages, reason) in [
-        (vec![answer.clone()], "is not part of the class"),
+        (vec![answer.clone()], "hasn't joined the class"),
         (vec![later], "different versions"),
         (vec![[&answer[..2], &[200, 200]].concat()], "damaged"),
     ] {

@@ -17,7 +17,8 @@ use crate::live_run::handle::send_to_page;
 use crate::live_run::playing::new_cluster;
 use crate::live_run::{Outgoing, PageId, ToPage};
 
-const NOT_SYNCED: &str = "the data folder can't be written: this may or may not have happened";
+const NOT_SYNCED: &str =
+    "the server couldn't write to its data folder, so your action may or may not have taken effect";
 
 /// The tabs that have joined. IDs increase with each connection, so the oldest tab comes first.
 #[derive(Default)]
