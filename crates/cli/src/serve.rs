@@ -251,14 +251,14 @@ pub(super) async fn class(args: &ClassCommand, inside: &[u8]) -> Result<ExitCode
     };
 
     let listens = listener.local_addr()?;
+    let listeners = Listeners { stop: Box::pin(shutdown::requested()?), ..listener.into() };
     let token = token(folder.as_ref())?;
     data.announce(folder.as_ref());
     let own = addresses::of_host(listens, token.secret());
     let class = announced(listens, site, token);
     open(&own, options);
-    kvorum_server::serve(listener.into(), Audience::Class(class), folder)
-        .await
-        .map(|()| ExitCode::SUCCESS)
+    kvorum_server::serve(listeners, Audience::Class(class), folder).await?;
+    Ok(ExitCode::SUCCESS)
 }
 
 /// The host's token: the one in the data folder, or a new one.

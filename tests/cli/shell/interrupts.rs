@@ -7,9 +7,9 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use kvorum_process::platform::interrupt;
-use test_server::{Client, Response};
+use test_server::{Client, Response, Server};
 
-use super::{DUMP, start_store};
+use super::{APP, DUMP, start_store};
 use crate::folder::{Folder, assert_has, expect_status};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -56,15 +56,33 @@ fn is_ready_for_ctrl_c(process: &Child) -> bool {
 #[test]
 fn a_store_finishes_its_open_requests() {
     let folder = Folder::with(&[]);
-    let (mut server, address) = start_store(&folder);
-    let mut request = begin_write(&address);
+    let (server, address) = start_store(&folder);
 
-    interrupt(server.child.id()).unwrap();
-    wait_until(|| TcpStream::connect(&address).is_err());
-    request.write_all(DUMP.as_bytes()).unwrap();
+    assert_finishes_open_write(&folder, server, &address);
+}
 
-    assert_has(&Response::read(&mut BufReader::new(request)).unwrap().text(), &["success"]);
-    assert_eq!(server.child.wait().unwrap().code(), Some(0));
+#[test]
+fn a_class_finishes_its_open_requests() {
+    let folder = Folder::with(&[APP]);
+    let arguments = "class --data store --listen 127.0.0.1:0 --no-open --with-parent --page .";
+    let mut server = Server::start(&mut folder.command(arguments));
+    let address =
+        server.wait_for(|line| Some(line.split_once("http://")?.1.split_once('/')?.0.to_owned()));
+
+    assert_finishes_open_write(&folder, server, &address);
+}
+
+/// Interrupts the server during a write, which must still succeed and reach the subfolder `store`.
+fn assert_finishes_open_write(folder: &Folder, mut server: Server, address: &str) {
+    let mut request = begin_write(address);
+
+    interrupt(server.child.id()).expect("a running server");
+    wait_until(|| TcpStream::connect(address).is_err());
+    request.write_all(DUMP.as_bytes()).expect("an open connection");
+
+    let response = Response::read(&mut BufReader::new(request)).expect("a response");
+    assert_has(&response.text(), &["success"]);
+    assert_eq!(server.child.wait().expect("an exit status").code(), Some(0));
     assert_eq!(folder.text("dump store", 0), DUMP);
 }
 
