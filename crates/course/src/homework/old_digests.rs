@@ -7,7 +7,7 @@ use crate::challenge::Challenge;
 use crate::homework::is_built_in;
 
 /// The ID and digest of each earlier wording of a built-in challenge.
-const OLD_DIGESTS: [(&str, u64); 24] = [
+const OLD_DIGESTS: [(&str, u64); 25] = [
     // Version 0.2.0.
     ("broken-lease", 0x7493_31d3_3c98_2384),
     ("erased-entry", 0x48d5_28e3_7a3c_ca7b),
@@ -34,6 +34,8 @@ const OLD_DIGESTS: [(&str, u64); 24] = [
     ("quiet-election", 0x1653_4855_129a_93a1),
     ("two-believe", 0x8ef1_c25c_cdc2_5359),
     ("unnoticed", 0x3542_e5b0_4863_356f),
+    // Version 0.6.0.
+    ("five-new-nodes", 0xbee9_964c_99f0_af85),
 ];
 
 /// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own
