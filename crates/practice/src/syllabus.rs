@@ -123,6 +123,10 @@ const APPEND: &[Idea] = &[
     Idea { lesson: None, contrast: 4 },           // 10: An old leader's unverified entries
     Idea { lesson: None, contrast: 4 },           // 11: A follower's unverified entries
     Idea { lesson: Some(LogRepair), contrast: 2 }, // 12: Overlapping entries
+    Idea { lesson: None, contrast: 4 },           // 13: Unverified entries after a lost reply
+    Idea { lesson: None, contrast: 4 },           // 14: Unverified entries after two elections
+    Idea { lesson: None, contrast: 4 },           // 15: A candidate's unverified entries
+    Idea { lesson: None, contrast: 2 },           // 16: A duplicate covers part of the log
 ];
 
 const LEADER: &[Idea] = &[

@@ -25,6 +25,10 @@ pub(super) const SCENARIOS: &[Scenario] = &[
     Scenario::any_size(old_leader_has_unverified_entries),
     Scenario::five_nodes(follower_has_unverified_entries),
     Scenario::any_size(overlapping_entries),
+    Scenario::any_size(unverified_entries_after_a_lost_reply),
+    Scenario::any_size(unverified_entries_after_two_elections),
+    Scenario::five_nodes(candidate_has_unverified_entries),
+    Scenario::any_size(duplicate_covers_part_of_the_log),
 ];
 
 fn new_entries(run: &mut Run) -> Option<MessageId> {
@@ -188,6 +192,59 @@ fn overlapping_entries(run: &mut Run) -> Option<MessageId> {
     let retry = run.send_entries(leader, follower)?;
     run.deliver(delayed)?;
     Some(retry)
+}
+
+/// The old leader has already accepted a heartbeat in the new term, but its reply was lost.
+fn unverified_entries_after_a_lost_reply(run: &mut Run) -> Option<MessageId> {
+    let [old_leader, voter, new_leader] = run.begin()?;
+    run.write_some(old_leader, 1, 3)?;
+
+    commit_in_new_term(run, new_leader, voter)?;
+    run.pass(new_leader, old_leader)?;
+
+    // Starting the next heartbeat drops the reply.
+    run.heartbeat(new_leader)?;
+    run.latest(new_leader, old_leader)
+}
+
+fn unverified_entries_after_two_elections(run: &mut Run) -> Option<MessageId> {
+    let [old_leader, second_leader, third_leader] = run.begin()?;
+    run.write_some(old_leader, 1, 3)?;
+    run.elect(second_leader, third_leader)?;
+
+    commit_in_new_term(run, third_leader, second_leader)?;
+    run.latest(third_leader, old_leader)
+}
+
+fn candidate_has_unverified_entries(run: &mut Run) -> Option<MessageId> {
+    let [old_leader, voter, new_leader] = run.begin()?;
+    let [_, candidate] = run.extra_nodes()?;
+    run.write_some(old_leader, 1, 3)?;
+    run.replicate(old_leader, &[candidate])?;
+
+    commit_in_new_term(run, new_leader, voter)?;
+    run.time_out(candidate)?;
+    run.heartbeat(new_leader)?;
+    run.latest(new_leader, candidate)
+}
+
+/// A duplicate arrives after the follower has appended another entry. Its `leaderCommit` includes
+/// that entry, but the message doesn't, so the follower can't commit it yet.
+fn duplicate_covers_part_of_the_log(run: &mut Run) -> Option<MessageId> {
+    let [leader, follower, other_follower] = run.begin()?;
+    run.write(leader, 2)?;
+    let second_entry = run.delay(run.latest(leader, follower)?);
+    commit_with(run, leader, other_follower)?;
+
+    run.limit_batch(1)?;
+    let first_entry = run.send_entries(leader, follower)?;
+    run.duplicate(first_entry)?;
+    run.delay(first_entry);
+    run.pass(leader, follower)?;
+
+    // This message was sent before the commit, so it doesn't advance the follower's `commitIndex`.
+    run.deliver(second_entry)?;
+    Some(first_entry)
 }
 
 /// Commits the leader's entries. `follower` gets them last, so it doesn't learn that yet.

@@ -222,6 +222,7 @@ fn half_of_a_rule_scores_at_most_70_percent() {
         Misconception::OnlyTheNewestLogWins,
         Misconception::LongestLogWins,
         Misconception::OnlyTheSameIndexMatters,
+        Misconception::CommitUpToLogLength,
     ] {
         let ids = (0..sets).flat_map(|seed| set(half_rule.kind(), 8, seed).problem_ids());
         let solved = ids

@@ -37,7 +37,7 @@ fn version_1_never_changes() {
 
 #[test]
 fn version_2_never_changes() {
-    assert_eq!(digest_of_version(2).to_string(), "2d1a96006dc63679");
+    assert_eq!(digest_of_version(2).to_string(), "59c5593390b5762d");
 }
 
 fn digest_of_version(version: u32) -> Digest {
