@@ -2,7 +2,7 @@
 //!
 //! This crate parses arguments, reads input files, and prints reports. Most of the real work
 //! happens in other crates, such as `kvorum-server`, which serves the app and the HTTP API, and
-//! `kvorum-process`, which runs real clusters. Start reading at [`arguments`], which defines every
+//! `kvorum-process`, which runs real clusters. Start reading at `arguments`, which defines every
 //! command and dispatches it to the module that implements it.
 //!
 //! The `kvorum` binary itself lives in the root package. It embeds the browser app and passes it to

@@ -13,7 +13,8 @@ pub use comparison::{Experiment, ExperimentResult, Service};
 #[derive(Debug, PartialEq, Eq)]
 pub struct Protocol {
     pub title: &'static str,
-    /// The name of its [example](crate::examples). Except for Raft, also the id of its lesson.
+    /// The name of its [example](kvorum_script::examples). Except for Raft, this is also the ID of
+    /// its lesson.
     pub name: &'static str,
     /// `None` for Raft, which has its counterexamples instead.
     pub weakness: Option<Weakness>,

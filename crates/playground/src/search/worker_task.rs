@@ -14,9 +14,8 @@ use crate::search::shard::{Shard, ShardOptions, WorkerReport};
 /// Everything that a worker needs to do its part of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkerTask {
-    /// If the shard's search comes from
-    /// [`Search::for_programs`](crate::swarm::Search::for_programs), the program faces the same
-    /// trials as it does in `kvorum swarm --program`.
+    /// If the shard's search comes from [`kvorum_search::Search::for_programs`], the program faces
+    /// the same trials as it does in `kvorum swarm --program`.
     pub shard: Shard,
     /// The program to test, or `None` for the built-in Raft.
     pub program: Option<Program>,

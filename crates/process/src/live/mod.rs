@@ -2,7 +2,7 @@
 //!
 //! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions.
 //! Scripts (`script.rs`) need nothing else, and the server only [`LiveStore`] besides. If its
-//! messages pass through this process, a [`Network`](network::Network) delays and drops them.
+//! messages pass through this process, a `Network` delays and drops them.
 //!
 //! The journal is a trace, so a live cluster, a recording and a log take one path to the page.
 

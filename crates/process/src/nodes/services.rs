@@ -2,7 +2,7 @@
 //!
 //! `lin-kv` is linearizable. `seq-kv` may answer from the past, but never goes back for the same
 //! sender. `lww-kv` has two replicas, of which a random one answers. Keys and values are
-//! [canonical](exact::canonical) JSON.
+//! canonical JSON.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,7 +1,7 @@
 //! A storm: clients under random faults on a real cluster, to find its bugs.
 //!
-//! The [`Clients`] continuously send the requests of a [`Workload`]. As soon as the cluster serves
-//! them, the [`Nemesis`] plays one of the [`scenarios`] after another. At the end the cluster must
+//! The `Clients` continuously send the requests of a [`Workload`]. As soon as the cluster serves
+//! them, the `Nemesis` plays one of the `scenarios` after another. At the end the cluster must
 //! serve again, and final reads show whether it has lost data. The judges of the [`Journal`] check
 //! Raft's properties and linearizability, and each other workload has a small judge of its own. The
 //! first violation ends the storm with a [`Report`], and leaves the cluster as it is.

@@ -161,7 +161,7 @@ impl Page {
     }
 
     /// The URLs that the page has requested since the last call, successfully or not. Needs a
-    /// [`Window`] with `notes_requests`.
+    /// `Window` with `notes_requests`.
     pub async fn requests(&self) -> WebDriverResult<Vec<String>> {
         let mut addresses = Vec::new();
         for entry in self.driver().get_log("performance").await? {
