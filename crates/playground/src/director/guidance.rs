@@ -69,6 +69,11 @@ impl<'a> Guide<'a> {
             return is_useful.then_some(Demonstration::WithoutPreVote);
         }
 
+        if self.director.progress.has_interrupted_write {
+            let has_recovered = self.replaceable_leader().is_some() && !has_manual_request(cluster);
+            return has_recovered.then_some(Demonstration::LostWrite);
+        }
+
         let split = self.director.progress.split?;
         let has_bypassed_leader = split.has_retry && quorum::stranded_leader(cluster).is_some();
         (split.has_deposed_leader || has_bypassed_leader).then_some(Demonstration::ReplaySplit)

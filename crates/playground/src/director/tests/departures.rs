@@ -53,6 +53,33 @@ fn an_ordinary_split_can_be_replayed_with_two_leaders() {
 }
 
 #[test]
+fn a_write_that_outlives_its_leader_leads_to_the_lost_write() {
+    let mut viewer = Viewer::with_city(1);
+    let old_leader = viewer.leader();
+    viewer.act("set city Rome");
+    viewer.act(&format!("kill {old_leader}"));
+    viewer.watch_until(Saved);
+    viewer.watch_for(RealTime::from_secs(20));
+    assert_eq!(textbook_offer(&viewer.playground), Some(Demonstration::LostWrite));
+
+    viewer.start(Demonstration::LostWrite);
+    assert_eq!(textbook_offer(&viewer.playground), None);
+
+    viewer.finish_demonstration(RealTime::ZERO);
+    viewer.has_seen(&[Elected, Discarded]);
+    assert_eq!(textbook_offer(&viewer.playground), None);
+}
+
+#[test]
+fn killing_an_idle_leader_is_no_departure_from_the_textbook() {
+    let mut viewer = Viewer::with_city(1);
+    viewer.act("kill leader");
+    viewer.watch_until(Elected);
+    viewer.watch_for(RealTime::from_secs(20));
+    assert_eq!(textbook_offer(&viewer.playground), None);
+}
+
+#[test]
 fn pre_vote_is_named_when_it_keeps_the_terms_from_rising() {
     // The leader is among the victims in the first case, and survives in the second.
     for offsets in [[0, 1, 2], [1, 2, 3]] {
