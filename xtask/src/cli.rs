@@ -76,6 +76,11 @@ enum Command {
         /// Benchmark only the Go lab in this folder. Other saved results are kept
         #[arg(long, value_name = "FOLDER", conflicts_with_all = ["against", "start", "serve"])]
         lab: Option<PathBuf>,
+        /// Run only the steps whose titles contain this text. You can repeat this option. Other
+        /// saved results are kept
+        #[arg(long, value_name = "TEXT")]
+        #[arg(conflicts_with_all = ["against", "start", "serve", "test", "lab"])]
+        only: Vec<String>,
         /// Compare the current version with this tag, branch, or commit, and save the results to
         /// target/against.json instead
         #[arg(long, value_name = "REVISION")]
@@ -175,6 +180,7 @@ pub fn run() -> Result<()> {
         Command::Bench { test: true, .. } => bench::first_test(&root),
         Command::Bench { serve: true, .. } => bench::first_serve(&root),
         Command::Bench { start: true, .. } => bench::start(&root),
+        Command::Bench { only, .. } if !only.is_empty() => bench::only(&root, &only),
         Command::Bench { against: None, .. } => bench::run(&root),
         Command::Bench { against: Some(revision), page, .. } => {
             bench::against(&root, &revision, page)

@@ -5,9 +5,9 @@ mod against;
 mod first_test;
 
 use std::env::consts::EXE_SUFFIX;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
@@ -65,6 +65,28 @@ const ALL: [Measurement; 16] = [
 
 pub(crate) fn run(root: &Path) -> Result<()> {
     measure(root, Report::new(), &ALL)
+}
+
+/// Runs only the steps whose titles contain one of these texts, and updates their figures in
+/// target/bench.json.
+pub(crate) fn only(root: &Path, texts: &[String]) -> Result<()> {
+    measure(root, read(root), &select(texts)?)
+}
+
+fn select(texts: &[String]) -> Result<Vec<Measurement<'static>>> {
+    let titles = ALL.map(|(title, _)| title);
+    for text in texts {
+        ensure!(
+            titles.iter().any(|title| title.contains(text)),
+            "No step's title contains `{text}`. The steps are:\n  {}",
+            titles.join("\n  ")
+        );
+    }
+
+    let is_named = |title: &str| texts.iter().any(|text| title.contains(text));
+    let needs_app = titles.iter().any(|title| is_named(title) && title.contains("app"));
+    let is_selected = |title: &str| is_named(title) || (needs_app && title == SIZE.0);
+    Ok(ALL.into_iter().filter(|(title, _)| is_selected(title)).collect())
 }
 
 /// Adds the figures of each measurement to the report. The whole bench takes hours, so a step
@@ -167,7 +189,13 @@ fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 
 /// Builds the optimized binary, which all native measurements share; their clients have the tests'
 /// profile. It serves `dist`, and needs no page inside.
+///
+/// If `KVORUM_PROGRAM` names a binary, such as the one in a release archive, that's used instead.
 fn binary(toolbox: &Toolbox) -> Result<PathBuf> {
+    if let Some(file) = env::var_os("KVORUM_PROGRAM") {
+        return Ok(std::path::absolute(file)?);
+    }
+
     output(optimized(toolbox, "build")?.args(["--bin", "kvorum"]).env("KVORUM_PAGE_ARCHIVE", ""))?;
     Ok(toolbox.target()?.join(format!("archive/kvorum{EXE_SUFFIX}")))
 }
@@ -207,7 +235,9 @@ fn page_start(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 fn hub_tests(toolbox: &Toolbox, names: &[&str]) -> Result<Command> {
     // The binary takes the hub's flags if it has the hub's name.
     let binary = binary(toolbox)?;
-    let hub = binary.with_file_name(format!("hub{EXE_SUFFIX}"));
+    let folder = toolbox.target()?.join("archive");
+    let hub = folder.join(format!("hub{EXE_SUFFIX}"));
+    fs::create_dir_all(folder)?;
     fs::copy(&binary, &hub)?;
     let mut command = test_extended(toolbox)?;
     command.args(["--test", "hub", "--", "--nocapture", "--test-threads", "1"]).args(names);
@@ -329,6 +359,22 @@ fn objects(text: &str) -> Result<Report> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn selected_titles(text: &str) -> Result<Vec<&'static str>> {
+        Ok(select(&[text.to_owned()])?.into_iter().map(|(title, _)| title).collect())
+    }
+
+    #[test]
+    fn a_step_that_uses_the_app_builds_it_first() {
+        assert_eq!(selected_titles("frame").unwrap(), [SIZE.0, "app: script time per frame"]);
+        assert_eq!(selected_titles("events").unwrap(), ["native: events per second"]);
+    }
+
+    #[test]
+    fn an_unknown_step_is_reported_with_the_known_ones() {
+        let error = selected_titles("framez").unwrap_err().to_string();
+        assert!(error.contains("`framez`") && error.contains("script time per frame"), "{error}");
+    }
 
     #[test]
     fn objects_are_found_between_other_lines() {
