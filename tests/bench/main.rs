@@ -4,6 +4,7 @@
 //! `cargo xtask screenshots` start this binary with an argument that selects a tool. The tools
 //! share one binary to avoid linking all of Kvorum separately for each of them.
 
+mod film;
 mod frames;
 mod grading;
 mod handout;

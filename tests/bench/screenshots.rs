@@ -6,11 +6,11 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use driver::states::{DisplayMode, STATES, Size, fit, frames, paint, picture};
+use driver::states::{DisplayMode, STATES, Size, fit, paint, picture};
 use driver::{Hub, Outcome, Page, Scheme, Window, files};
-use kvorum_render::drawing::film::{Animation, SIZE};
-use similarity::read;
 use thirtyfour::error::WebDriverResult;
+
+use crate::film;
 
 const SIZES: [Size; 3] = [(1440, 900), (1280, 720), (390, 844)];
 
@@ -37,7 +37,8 @@ pub(crate) async fn run() -> Outcome {
                 take(page, &folder, |size, scheme| state.picture(size, scheme)).await?;
             }
             if wanted("film") {
-                film(page, &folder).await?;
+                film::record(page, &folder.join("film.gif")).await?;
+                of_first_screen(page, &folder).await?;
             }
             if wanted("etcd") {
                 of_real_processes(page, &folder).await?;
@@ -47,46 +48,15 @@ pub(crate) async fn run() -> Outcome {
         .await
 }
 
-/// A film of the first screen, with one event in each frame: an election and a write. Then pictures
-/// of a second write.
-async fn film(page: &Page, folder: &Path) -> Outcome {
-    const FRAME_CENTISECONDS: u16 = 22;
-    page.go("?seed=42&mode=watch&paused").await?;
-    page.media(Scheme::Light, false).await?;
-    // The page of a laptop, with the pixels of a film.
-    let (width, height) = (u32::from(SIZE.0) * 3 / 2, u32::from(SIZE.1) * 3 / 2);
-    page.driver()
-        .cdp()
-        .emulation()
-        .set_device_metrics_override(width, height, 2.0 / 3.0, false)
-        .await?;
-    let mut animation = Animation::new(FRAME_CENTISECONDS)?;
-    let mut steps_until = async |selector: &str| -> Outcome {
-        let is_reached = format!("return document.querySelectorAll({selector:?}).length === 5");
-        while page.script(&is_reached).await? != true {
-            frames(page, 5).await?;
-            animation.add(read(&page.driver().screenshot_as_png().await?)?.into_raw(), false)?;
-            page.click("button", "Step").await?;
-        }
-        Ok(())
-    };
-    steps_until(".block").await?;
+/// The first screen, while a second write is being replicated.
+async fn of_first_screen(page: &Page, folder: &Path) -> Outcome {
+    film::open_with_leader(page).await?;
     page.click("button", "Set").await?;
-    steps_until(".pair-value[data-state=applied]").await?;
-    frames(page, 5).await?;
-    animation.add(read(&page.driver().screenshot_as_png().await?)?.into_raw(), true)?;
-    fs::write(folder.join("film.gif"), animation.finish()?)?;
+    film::step_until(page, film::APPLIED_VALUE, 5).await?;
+
     page.fill("Value", "Rome").await?;
     page.click("button", "Set").await?;
-    while page
-        .script(
-            "return document.querySelector('.block[data-entry=\"3\"][data-safety=disk]') === null",
-        )
-        .await?
-        == true
-    {
-        page.click("button", "Step").await?;
-    }
+    film::step_until(page, ".block[data-entry='3'][data-safety=disk]", 1).await?;
     take(page, folder, |size, scheme| picture("first-screen", size, scheme)).await?;
     Ok(())
 }

@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 use crate::{chromium, engines, files};
 
 /// The result of a test's body: any error fails the test.
-pub type Outcome = Result<(), Box<dyn Error + Send + Sync>>;
+pub type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
 /// How long a condition may take, even on a busy machine. `KVORUM_DEADLINE` sets fewer seconds, so
 /// that failures come sooner.
