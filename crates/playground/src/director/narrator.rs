@@ -1,7 +1,7 @@
 //! Writes captions for the events in a cluster that runs Raft with all of its safety rules.
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, Rule, StepDown, Term, count};
+use kvorum_raft::{Log, Node, NodeId, Note, QuorumCount, Rule, Rules, StepDown, Term, count};
 use kvorum_sim::cluster::{
     Blockage, BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, RequestId, Server, Status,
 };
@@ -35,6 +35,8 @@ pub(super) struct Narrator {
     /// The nodes that were restarted together at `restarted_at`.
     restarted: Vec<NodeId>,
     restarted_at: Time,
+    /// When a rule was last turned on or off.
+    switched_at: Option<Time>,
 }
 
 impl Narrator {
@@ -82,8 +84,22 @@ impl Narrator {
             }
             FactKind::Lost { loss, .. } if *loss != Loss::Dropped => None,
             FactKind::SwitchedOff(_) => None,
-            FactKind::Switched(rule, _) => Some(caption_for_switched_rule(cluster, *rule)),
+            FactKind::Switched(rule, _) => Some(self.caption_for_switch(cluster, line.at(), *rule)),
             _ => Some(summary::beat(line)),
+        }
+    }
+
+    /// The caption for a rule that was turned on or off without affecting Raft's safety.
+    fn caption_for_switch(&mut self, cluster: &Cluster, at: Time, rule: Rule) -> Beat {
+        // Returning from Basic Raft to the default Raft switches several rules at once.
+        let is_one_of_several = self.switched_at.replace(at) == Some(at);
+        let restores_default = is_one_of_several && cluster.settings().rules == Rules::default();
+
+        match Extension::from_rule(rule) {
+            Some(extension) if !cluster.is_paper() && !restores_default => {
+                extensions::switched(cluster, extension)
+            }
+            _ => Beat::new(BeatKind::Event, None, raft_words(cluster.is_paper()).to_string()),
         }
     }
 
@@ -348,18 +364,6 @@ fn caption_for_new_node(node: NodeId) -> Beat {
     Beat::new(BeatKind::Started, Some(node), text).claiming(Claim::HasEmptyLog(node))
 }
 
-/// The caption for a rule that was turned on or off without affecting Raft's safety.
-fn caption_for_switched_rule(cluster: &Cluster, rule: Rule) -> Beat {
-    if !cluster.is_paper()
-        && let Some(extension) = Extension::from_rule(rule)
-    {
-        return extensions::switched(cluster, extension);
-    }
-
-    // Any other switch is part of a change between Basic Raft and the default Raft.
-    Beat::new(BeatKind::Event, None, raft_words(cluster.is_paper()).to_string())
-}
-
 /// The caption for a node that was in an old term and has now heard from the current leader.
 fn caption_for_following(node: NodeId, leader: &Node) -> Beat {
     let leader_id = leader.id();
@@ -402,6 +406,19 @@ fn caption_for_new_leader(cluster: &Cluster, node: NodeId, term: Term, votes: Qu
             .with_nodes([old_leader])
             .claiming(Claim::IsLeader(node))
             .claiming(Claim::ActsAsLeader(old_leader));
+    }
+
+    // Nodes that have just restarted can elect one another before they hear from the rest.
+    if let Some(ahead) = cluster.running_nodes().max_by_key(|other| other.current_term())
+        && ahead.current_term() > term
+    {
+        let text = format!(
+            "{node} wins term {term}, because its voters hadn't heard that {} is in a later term.",
+            ahead.id()
+        );
+        return Beat::new(BeatKind::Elected, Some(node), text)
+            .with_nodes([ahead.id()])
+            .claiming(Claim::IsLeader(node));
     }
 
     let has_data =

@@ -98,6 +98,31 @@ fn pre_vote_is_named_when_it_keeps_the_terms_from_rising() {
 }
 
 #[test]
+fn a_leader_that_is_elected_in_an_outdated_term_is_explained() {
+    let mut viewer = Viewer::with_city(1);
+    let loner = viewer.follower(1);
+    viewer.act("rule prevote off");
+    viewer.act(&format!("partition {loner}"));
+    viewer.watch_for(RealTime::from_secs(60));
+
+    viewer.act("kill leader");
+    viewer.watch_until(Elected);
+    let reason = format!("hadn't heard that {loner} is in a later term");
+    assert!(viewer.caption().contains(&reason), "{}", viewer.transcript());
+}
+
+#[test]
+fn returning_to_the_default_raft_is_not_reported_as_a_single_rule() {
+    let mut viewer = Viewer::with_city(1);
+    viewer.act("raft paper");
+    viewer.act("rule no-op on");
+    viewer.watch_for(RealTime::from_secs(20));
+
+    viewer.act("raft default");
+    assert!(viewer.caption().starts_with("The default Raft uses"), "{}", viewer.transcript());
+}
+
+#[test]
 fn only_the_two_extensions_count_as_harmless() {
     for (lines, expected) in [
         ("rule prevote off", Some(vec![Extension::PreVote])),

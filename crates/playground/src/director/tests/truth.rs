@@ -1,6 +1,6 @@
 //! Checks a sentence against the view that the page draws, without the director's own functions.
 
-use kvorum_raft::{NodeId, Payload, Rule};
+use kvorum_raft::{NodeId, Payload, Rule, Rules};
 
 use crate::Playground;
 use crate::director::{Beat, BeatKind};
@@ -36,6 +36,9 @@ pub(super) fn is_true(beat: &Beat, playground: &Playground) -> bool {
     if beat.text.starts_with("Basic Raft") {
         return playground.is_paper();
     }
+    if beat.text.starts_with("The default Raft") {
+        return playground.cluster().settings().rules == Rules::default();
+    }
     if beat.kind == BeatKind::ExtensionSwitched {
         let rule =
             if beat.text.starts_with("Pre-vote") { Rule::PreVote } else { Rule::CheckQuorum };
@@ -66,7 +69,7 @@ fn of_cluster(beat: &Beat, view: &View) -> Option<bool> {
         .to_lowercase()
         .split("term ")
         .nth(1)
-        .and_then(|rest| rest.split([' ', '.']).next()?.parse::<u64>().ok());
+        .and_then(|rest| rest.split([' ', '.', ',']).next()?.parse::<u64>().ok());
     let supporters = |candidate: &NodeView| {
         let supports = |voter: &&NodeView| {
             voter.term > candidate.term
