@@ -43,8 +43,8 @@ pub(crate) async fn record(page: &Page, file: &Path) -> Outcome {
     // Lay out the app for a laptop, but scale it down to the size of the animation.
     let width = u32::from(SIZE.0) * 3 / 2;
     let height = u32::from(SIZE.1) * 3 / 2;
-    let emulation = page.driver().cdp().emulation();
-    emulation.set_device_metrics_override(width, height, 2.0 / 3.0, false).await?;
+    let devtools = page.driver().cdp();
+    devtools.emulation().set_device_metrics_override(width, height, 2.0 / 3.0, false).await?;
 
     let mut camera = Camera { page, animation: Animation::new(FRAME_CENTISECONDS)?, caption: None };
     camera.add_frame().await?;
