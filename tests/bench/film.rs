@@ -8,10 +8,13 @@ use driver::{Outcome, Page, Scheme};
 use kvorum_render::drawing::film::{Animation, SIZE};
 use similarity::read;
 
-const FRAME_CENTISECONDS: u16 = 16;
+const FRAME_CENTISECONDS: u16 = 20;
 
-/// How many frames a new caption stays up, so that there's time to read it.
-const CAPTION_FRAMES: usize = 10;
+/// How many frames the animation rests on each result, so that there's time to take it in.
+const REST_FRAMES: usize = 9;
+
+/// No part of the story takes this many events, so give up rather than step forever.
+const MAX_STEPS: usize = 200;
 
 /// Matches a node's first log entry, which is the no-op of the first leader.
 const FIRST_ENTRY: &str = ".block[data-entry='1'][data-safety=committed]";
@@ -22,23 +25,27 @@ pub(crate) const APPLIED_VALUE: &str = ".pair-value[data-state=applied]";
 /// Matches the no-op of the second leader, once a node knows that it's committed.
 const ENTRY_OF_SECOND_LEADER: &str = ".block[data-entry='3'][data-safety=committed]";
 
-/// Opens the first screen, and steps through its election without recording it.
-pub(crate) async fn open_with_leader(page: &Page) -> Outcome {
-    page.go("?seed=42&mode=watch&paused").await?;
+/// Opens the first screen, and steps through its election without recording it. A distinct
+/// `name` keeps the app from resuming an earlier run.
+pub(crate) async fn open_with_leader(page: &Page, name: &str) -> Outcome {
+    page.go(&format!("?seed=42&mode=watch&paused&state={name}")).await?;
     page.media(Scheme::Light, false).await?;
     step_until(page, FIRST_ENTRY, 5).await
 }
 
 /// Clicks *Step* until at least `count` elements match the selector.
 pub(crate) async fn step_until(page: &Page, selector: &str, count: usize) -> Outcome {
-    while !has_matches(page, selector, count).await? {
+    for _ in 0..MAX_STEPS {
+        if has_matches(page, selector, count).await? {
+            return Ok(());
+        }
         page.click("button", "Step").await?;
     }
-    Ok(())
+    Err(format!("The app never showed {selector}.").into())
 }
 
 pub(crate) async fn record(page: &Page, file: &Path) -> Outcome {
-    open_with_leader(page).await?;
+    open_with_leader(page, "film").await?;
 
     // Lay out the app for a laptop, but scale it down to the size of the animation.
     let width = u32::from(SIZE.0) * 3 / 2;
@@ -46,13 +53,14 @@ pub(crate) async fn record(page: &Page, file: &Path) -> Outcome {
     let devtools = page.driver().cdp();
     devtools.emulation().set_device_metrics_override(width, height, 2.0 / 3.0, false).await?;
 
-    let mut camera = Camera { page, animation: Animation::new(FRAME_CENTISECONDS)?, caption: None };
-    camera.add_frame().await?;
+    let mut camera = Camera { page, animation: Animation::new(FRAME_CENTISECONDS)? };
+    camera.add_frames(REST_FRAMES).await?;
 
     page.click("button", "Set").await?;
     camera.record_until(APPLIED_VALUE, 5).await?;
 
     page.press_on(page.leader(&[]).await?, "Kill").await?;
+    camera.add_frames(REST_FRAMES).await?;
     camera.record_until(ENTRY_OF_SECOND_LEADER, 4).await?;
 
     camera.animation.add(camera.pixels().await?, true)?;
@@ -62,31 +70,27 @@ pub(crate) async fn record(page: &Page, file: &Path) -> Outcome {
 struct Camera<'a> {
     page: &'a Page,
     animation: Animation,
-    /// The caption in the previous frame.
-    caption: Option<String>,
 }
 
 impl Camera<'_> {
-    /// Records one event per frame until at least `count` elements match the selector.
+    /// Records one event per frame until at least `count` elements match the selector, and then
+    /// rests on the result.
     async fn record_until(&mut self, selector: &str, count: usize) -> Outcome {
-        self.add_frame().await?;
-        while !has_matches(self.page, selector, count).await? {
+        for _ in 0..MAX_STEPS {
+            if has_matches(self.page, selector, count).await? {
+                return self.add_frames(REST_FRAMES).await;
+            }
+            self.add_frames(1).await?;
             self.page.click("button", "Step").await?;
-            self.add_frame().await?;
         }
-        Ok(())
+        Err(format!("The app never showed {selector}.").into())
     }
 
-    async fn add_frame(&mut self) -> Outcome {
+    async fn add_frames(&mut self, count: usize) -> Outcome {
         let pixels = self.pixels().await?;
-        let script = "return document.querySelector('.caption > p')?.innerText ?? null";
-        let caption = self.page.script(script).await?.as_str().map(str::to_owned);
-
-        let frame_count = if caption == self.caption { 1 } else { CAPTION_FRAMES };
-        for _ in 0..frame_count {
+        for _ in 0..count {
             self.animation.add(pixels.clone(), false)?;
         }
-        self.caption = caption;
         Ok(())
     }
 

@@ -50,7 +50,7 @@ pub(crate) async fn run() -> Outcome {
 
 /// The first screen, while a second write is being replicated.
 async fn of_first_screen(page: &Page, folder: &Path) -> Outcome {
-    film::open_with_leader(page).await?;
+    film::open_with_leader(page, "first-screen").await?;
     page.click("button", "Set").await?;
     film::step_until(page, film::APPLIED_VALUE, 5).await?;
 
