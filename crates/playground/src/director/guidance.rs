@@ -69,7 +69,7 @@ impl<'a> Guide<'a> {
             return is_useful.then_some(Demonstration::WithoutPreVote);
         }
 
-        if self.director.progress.has_interrupted_write {
+        if self.director.progress.latest_write.is_some_and(|write| write.is_interrupted) {
             let has_recovered = self.replaceable_leader().is_some() && !has_manual_request(cluster);
             return has_recovered.then_some(Demonstration::LostWrite);
         }

@@ -30,6 +30,7 @@ mod demonstration;
 mod election;
 mod extensions;
 mod guidance;
+mod latest_write;
 mod narrator;
 mod opening;
 mod outcomes;

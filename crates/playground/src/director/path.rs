@@ -13,6 +13,7 @@ use kvorum_sim::cluster::{Action, Consistency, FactKind, Fault, Hop, MAX_NODES, 
 
 use super::beat::names;
 use super::cut::{is_voter, partition};
+use super::latest_write::LatestWrite;
 use crate::view::{Membership, NodeView, Status, View};
 
 /// The key that the suggested requests use.
@@ -50,10 +51,7 @@ pub(super) struct Progress {
     pub(super) has_unread_demo_write: bool,
     /// Present while the latest fault is a partition.
     pub(super) split: Option<Split>,
-    /// The node that is handling a write whose client will retry if there's no response.
-    write_target: Option<NodeId>,
-    /// Whether the latest fault killed the node that was handling the latest write.
-    pub(super) has_interrupted_write: bool,
+    pub(super) latest_write: Option<LatestWrite>,
 }
 
 /// The departures from the textbook that have occurred during a partition.
@@ -67,7 +65,7 @@ impl Progress {
     /// Checks off the step of the path that this fact represents, if any.
     pub(super) fn record(&mut self, fact: &FactKind) {
         self.update_split(fact);
-        self.update_interrupted_write(fact);
+        LatestWrite::update(&mut self.latest_write, fact);
 
         match fact {
             FactKind::Request {
@@ -126,27 +124,6 @@ impl Progress {
                 split.has_deposed_leader = true;
             }
             FactKind::Request { hop: Hop::TimedOut { .. }, .. } => split.has_retry = true,
-            _ => {}
-        }
-    }
-
-    /// Notices when the user kills a node in the middle of a write, expecting to lose that write.
-    fn update_interrupted_write(&mut self, fact: &FactKind) {
-        match fact {
-            FactKind::Request { client, operation: Operation::Write(_), hop, .. } => match hop {
-                Hop::Sent { to, attempt } => {
-                    self.write_target = (*client != ClientId::ONCE).then_some(*to);
-                    if *attempt == 1 {
-                        self.has_interrupted_write = false;
-                    }
-                }
-                Hop::Answered { .. } | Hop::GaveUp => self.write_target = None,
-                _ => {}
-            },
-            FactKind::Fault(Fault::Killed { node, .. }) => {
-                self.has_interrupted_write = self.write_target == Some(*node);
-            }
-            FactKind::Fault(_) => self.has_interrupted_write = false,
             _ => {}
         }
     }

@@ -71,6 +71,23 @@ fn a_write_that_outlives_its_leader_leads_to_the_lost_write() {
 }
 
 #[test]
+fn a_write_that_is_redirected_to_the_killed_leader_leads_to_the_lost_write() {
+    for seed in 0..4 {
+        // A client doesn't know the leader before its first write, so it usually asks a follower.
+        let mut viewer = Viewer::new(seed);
+        viewer.watch_until(Elected);
+        viewer.watch_for(RealTime::from_secs(10));
+        viewer.act("set city Oslo");
+        viewer.act("kill leader");
+        viewer.watch_until(Saved);
+        viewer.watch_for(RealTime::from_secs(20));
+
+        let offer = textbook_offer(&viewer.playground);
+        assert_eq!(offer, Some(Demonstration::LostWrite), "{}", viewer.transcript());
+    }
+}
+
+#[test]
 fn killing_an_idle_leader_is_no_departure_from_the_textbook() {
     let mut viewer = Viewer::with_city(1);
     viewer.act("kill leader");
