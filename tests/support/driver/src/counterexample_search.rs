@@ -34,8 +34,15 @@ impl Page {
         self.go(&format!("?seed={}&paused", rule as u32)).await?;
         self.view("Rules").await?;
         self.click("switch", rule.about().name).await?;
-        let switched = if rule.on_by_default() { "off" } else { "on" };
-        self.shows("list", "The cluster now", &format!("{rule} {switched}")).await
+
+        // Raft is safe without its two extensions, so they have a neutral badge of their own.
+        let badge = match rule {
+            Rule::PreVote => "No pre-vote".to_owned(),
+            Rule::CheckQuorum => "No check-quorum".to_owned(),
+            _ if rule.on_by_default() => format!("{rule} off"),
+            _ => format!("{rule} on"),
+        };
+        self.shows("list", "The cluster now", &badge).await
     }
 
     /// Presses Find, and waits for the result ([`Page::searched`]).
