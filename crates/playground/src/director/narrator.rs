@@ -92,7 +92,9 @@ impl Narrator {
     /// The caption for a rule that was turned on or off without affecting Raft's safety.
     fn caption_for_switch(&mut self, cluster: &Cluster, at: Time, rule: Rule) -> Beat {
         // Returning from Basic Raft to the default Raft switches several rules at once.
-        let is_one_of_several = self.switched_at.replace(at) == Some(at);
+        let is_one_of_several = self.switched_at == Some(at);
+        self.switched_at = Some(at);
+
         let restores_default = is_one_of_several && cluster.settings().rules == Rules::default();
 
         match Extension::from_rule(rule) {
