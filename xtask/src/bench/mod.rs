@@ -26,39 +26,72 @@ const COMPRESSED: &str = "target/compressed";
 
 type Report = Map<String, Value>;
 
-/// The title of a step, and its work.
-type Measurement<'a> = (&'a str, &'a dyn Fn(&Toolbox, &Browser) -> Result<Report>);
+type Work<'a> = &'a dyn Fn(&Toolbox, &Browser) -> Result<Report>;
 
-const SIZE: Measurement = ("app: size of the release build", &|toolbox, _| size(toolbox));
-const FIRST_SERVE: Measurement = ("serve: startup time in a fresh clone with empty caches", &serve);
+/// One step of the benchmark.
+#[derive(Clone, Copy)]
+struct Measurement<'a> {
+    title: &'a str,
+    /// Whether it uses the release build of the app, which [`SIZE`] creates.
+    needs_app: bool,
+    work: Work<'a>,
+}
+
+impl<'a> Measurement<'a> {
+    const fn new(title: &'a str, work: Work<'a>) -> Self {
+        Self { title, needs_app: false, work }
+    }
+
+    const fn with_app(title: &'a str, work: Work<'a>) -> Self {
+        Self { title, needs_app: true, work }
+    }
+}
+
+const SIZE: Measurement =
+    Measurement::new("app: size of the release build", &|toolbox, _| size(toolbox));
+const FIRST_SERVE: Measurement =
+    Measurement::new("serve: startup time in a fresh clone with empty caches", &serve);
 const LAB_TITLE: &str = "Go lab: speed on the command line and in the app";
 
-/// The steps after [`SIZE`] use the page that it builds.
+/// Every step, in the order in which they run. Those that need the app must come after [`SIZE`].
 const ALL: [Measurement; 16] = [
-    ("native: events per second", &|toolbox, _| native(toolbox)),
-    ("native: commits per second, compared with the `raft` crate", &|toolbox, _| commits(toolbox)),
-    ("wasm: simulation speed in Chromium", &|toolbox, _| wasm(toolbox)),
+    Measurement::new("native: events per second", &|toolbox, _| native(toolbox)),
+    Measurement::new(
+        "native: commits per second, compared with the `raft` crate",
+        &|toolbox, _| commits(toolbox),
+    ),
+    Measurement::new("wasm: simulation speed in Chromium", &|toolbox, _| wasm(toolbox)),
     SIZE,
-    (LAB_TITLE, &|toolbox, browser| {
+    Measurement::with_app(LAB_TITLE, &|toolbox, browser| {
         lab(toolbox, browser, &toolbox.root().join("tests/labs/fixed-leader"))
     }),
-    ("app: script time per frame", &|toolbox, browser| page(toolbox, browser, "frames")),
-    ("app: standalone HTML file", &|toolbox, browser| page(toolbox, browser, "handout")),
-    ("app: grading 200 practice submissions", &|toolbox, browser| {
+    Measurement::with_app("app: script time per frame", &|toolbox, browser| {
+        page(toolbox, browser, "frames")
+    }),
+    Measurement::with_app("app: standalone HTML file", &|toolbox, browser| {
+        page(toolbox, browser, "handout")
+    }),
+    Measurement::with_app("app: grading 200 practice submissions", &|toolbox, browser| {
         page(toolbox, browser, "grading")
     }),
-    ("app: responsiveness to random input, and memory use over time", &monkey),
-    ("app: counterexample search with each rule disabled in turn", &|toolbox, browser| {
-        page(toolbox, browser, "searches")
+    Measurement::with_app("app: responsiveness to random input, and memory use over time", &monkey),
+    Measurement::with_app(
+        "app: counterexample search with each rule disabled in turn",
+        &|toolbox, browser| page(toolbox, browser, "searches"),
+    ),
+    Measurement::new("native: etcd latency with and without Kvorum's proxy", &|toolbox, _| {
+        etcd(toolbox)
     }),
-    ("native: etcd latency with and without Kvorum's proxy", &|toolbox, _| etcd(toolbox)),
-    ("native: five-minute load test with 60 participants", &|toolbox, _| class(toolbox)),
-    ("native: persistent storage, including recovery from 200 crashes", &|toolbox, _| {
-        data(toolbox)
+    Measurement::new("native: five-minute load test with 60 participants", &|toolbox, _| {
+        class(toolbox)
     }),
-    ("store: performance in the app and compared with etcd", &store),
+    Measurement::new(
+        "native: persistent storage, including recovery from 200 crashes",
+        &|toolbox, _| data(toolbox),
+    ),
+    Measurement::with_app("store: performance in the app and compared with etcd", &store),
     FIRST_SERVE,
-    ("test: running time in a fresh clone with empty caches", &|toolbox, _| {
+    Measurement::new("test: running time in a fresh clone with empty caches", &|toolbox, _| {
         first_test::measure(toolbox)
     }),
 ];
@@ -74,7 +107,7 @@ pub(crate) fn only(root: &Path, texts: &[String]) -> Result<()> {
 }
 
 fn select(texts: &[String]) -> Result<Vec<Measurement<'static>>> {
-    let titles = ALL.map(|(title, _)| title);
+    let titles = ALL.map(|step| step.title);
     for text in texts {
         ensure!(
             titles.iter().any(|title| title.contains(text)),
@@ -83,10 +116,11 @@ fn select(texts: &[String]) -> Result<Vec<Measurement<'static>>> {
         );
     }
 
-    let is_named = |title: &str| texts.iter().any(|text| title.contains(text));
-    let needs_app = titles.iter().any(|title| is_named(title) && title.contains("app"));
-    let is_selected = |title: &str| is_named(title) || (needs_app && title == SIZE.0);
-    Ok(ALL.into_iter().filter(|(title, _)| is_selected(title)).collect())
+    let is_named = |step: &Measurement| texts.iter().any(|text| step.title.contains(text));
+    let needs_app = ALL.iter().any(|step| is_named(step) && step.needs_app);
+    let is_selected =
+        |step: &Measurement| is_named(step) || (needs_app && step.title == SIZE.title);
+    Ok(ALL.into_iter().filter(is_selected).collect())
 }
 
 /// Adds the figures of each measurement to the report. The whole bench takes hours, so a step
@@ -95,7 +129,7 @@ fn measure(root: &Path, mut report: Report, measurements: &[Measurement]) -> Res
     let steps = Steps::new(1 + measurements.len());
     let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
     let mut failures = Vec::new();
-    for (title, work) in measurements {
+    for Measurement { title, work, .. } in measurements {
         match steps.run(title, || work(&toolbox, &browser)) {
             Ok(figures) => add(root, &mut report, figures)?,
             Err(error) => {
@@ -131,11 +165,8 @@ Download size is measured after Brotli compression.
 
 /// Measures only the start of the page, and updates its figures in target/bench.json.
 pub(crate) fn start(root: &Path) -> Result<()> {
-    measure(
-        root,
-        read(root),
-        &[SIZE, ("app: startup time and performance on a low-end phone", &page_start)],
-    )
+    let title = "app: startup time and performance on a low-end phone";
+    measure(root, read(root), &[SIZE, Measurement::with_app(title, &page_start)])
 }
 
 /// Measures only the first `cargo xtask serve`, and updates its figures in target/bench.json.
@@ -154,7 +185,7 @@ pub(crate) fn first_test(root: &Path) -> Result<()> {
 pub(crate) fn one_lab(root: &Path, folder: &Path) -> Result<()> {
     let folder = std::path::absolute(folder)?;
     let work = |toolbox: &Toolbox, browser: &Browser| lab(toolbox, browser, &folder);
-    measure(root, read(root), &[SIZE, (LAB_TITLE, &work)])
+    measure(root, read(root), &[SIZE, Measurement::with_app(LAB_TITLE, &work)])
 }
 
 const REPORT: &str = "target/bench.json";
@@ -361,12 +392,12 @@ mod tests {
     use super::*;
 
     fn selected_titles(text: &str) -> Result<Vec<&'static str>> {
-        Ok(select(&[text.to_owned()])?.into_iter().map(|(title, _)| title).collect())
+        Ok(select(&[text.to_owned()])?.into_iter().map(|step| step.title).collect())
     }
 
     #[test]
     fn a_step_that_uses_the_app_builds_it_first() {
-        assert_eq!(selected_titles("frame").unwrap(), [SIZE.0, "app: script time per frame"]);
+        assert_eq!(selected_titles("frame").unwrap(), [SIZE.title, "app: script time per frame"]);
         assert_eq!(selected_titles("events").unwrap(), ["native: events per second"]);
     }
 
