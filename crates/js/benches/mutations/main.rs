@@ -58,7 +58,7 @@ struct Arguments {
 enum Programs {
     /// Raft implementations based on the paper
     Rafts,
-    /// Held-out Raft implementations, which must not be used to tune the search
+    /// Two more Raft implementations, which were also used to tune the search
     Kept,
     /// The code that students fill in for each exercise, checked by that exercise's own tests
     Stages,
