@@ -1,7 +1,9 @@
 //! The complete state of a run at one instant, and how actions and events advance it.
 
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 
+use kvorum_determinism::time::Time;
 use kvorum_raft::{NodeId, Rules};
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::check::Run;
@@ -29,6 +31,12 @@ const MESSAGES_PER_WORK_UNIT: u64 = 16;
 
 /// The extra work that's charged each time a program takes a step.
 pub(crate) const WORK_PER_PROGRAM_STEP: u64 = 10;
+
+/// A sort key that orders requests by when they started, with the most recent one first.
+pub(crate) fn newest_first(request: &RequestTrace) -> Reverse<(Time, RequestId)> {
+    let start_time = request.hops.first().map_or(Time::ZERO, |(at, _)| *at);
+    Reverse((start_time, request.id))
+}
 
 /// Returns a predicate that selects which requests to keep. Call it on each request, newest first.
 ///
@@ -68,7 +76,7 @@ pub struct Playback {
     pub(crate) recent_keys: RecentKeys,
     pub(crate) first_arrivals: FirstArrivals,
     pub(crate) failed_checks: FailedChecks,
-    /// The manual requests that finished most recently, newest first.
+    /// The latest manual requests that have finished, sorted by [`newest_first`].
     pub(crate) finished_requests: VecDeque<RequestTrace>,
     /// How many of the branch's actions have been performed.
     pub done: usize,
@@ -268,14 +276,23 @@ impl Playback {
     /// Drains the cluster's finished requests and returns those that were made manually, rather
     /// than by a background workload. The most recent ones are also kept for display.
     fn take_finished_manual_requests(&mut self) -> Vec<RequestTrace> {
-        let mut manual_requests = Vec::new();
-        for request in self.run.cluster_mut().take_finished() {
-            if request.client.is_by_hand() {
-                self.finished_requests.push_front(request.clone());
-                self.finished_requests.retain(request_filter());
-                manual_requests.push(request);
-            }
+        let finished = self.run.cluster_mut().take_finished();
+        let manual_requests: Vec<_> =
+            finished.filter(|request| request.client.is_by_hand()).collect();
+
+        for request in &manual_requests {
+            self.keep_for_display(request);
         }
         manual_requests
+    }
+
+    /// Adds a request to `finished_requests` according to when it started. Otherwise, old requests
+    /// that finish late would push out the one that the user sent last.
+    fn keep_for_display(&mut self, request: &RequestTrace) {
+        let is_newer = |other: &RequestTrace| newest_first(other) < newest_first(request);
+        let position = self.finished_requests.partition_point(is_newer);
+
+        self.finished_requests.insert(position, request.clone());
+        self.finished_requests.retain(request_filter());
     }
 }

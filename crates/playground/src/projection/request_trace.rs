@@ -310,8 +310,3 @@ pub fn last_node(request: &RequestTrace) -> Option<NodeId> {
         _ => None,
     })
 }
-
-/// Returns the time of a request's first hop, or zero if it has none.
-pub(crate) fn start_time(request: &RequestTrace) -> Time {
-    request.hops.first().map_or(Time::ZERO, |(at, _)| *at)
-}

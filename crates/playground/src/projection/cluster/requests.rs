@@ -1,15 +1,13 @@
 //! Chooses which client requests to show. Only manual requests qualify, because a workload sends
 //! too many to follow.
 
-use std::cmp::Reverse;
-
 use kvorum_raft::{Index, NodeId, Role, count};
 use kvorum_sim::check::{Evidence, Property};
 use kvorum_sim::cluster::{Cluster, RequestTrace};
 
-use crate::history::playback::{Playback, request_filter};
+use crate::history::playback::{Playback, newest_first, request_filter};
 use crate::projection::request_trace::{
-    ReplicaCounter, mark_if_stale, request_facts, request_trace, start_time,
+    ReplicaCounter, mark_if_stale, request_facts, request_trace,
 };
 use crate::view::{RequestFacts, RequestTraceView};
 
@@ -18,9 +16,7 @@ fn latest_requests(playback: &Playback) -> Vec<&RequestTrace> {
     let cluster = playback.run.cluster();
     let pending = cluster.request_traces().filter(|request| request.client.is_by_hand());
     let mut requests: Vec<&RequestTrace> = pending.chain(&playback.finished_requests).collect();
-    tiny_sort::stable::sort_by_key(&mut requests, |request| {
-        Reverse((start_time(request), request.id))
-    });
+    tiny_sort::stable::sort_by_key(&mut requests, |request| newest_first(request));
 
     // The filter counts the requests that it sees, so they have to be sorted first.
     let mut is_shown = request_filter();

@@ -94,7 +94,8 @@ fn a_response_is_marked_stale_exactly_when_the_counter_rises() {
     let mut inferred_count = 0;
     let mut unanswered_count = 0;
 
-    for seed in 0..sweep::size(20, 400) {
+    // With seed 343, many older requests finish right after a read.
+    for seed in (0..sweep::size(20, 400)).chain([343]) {
         let mut rng = Rng::new(seed, 0);
         let mut playground = play_script(&format!("cluster 3 seed {seed}\nwait leader\n"));
 
