@@ -21,6 +21,8 @@ pub(super) enum Claim {
     IsCandidate(NodeId),
     /// The node is running and is still in this term.
     InTerm(NodeId, Term),
+    /// The node is running and can exchange messages with a majority.
+    ReachesMajority(NodeId),
     /// No leader can reach a majority.
     Leaderless,
     /// No running node knows of a later commit than this one does.
@@ -62,6 +64,9 @@ impl Claim {
             Self::InTerm(id, term) => {
                 cluster.running_nodes().any(|node| node.id() == id && node.current_term() == term)
             }
+            Self::ReachesMajority(id) => cluster
+                .running_nodes()
+                .any(|node| node.id() == id && quorum::has_majority(cluster, node)),
             Self::Leaderless => quorum::working_leader(cluster).is_none(),
             Self::UpToDate(node) => {
                 let commit_index =

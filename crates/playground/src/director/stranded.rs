@@ -110,5 +110,5 @@ pub(super) fn retry_across_split(cluster: &Cluster, id: RequestId) -> Option<Bea
         requests::operation_label(&request.operation)
     );
     let beat = Beat::new(BeatKind::RetryAcrossSplit, Some(*target), text).with_request(id);
-    Some(beat.claiming(Claim::HasCuts(true)))
+    Some(beat.claiming(Claim::HasCuts(true)).claiming(Claim::ReachesMajority(*target)))
 }

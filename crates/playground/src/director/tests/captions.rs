@@ -17,7 +17,8 @@ use crate::{Input, Ticket};
 
 #[test]
 fn overlapping_actions_get_true_sentences_at_every_speed() {
-    for chance in 0..sweep::size(40, 200) {
+    // In run 80, a node is killed while the caption for a retry is still queued.
+    for chance in (0..sweep::size(40, 200)).chain([80]) {
         let mut rng = Rng::new(chance, 0);
         let mut viewer = Viewer::new(chance);
         let speed = [0, 0, 50, 1_000][chance as usize % 4];
