@@ -129,7 +129,11 @@ pub(super) fn hops_described(beat: &Beat, cluster: &Cluster) -> Option<u64> {
         BeatKind::Started | BeatKind::PreVote | BeatKind::NoOp => Some(2),
         kind if kind.is_step_of_request() => Some(2),
         // An election isn't slowed down while a client is waiting for it.
-        BeatKind::Campaign | BeatKind::Voting if beat.subject.request.is_none() => Some(1),
+        BeatKind::Campaign | BeatKind::Voting | BeatKind::ElectionRepeated
+            if beat.subject.request.is_none() =>
+        {
+            Some(1)
+        }
         _ => None,
     }
 }

@@ -90,7 +90,8 @@ fn without_a_majority_a_node_is_brought_back_first() {
 
 #[test]
 fn the_first_sentence_of_each_kind_can_be_read() {
-    for chance in 0..sweep::size(2, 40) {
+    // Run 14 has a split vote, and the next term's candidate wins quickly.
+    for chance in (0..sweep::size(2, 40)).chain([14]) {
         let mut viewer = Viewer::new(chance);
         follow(&mut viewer, || RealTime::from_secs(20));
         let mut told = Vec::new();
