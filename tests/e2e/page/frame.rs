@@ -6,8 +6,17 @@ use serde_json::{Value, json};
 use test_support::sweep;
 use thirtyfour::error::WebDriverResult;
 
-const SIZES: [(u32, u32); 7] =
-    [(1440, 900), (1366, 650), (1280, 720), (1000, 700), (768, 1024), (390, 844), (390, 664)];
+const SIZES: [(u32, u32); 9] = [
+    (1440, 900),
+    (1366, 650),
+    (1280, 720),
+    (1000, 700),
+    (899, 1200),
+    (820, 1180),
+    (768, 1024),
+    (390, 844),
+    (390, 664),
+];
 
 /// The name and the box of each part of the frame and of each of its buttons, and whether the
 /// screen has room for all.
