@@ -1,7 +1,7 @@
-//! The first build of the development page and of wasm-bindgen is a *draft*: neither optimized nor
-//! incremental. It plays as smoothly, but its searches and rebuilds are slow. So
-//! `cargo xtask serve` builds both again in the background, and from then on all commands use that
-//! build.
+//! The first build of the development page and of wasm-bindgen is a *draft*, which is mostly
+//! unoptimized and not incremental. It plays as smoothly, but its searches and rebuilds are slow.
+//! So `cargo xtask serve` builds both again in the background, and from then on all commands use
+//! that build.
 //!
 //! A draft is no profile of its own, because it would then share no library with the later build.
 
