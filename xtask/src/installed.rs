@@ -21,6 +21,9 @@ use crate::tools::{Toolbox, run as run_command};
 const INHERITED_VARIABLES: [&str; 6] =
     ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN", "HTTPS_PROXY", "SSL_CERT_FILE"];
 
+/// The programs that come with the linker. Wasmtime needs all of them to compile a small C file.
+const C_TOOLCHAIN: [&str; 3] = ["cc", "as", "ar"];
+
 /// A server process that is killed on drop.
 pub(crate) struct Server(pub(crate) Child);
 
@@ -39,8 +42,10 @@ pub fn check(root: &Path) -> Result<()> {
     // Leftovers of an earlier check would distort the measured time.
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(folder.join("linker"))?;
-    let linker = toolbox.file("cc")?;
-    run_command(Command::new("ln").arg("-s").arg(linker).arg(folder.join("linker/cc")))?;
+    for name in C_TOOLCHAIN {
+        let link = folder.join("linker").join(name);
+        run_command(Command::new("ln").arg("-s").arg(toolbox.file(name)?).arg(link))?;
+    }
     let cargo = toolbox.file("cargo")?;
     let path = [cargo.parent().context("Couldn't find Cargo's folder.")?, &folder.join("linker")];
 
