@@ -130,6 +130,8 @@ pub(crate) fn close_then<T: Into<Event> + 'static>(session: &Session) -> Callbac
 
 pub(crate) fn close_button(on_close: &Callback<()>) -> Html {
     html! {
-        <button type="button" class="button" onclick={on_close.reform(|_| ())}>{ "Close" }</button>
+        <button type="button" class="button text" onclick={on_close.reform(|_| ())}>
+            { "Close" }
+        </button>
     }
 }

@@ -49,7 +49,7 @@ pub(crate) fn file_button(
 ) -> Html {
     let onchange = move |event| on_files(take_chosen(&event));
     html! {
-        <label class="button file-button">
+        <label class="button">
             { label }
             <input type="file" class="hidden" {accept} {multiple} {onchange} />
         </label>

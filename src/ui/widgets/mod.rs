@@ -2,6 +2,7 @@
 //! marked-up sentences.
 
 pub(crate) mod bar;
+pub(crate) mod choices;
 pub(crate) mod confirm;
 pub(crate) mod dialog;
 pub(crate) mod difference_table;

@@ -120,7 +120,7 @@ pub(crate) const GLOSSARY_ID: &str = "glossary";
 pub(crate) fn GlossaryPopovers() -> Html {
     let line = |entry: &Entry| {
         html! {
-            <p key={entry.word} id={id(entry.word)} class="word-line" popover="auto">
+            <p key={entry.word} id={id(entry.word)} class="popup word-line" popover="auto">
                 <b>{ entry.word }</b>
                 { ": " }
                 { entry.line }
