@@ -8,12 +8,7 @@ const only = (...patterns) => new RegExp(`^((${patterns.join("|")})( |$))+$`);
 
 /** @type {import("stylelint").Config} */
 module.exports = {
-  // These packages are installed next to stylelint itself, outside the repository.
-  extends: [
-    require.resolve("stylelint-config-standard", {
-      paths: [require("node:fs").realpathSync(process.argv[1])],
-    }),
-  ],
+  extends: ["stylelint-config-standard"],
   reportNeedlessDisables: true,
   reportDescriptionlessDisables: true,
   rules: {
@@ -56,7 +51,7 @@ module.exports = {
   },
   overrides: [
     {
-      files: ["../../styles/tokens.css"],
+      files: ["**/tokens.css"],
       rules: {
         "color-no-hex": null,
         "function-disallowed-list": null,

@@ -1,21 +1,35 @@
-//! Lints and type-checks JavaScript and Python. The tools search the folders, so a new file is
-//! checked without being listed.
+//! Lints and type-checks JavaScript and Python, and checks the stylesheets' format and their use of
+//! the design system. The tools search the folders, so a new file is checked without being listed.
 
 use anyhow::Result;
 
 use super::log::StepLog;
-use crate::tools::Toolbox;
+use crate::tools::{Toolbox, stylelint_rules};
 
-const CHECKS: [(&str, &[&str]); 4] = [
+const STYLESHEETS: &str = "styles/**/*.css";
+
+const CHECKS: [(&str, &[&str]); 5] = [
     ("eslint", &["--config", "xtask/lint/eslint.config.cjs", "--max-warnings=0", "."]),
     ("tsc", &["--project", "xtask/lint"]),
     ("ruff", &["check", "--config", "xtask/lint/ruff.toml", "--no-cache", "."]),
     ("pyright", &["--warnings", "content"]),
+    ("prettier", &["--config", "xtask/lint/prettier.json", "--check", STYLESHEETS]),
 ];
 
 /// Continues after a failed check, so that one run prints all findings.
 pub(super) fn check(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
     let results =
         CHECKS.map(|(program, arguments)| log.run(toolbox.command(program)?.args(arguments)));
-    results.into_iter().collect()
+    let styles_result = lint_stylesheets(toolbox, log);
+
+    results.into_iter().chain([styles_result]).collect()
+}
+
+fn lint_stylesheets(toolbox: &Toolbox, log: &mut StepLog) -> Result<()> {
+    let mut command = toolbox.command("stylelint")?;
+    command.args(["--config", "xtask/lint/stylelint.config.cjs", STYLESHEETS]);
+    // The repository has no `node_modules`, so stylelint has to be told where its rules are.
+    command.arg("--config-basedir").arg(stylelint_rules().home()?);
+
+    log.run(&mut command)
 }

@@ -53,7 +53,7 @@ const TABLE: [(Step, &str, &[&str], &str); 21] = [
     (Step::Fmt, "fmt", &[], "check Rust formatting"),
     (Step::Markup, "yew-fmt", &[], "check the formatting of Yew markup"),
     (Step::Deny, "deny", &[], "check the licenses and sources of all dependencies"),
-    (Step::Linters, "linters", &[], "lint and type-check the JavaScript and Python code"),
+    (Step::Linters, "linters", &[], "lint the JavaScript, Python, and CSS"),
     (Step::Vet, "vet", &["clippy"], "lint the Go code and check its formatting"),
     (Step::Clippy, "clippy", &[], "lint every target while compiling the tests"),
     (

@@ -25,6 +25,10 @@ const RUFF: &str = "0.17.8";
 const YEW_FMT: &str = "0.6.3";
 const WASM_PACK: &str = "0.14.0";
 const PYRIGHT: &str = "1.1.414";
+const PRETTIER: &str = "3.10.3";
+/// Version 16 and this version of its standard rules run on Debian 12's Node.js 18.
+const STYLELINT: &str = "16.26.1";
+const STYLELINT_RULES: &str = "39.0.1";
 
 pub(crate) fn trunk() -> Tool {
     Tool {
@@ -76,8 +80,8 @@ pub(crate) fn axe() -> Tool {
     }
 }
 
-/// The linters and type checkers of JavaScript and Python.
-pub(crate) fn linters() -> [Tool; 4] {
+/// The linters and type checkers of JavaScript, Python, and CSS.
+pub(crate) fn linters() -> [Tool; 7] {
     let tool = |package, version: &str, program, source| {
         let (version, word) = (version.to_owned(), version.to_owned());
         Tool { package, version, program, word, source }
@@ -87,7 +91,21 @@ pub(crate) fn linters() -> [Tool; 4] {
         tool("typescript", TYPESCRIPT, "tsc", Source::Npm),
         tool("ruff", RUFF, "ruff", Source::PyPi),
         tool("pyright", PYRIGHT, "pyright", Source::Npm),
+        tool("prettier", PRETTIER, "prettier", Source::Npm),
+        tool("stylelint", STYLELINT, "stylelint", Source::Npm),
+        stylelint_rules(),
     ]
+}
+
+/// The standard rules that `xtask/lint/stylelint.config.cjs` extends.
+pub(crate) fn stylelint_rules() -> Tool {
+    Tool {
+        package: "stylelint-config-standard",
+        version: STYLELINT_RULES.to_owned(),
+        program: "index.js",
+        word: STYLELINT_RULES.to_owned(),
+        source: Source::NpmScript { folder: "node_modules/stylelint-config-standard" },
+    }
 }
 
 /// A real etcd, against which the simulated cluster is compared.

@@ -34,7 +34,7 @@ pub(crate) enum Source {
     Npm,
     /// A native executable from PyPI.
     PyPi,
-    /// A script for a page from the npm registry, in this folder of its package.
+    /// A script from the npm registry, in this folder of its package.
     NpmScript { folder: &'static str },
     /// A Debian package, in the version that this Debian has. It is unpacked, not installed, so
     /// root is not needed and no service is started.
@@ -98,7 +98,7 @@ impl Tool {
     }
 
     /// Its folder in this project's cache.
-    fn home(&self) -> Result<PathBuf> {
+    pub(crate) fn home(&self) -> Result<PathBuf> {
         Ok(cache()?.join(format!("{}-{}", self.package, self.version)))
     }
 
