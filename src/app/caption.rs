@@ -60,7 +60,7 @@ impl CaptionLine<'_> {
                 if !appearance.screen.projector {
                     <button
                         type="button"
-                        class="button text why"
+                        class="button text underlined why"
                         disabled={question.is_none()}
                         title="Pause and explain this caption"
                         aria-expanded={explanation.is_some().to_string()}
@@ -90,7 +90,7 @@ impl CaptionLine<'_> {
             <div class="caption-reason" role="group" aria-label="Why" tabindex="-1">
                 <p dir="auto">{ text_with_marks(explanation) }</p>
                 if let Some(demonstration) = self.textbook_demonstration() {
-                    { demonstration_button(session, demonstration, "button textbook-offer") }
+                    { demonstration_button(session, demonstration, "button") }
                 }
                 <button
                     type="button"

@@ -1,4 +1,4 @@
-//! The notices that float over the app, including the progress of a long job or a script.
+//! The notices above the cluster, and the progress of a long job or a script.
 //!
 //! When the user closes a notice or stops a job, the focus returns to where it was before.
 
@@ -66,16 +66,16 @@ pub(crate) fn Notices(props: &Props) -> Html {
     html! {
         <div class="notices" {onfocusin}>
             if let Some(Progress { label, percent }) = progress {
-                <div class="notice progress">
+                <div class="popup notice progress">
                     <span>{ &label }</span>
                     <progress max="100" value={percent.to_string()} aria-label={label} />
-                    <button type="button" class="button" onclick={on_click(stop_job)}>
+                    <button type="button" class="button compact" onclick={on_click(stop_job)}>
                         { "Stop" }
                     </button>
                 </div>
             }
             if props.is_loading {
-                <div class="notice progress" role="status">
+                <div class="popup notice progress" role="status">
                     { "Still loading. Just a moment…" }
                 </div>
             }

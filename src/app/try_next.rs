@@ -41,6 +41,8 @@ pub(crate) fn is_untouched(cuts: &[(NodeId, NodeId)], nodes: &[Rc<NodeView>]) ->
 /// offer. If the user's own cluster has been replaced, it shows only a button to go back.
 #[component]
 pub(crate) fn TryNext(props: &Props) -> Html {
+    const DEMONSTRATION_CLASS: &str = "button text underlined demonstration-offer";
+
     let permission = use_context::<PermissionContext>().flatten();
     if props.can_go_back {
         return back_button(&props.session);
@@ -53,7 +55,7 @@ pub(crate) fn TryNext(props: &Props) -> Html {
                 <button type="button" class="button next-step" {onclick}>{ label }</button>
             }
             if let Some(demonstration) = props.demonstration {
-                { demonstration_button(&props.session, demonstration, "button text demonstration-offer") }
+                { demonstration_button(&props.session, demonstration, DEMONSTRATION_CLASS) }
             }
             if props.offers_tour {
                 <button

@@ -11,6 +11,7 @@ use crate::model::layout::main_view::ViewMode;
 use crate::model::run::observed::ObservedCluster;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
+use crate::ui::widgets::choices::Segments;
 use crate::ui::widgets::events::callback;
 
 /// A view that the user can choose in the view switcher.
@@ -21,7 +22,7 @@ struct ViewOption {
     description: &'static str,
 }
 
-/// The views that have their own button.
+/// The views that have their own segment.
 const MAIN_VIEWS: [ViewOption; 4] = [
     ViewOption {
         mode: ViewMode::Cluster,
@@ -97,27 +98,26 @@ pub(crate) struct Props {
     pub(crate) view_mode: ViewMode,
 }
 
-/// Lets the user choose the main view, with buttons for the common ones and a list for the rest.
+/// Lets the user choose the main view, with segments for the common ones and a list for the rest.
 #[component]
 pub(crate) fn ViewSwitcher(props: &Props) -> Html {
     let radio_button = |view: &ViewOption| {
         let mode = view.mode;
         let onchange = props.session.sender().reform(move |_: Event| MainViewMessage::View(mode));
         html! {
-            <label key={view.name} class="view-mode" title={view.description}>
+            <label key={view.name} class="segment" title={view.description}>
                 <input type="radio" name="view-mode" checked={mode == props.view_mode} {onchange} />
-                <span>{ view.name }</span>
+                { view.name }
             </label>
         }
     };
 
     html! {
         <nav class="view-modes" aria-label="Views">
-            <fieldset>
-                <legend class="hidden">{ "View" }</legend>
+            <Segments legend="View" hides_legend=true>
                 { for MAIN_VIEWS.iter().map(radio_button) }
                 { more_views_list(props) }
-            </fieldset>
+            </Segments>
         </nav>
     }
 }
@@ -143,7 +143,7 @@ fn more_views_list(props: &Props) -> Html {
 
     html! {
         <select
-            class="other-views"
+            class="segment other-views"
             aria-label="More views"
             data-chosen={current.is_some().then_some("true")}
             title={current.map(|view| view.description)}

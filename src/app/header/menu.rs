@@ -4,7 +4,7 @@
 //! user presses Escape or clicks elsewhere.
 
 use kvorum_playground::director::raft_words;
-use yew::{Callback, Html, MouseEvent, html};
+use yew::{Callback, Html, MouseEvent, classes, html};
 
 use crate::browser::focus;
 use crate::model::keys::Shortcut;
@@ -12,6 +12,60 @@ use crate::model::layout::appearance::AppearanceMessage;
 use crate::model::layout::screen::{Drawer, Mode};
 use crate::model::{AppState, Event};
 use crate::ui::session::Session;
+
+struct Item {
+    shortcut: Shortcut,
+    label: &'static str,
+    /// The tooltip.
+    title: &'static str,
+}
+
+/// The items that share or replace the run.
+const RUN_ITEMS: [Item; 3] = [
+    Item {
+        shortcut: Shortcut::Share,
+        label: "Share…",
+        title: "Share this run as a link, QR code, or file (s)",
+    },
+    Item {
+        shortcut: Shortcut::Runs,
+        label: "Saved runs…",
+        title: "Open a run saved in this browser (r)",
+    },
+    Item {
+        shortcut: Shortcut::NewCluster,
+        label: "New cluster…",
+        title: "Choose the number of nodes and the seed",
+    },
+];
+
+/// The items that change how you work with the cluster.
+fn mode_items() -> [Item; 4] {
+    [
+        Item {
+            shortcut: Shortcut::Projector,
+            label: "Projector",
+            title: "Enlarge everything for a projector (p)",
+        },
+        Item { shortcut: Shortcut::Paper, label: "Basic Raft", title: raft_words(true) },
+        Item {
+            shortcut: Shortcut::ByHand,
+            label: "Manual mode",
+            title: "Choose which timers fire and which messages are delivered or dropped",
+        },
+        Item { shortcut: Shortcut::Code, label: "Code", title: "Write the protocol yourself" },
+    ]
+}
+
+/// The items about the app itself.
+const APP_ITEMS: [Item; 2] = [
+    Item {
+        shortcut: Shortcut::Settings,
+        label: "Settings",
+        title: "Change colors, motion, text size, sounds, and shortcuts (Shift+s)",
+    },
+    Item { shortcut: Shortcut::Help, label: "Help", title: "Legend and keyboard shortcuts (?)" },
+];
 
 /// Which items the menu offers, and which of its toggles are on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -54,28 +108,11 @@ impl Menu {
     /// Renders the *Menu* button and its popover. `is_own_cluster` is true if the user is working
     /// with their own cluster rather than, say, a lesson's.
     pub(super) fn html(self, session: &Session, mode: Mode, is_own_cluster: bool) -> Html {
-        let items = [
-            (Shortcut::Help, "Help", "Legend and keyboard shortcuts (?)"),
-            (Shortcut::Share, "Share…", "Share this run as a link, QR code, or file (s)"),
-            (Shortcut::Runs, "Saved runs…", "Open a run saved in this browser (r)"),
-            (Shortcut::NewCluster, "New cluster…", "Choose the number of nodes and the seed"),
-            (Shortcut::Code, "Code", "Write the protocol yourself"),
-            (
-                Shortcut::Settings,
-                "Settings",
-                "Change colors, motion, text size, sounds, and shortcuts (Shift+s)",
-            ),
-            (Shortcut::Projector, "Projector", "Enlarge everything for a projector (p)"),
-            (Shortcut::Paper, "Basic Raft", raft_words(true)),
-            (
-                Shortcut::ByHand,
-                "Manual mode",
-                "Choose which timers fire and which messages are delivered or dropped",
-            ),
-        ];
-        let buttons = items
-            .iter()
-            .map(|&(shortcut, label, title)| self.item(session, shortcut, label, title));
+        let items = |group: &[Item]| -> Html {
+            group.iter().map(|item| self.item(session, item)).collect()
+        };
+        // Without the Raft toggles, a narrow screen has none of the modes.
+        let modes_need_wide_screen = !self.offers_raft_toggles;
 
         html! {
             <>
@@ -89,31 +126,30 @@ impl Menu {
                 </button>
                 <div
                     id="page-menu"
-                    class="page-menu"
+                    class="popup menu-list page-menu"
                     popover="auto"
                     role="group"
                     aria-label="Menu"
                 >
                     { phone_items(session, mode, is_own_cluster) }
-                    { for buttons }
+                    { items(&RUN_ITEMS) }
+                    <hr data-wide={modes_need_wide_screen.then_some("")} />
+                    { items(&mode_items()) }
+                    <hr />
+                    { items(&APP_ITEMS) }
                 </div>
             </>
         }
     }
 
-    /// Renders a menu item that closes the menu and runs `shortcut`.
-    fn item(
-        self,
-        session: &Session,
-        shortcut: Shortcut,
-        label: &'static str,
-        title: &'static str,
-    ) -> Html {
+    /// Renders a menu item that closes the menu and runs its shortcut.
+    fn item(self, session: &Session, &Item { shortcut, label, title }: &Item) -> Html {
         let needs_wide_screen = matches!(shortcut, Shortcut::Code | Shortcut::Projector);
         let onclick = on_choose(session, shortcut);
         html! {
             <button
                 type="button"
+                class="menu-item"
                 popovertarget="page-menu"
                 popovertargetaction="hide"
                 data-wide={needs_wide_screen.then_some("")}
@@ -162,7 +198,7 @@ fn phone_items(session: &Session, mode: Mode, is_own_cluster: bool) -> Html {
                 popovertarget="page-menu"
                 popovertargetaction="hide"
                 aria-pressed={is_open.map(|is_open| is_open.to_string())}
-                {class}
+                class={classes!("menu-item", class)}
                 {onclick}
             >
                 { label }
@@ -182,6 +218,7 @@ fn phone_items(session: &Session, mode: Mode, is_own_cluster: bool) -> Html {
             if is_own_cluster {
                 { item("Start over", "start-over", None, on_choose(session, Shortcut::StartOver)) }
             }
+            <hr/>
         </div>
     }
 }

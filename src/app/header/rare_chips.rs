@@ -34,7 +34,7 @@ pub(super) fn real_cluster(system_name: &str) -> Html {
 pub(super) fn custom_program() -> Html {
     html! {
         <li
-            class="chip chip-engine chip-program"
+            class="chip chip-engine"
             title="The nodes are running a custom program instead of Kvorum's own Raft"
         >
             { "Program" }
@@ -60,32 +60,23 @@ pub(super) fn multiple_leaders(leader: NodeId, rivals: &[NodeId]) -> Html {
 /// Renders the chip that says that the user has rewound to a time before the end of the branch.
 #[inline(never)]
 pub(super) fn in_the_past(branch_end: Time) -> Html {
-    html! {
-        <li
-            class="chip"
-            data-tone="past"
-            title="Your next action will start a new branch, and this one will be kept"
-        >
-            { "In the past" }
-            <span class="long">{ " (latest: " }<b>{ clock_text(branch_end) }</b>{ ")" }</span>
-        </li>
-    }
+    let title = format!(
+        "This branch continues until {}. Your next action will start a new branch, and this one \
+         will be kept",
+        clock_text(branch_end)
+    );
+    html! { <li class="chip" data-tone="past" {title}>{ "In the past" }</li> }
 }
 
-/// Renders the chip that says that the linearizability checker gave up. It replaces the "OK" chip
-/// and has the same tone, so that it gives way to fault chips in the same way.
+/// Renders the chip that says that the linearizability checker gave up.
 #[inline(never)]
 pub(super) fn unchecked() -> Html {
     html! {
         <li
-            class="chip"
-            data-tone="good"
-            data-unjudged=""
+            class="chip chip-verdict"
             title="The linearizability checker gave up. See Checks for details"
         >
-            { "? " }
-            <span class="long">{ "responses not checked" }</span>
-            <span class="short">{ "unchecked" }</span>
+            { "? Responses not checked" }
         </li>
     }
 }
@@ -127,7 +118,7 @@ pub(super) fn live_store(
         ),
     };
 
-    html! { <li class="chip chip-folder" {title}>{ content }</li> }
+    html! { <li class="chip chip-store" {title}>{ content }</li> }
 }
 
 /// Renders a chip that the user can click to jump to the present.
@@ -138,7 +129,7 @@ fn catch_up_button(
     onclick: Callback<MouseEvent>,
 ) -> Html {
     html! {
-        <li class="chip-folder">
+        <li class="chip-store">
             <button type="button" class="chip" {title} {onclick}>{ label }</button>
         </li>
     }
@@ -162,11 +153,7 @@ fn disabled_extensions(extensions: &[Extension]) -> Html {
     let names: Vec<&str> = extensions.iter().map(|extension| extension.name()).collect();
     let names = names.join(" or ");
     let title = format!("The Raft paper doesn't use {names} either, so the cluster is still safe");
-    html! {
-        <li class="chip chip-engine chip-paper chip-extensions" {title}>
-            { format!("No {names}") }
-        </li>
-    }
+    html! { <li class="chip chip-engine" {title}>{ format!("No {names}") }</li> }
 }
 
 /// Renders the chip that warns that the cluster breaks Raft's rules, or did so earlier in the run.
@@ -174,19 +161,12 @@ fn modified_raft(deviation: &RaftDeviation) -> Html {
     let is_past = matches!(deviation, RaftDeviation::Before);
     let (title, content) = match deviation {
         RaftDeviation::No => return Html::default(),
-        RaftDeviation::Rules(rules) => (
-            format!("This cluster deviates from Raft: {rules}"),
-            html! {
-                <>
-                    <span class="long">{ "Modified: " }</span>
-                    <span class="modified-brief" aria-hidden="true">{ "Modified" }</span>
-                    <span class="modified-rules">{ rules }</span>
-                </>
-            },
-        ),
+        RaftDeviation::Rules(rules) => {
+            (format!("This cluster deviates from Raft: {rules}"), format!("Modified: {rules}"))
+        }
         RaftDeviation::Before => (
             "Earlier in this run, a rule was changed, or a disk was wiped or lied".to_string(),
-            html! { <span>{ "Modified" }<span class="long">{ " earlier" }</span></span> },
+            "Modified earlier".to_string(),
         ),
     };
 

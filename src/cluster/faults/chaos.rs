@@ -1,12 +1,9 @@
-//! The chaos slider, which injects random faults from the run's seed, and the button that restores
-//! everything.
+//! The *Chaos* slider, which injects random faults from the run's seed.
 
-use kvorum_playground::Input;
 use kvorum_sim::cluster::Action;
-use yew::{Callback, Html, Properties, component, html, use_state};
+use yew::{Html, Properties, component, html, use_state};
 
 use crate::cluster::faults::action_callback;
-use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::settings::{CHANCES, chance, percent, single};
@@ -21,7 +18,7 @@ pub(crate) struct Props {
     pub(crate) is_broken: bool,
 }
 
-/// The *Chaos* slider, with the buttons that undo every fault and list the messages in flight.
+/// The *Chaos* slider, with a hint about what it does.
 #[component]
 pub(crate) fn Chaos(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
@@ -30,14 +27,6 @@ pub(crate) fn Chaos(props: &Props) -> Html {
         0 => Action::Chaos(None),
         _ => Action::Chaos(chance(percent)),
     });
-    let on_restore = {
-        let session = props.session.clone();
-        let problem = problem.setter();
-        Callback::from(move |_| {
-            let repairs = session.shown().repairs();
-            problem.set(session.apply(Input::Together(repairs)).err());
-        })
-    };
 
     let level = percent(props.level);
     let label = if level == 0 { "off".to_string() } else { format!("{level} %") };
@@ -48,32 +37,12 @@ pub(crate) fn Chaos(props: &Props) -> Html {
     };
 
     html! {
-        <section class="group chaos" data-on={(level > 0).to_string()}>
-            <h2>{ "Faults" }</h2>
+        <section class="group">
+            <h3>{ "Random faults" }</h3>
             <Permit action={Action::Chaos(None)}>
                 { single("Chaos", &CHANCES, level, &label, on_level) }
             </Permit>
-            <p class="quiet">{ hint }</p>
-            <div class="row">
-                <button
-                    type="button"
-                    class="button"
-                    onclick={on_restore}
-                    disabled={!props.is_broken}
-                    title="Restore all links, restart or resume all nodes, and reset their disks, \
-                        clocks, and CPUs"
-                >
-                    { "Restore all" }
-                </button>
-                <button
-                    type="button"
-                    class="button"
-                    onclick={props.session.on_click(Shortcut::Messages)}
-                    title="Inspect, drop, delay, duplicate, or deliver a message (m)"
-                >
-                    { "Messages…" }
-                </button>
-            </div>
+            <small>{ hint }</small>
             { problem_alert(problem.as_deref()) }
         </section>
     }

@@ -55,7 +55,7 @@ fn timer_button(session: &Session, node: NodeId, is_heartbeat: bool) -> Html {
         <button
             key={node.0}
             type="button"
-            class="button"
+            class="button compact"
             onclick={session.on_click(Input::Act(Action::Timeout(node)))}
         >
             { format!("{node} {effect}") }
@@ -69,7 +69,7 @@ fn message_buttons(session: &Session, id: MessageId, description: &str) -> Html 
         <span key={id.0} class="held-message" data-message={id.0.to_string()}>
             <button
                 type="button"
-                class="button"
+                class="button compact"
                 title="Deliver this message"
                 aria-label={format!("Deliver: {description}")}
                 onclick={handle_on_click(session, vec![id], MessageAction::Deliver)}
@@ -78,7 +78,7 @@ fn message_buttons(session: &Session, id: MessageId, description: &str) -> Html 
             </button>
             <button
                 type="button"
-                class="button square"
+                class="button compact text square"
                 title="Drop this message"
                 aria-label={format!("Drop: {description}")}
                 onclick={handle_on_click(session, vec![id], MessageAction::Drop)}
@@ -95,7 +95,7 @@ fn all_messages_button(props: &Props, label: &'static str, handling: MessageActi
     let ids = messages.iter().map(|(id, _)| *id).collect();
     let onclick = handle_on_click(&props.session, ids, handling);
     html! {
-        <button type="button" class="button" disabled={messages.is_empty()} {onclick}>
+        <button type="button" class="button compact" disabled={messages.is_empty()} {onclick}>
             { label }
         </button>
     }

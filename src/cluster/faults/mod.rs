@@ -62,7 +62,8 @@ pub(crate) fn FaultsDrawer(props: &Props) -> Html {
             aria-label="Faults"
             data-open={props.is_open.to_string()}
         >
-            { api_only_notice(&props.session) }
+            <DrawerHead session={props.session.clone()} is_broken={props.is_broken} />
+            { read_only_notice(&props.session) }
             <NetworkControls session={props.session.clone()} network={props.network} />
             <Partition
                 session={props.session.clone()}
@@ -78,42 +79,99 @@ pub(crate) fn FaultsDrawer(props: &Props) -> Html {
             />
             <TimingControls session={props.session.clone()} network={props.network} />
             <WorkloadControls session={props.session.clone()} network={props.network} />
-            <section class="group new-cluster">
-                <button
-                    type="button"
-                    class="button"
-                    onclick={props.session.on_click(Shortcut::NewCluster)}
-                    aria-label="New cluster (Faults drawer)"
-                >
-                    { "New cluster…" }
-                </button>
-            </section>
+            { more_buttons(&props.session) }
         </aside>
     }
 }
 
-/// Explains why the controls are unavailable when Kvorum can reach a real cluster only through its
-/// API. For any other cluster, this renders a hidden placeholder.
-fn api_only_notice(session: &Session) -> Html {
-    let is_api_only = session.state().is_live()
-        && session.observed().is_some_and(|observed| observed.system.is_endpoints());
+#[derive(Properties, PartialEq)]
+struct HeadProps {
+    session: Session,
+    is_broken: bool,
+}
+
+/// The drawer's title, and the button that undoes every fault.
+#[component]
+fn DrawerHead(HeadProps { session, is_broken }: &HeadProps) -> Html {
+    let problem = use_state(|| None::<String>);
+    let on_restore = {
+        let session = session.clone();
+        let problem = problem.setter();
+        Callback::from(move |_| {
+            let repairs = session.shown().repairs();
+            problem.set(session.apply(Input::Together(repairs)).err());
+        })
+    };
+
+    html! {
+        <div class="group">
+            <div class="panel-head">
+                <h2>{ "Faults" }</h2>
+                <button
+                    type="button"
+                    class="button compact"
+                    onclick={on_restore}
+                    disabled={!is_broken}
+                    title="Restore all links, restart or resume all nodes, and reset their disks, \
+                        clocks, and CPUs"
+                >
+                    { "Restore all" }
+                </button>
+            </div>
+            { problem_alert(problem.as_deref()) }
+        </div>
+    }
+}
+
+/// Renders the buttons that list the messages in flight and create a new cluster.
+fn more_buttons(session: &Session) -> Html {
+    html! {
+        <div class="group more-faults">
+            <button
+                type="button"
+                class="button compact"
+                onclick={session.on_click(Shortcut::Messages)}
+                title="Inspect, drop, delay, duplicate, or deliver a message (m)"
+            >
+                { "Messages…" }
+            </button>
+            <button
+                type="button"
+                class="button compact new-cluster"
+                onclick={session.on_click(Shortcut::NewCluster)}
+                aria-label="New cluster (Faults drawer)"
+            >
+                { "New cluster…" }
+            </button>
+        </div>
+    }
+}
+
+/// Explains why there are no controls for a recording, or for a real cluster that Kvorum can reach
+/// only through its API. For any other cluster, this renders a hidden placeholder.
+fn read_only_notice(session: &Session) -> Html {
+    let Some(observed) = session.observed() else { return html! { <div hidden=true /> } };
+    let is_live = session.state().is_live();
+    let is_api_only = is_live && observed.system.is_endpoints();
     let reason = match session.shown().permission() {
-        Some(permission) if is_api_only => sentence(&permission.to_string()),
+        Some(permission) if is_api_only || !is_live => sentence(&permission.to_string()),
         _ => return html! { <div hidden=true /> },
     };
 
     html! {
         <section class="group">
-            <h2>{ "API access only" }</h2>
+            <h3>{ if is_api_only { "API access only" } else { "Recorded run" } }</h3>
             <p class="quiet">{ text_with_marks(&reason) }</p>
-            <p class="quiet">
-                { "Kvorum can't show votes, entries, or messages because it can't see the traffic \
-                   between members." }
-            </p>
-            <p class="quiet">
-                { "Each member shows the term of its last applied entry. During an election, its \
-                   actual term is higher." }
-            </p>
+            if is_api_only {
+                <p class="quiet">
+                    { "Kvorum can't show votes, entries, or messages because it can't see the \
+                       traffic between members." }
+                </p>
+                <p class="quiet">
+                    { "Each member shows the term of its last applied entry. During an election, \
+                       its actual term is higher." }
+                </p>
+            }
         </section>
     }
 }
@@ -129,16 +187,8 @@ struct SectionProps {
 fn NetworkControls(SectionProps { session, network }: &SectionProps) -> Html {
     let problem = use_state(|| None::<String>);
 
-    // Dragging one end of the latency range past the other moves both.
-    let (current_min, current_max) = network.latency;
-    let set_latency = |min, max| {
-        Action::Network(LinkChange { latency: Some((min, max)), ..LinkChange::default() })
-    };
-    let on_min = action_callback(session, problem.setter(), move |min: Duration| {
-        set_latency(min, min.max(current_max))
-    });
-    let on_max = action_callback(session, problem.setter(), move |max: Duration| {
-        set_latency(max.min(current_min), max)
+    let on_latency = action_callback(session, problem.setter(), |range| {
+        Action::Network(LinkChange { latency: Some(range), ..LinkChange::default() })
     });
 
     let loss = percent(network.loss);
@@ -154,9 +204,9 @@ fn NetworkControls(SectionProps { session, network }: &SectionProps) -> Html {
 
     html! {
         <section class="group">
-            <h2>{ "Network" }</h2>
+            <h3>{ "Network" }</h3>
             <Permit action={Action::Network(LinkChange::default())}>
-                { range("Latency", network.latency, &LATENCIES, &on_min, &on_max) }
+                { range("Latency", &LATENCIES, network.latency, &on_latency) }
                 { single("Loss", &CHANCES, loss, &format!("{loss} %"), on_loss) }
                 { single("Duplicates", &CHANCES, duplicates, &duplicates_label, on_duplicates) }
             </Permit>
@@ -170,16 +220,9 @@ fn NetworkControls(SectionProps { session, network }: &SectionProps) -> Html {
 fn TimingControls(SectionProps { session, network }: &SectionProps) -> Html {
     let problem = use_state(|| None::<String>);
 
-    // Dragging one end of the timeout range past the other moves both.
     let timeout = network.election_timeout;
-    let (current_min, current_max) = timeout;
-    let set_timeout =
-        |min, max| Action::Timing(Timing { election: Some((min, max)), ..Timing::default() });
-    let on_min = action_callback(session, problem.setter(), move |min: Duration| {
-        set_timeout(min, min.max(current_max))
-    });
-    let on_max = action_callback(session, problem.setter(), move |max: Duration| {
-        set_timeout(max.min(current_min), max)
+    let on_timeout = action_callback(session, problem.setter(), |range| {
+        Action::Timing(Timing { election: Some(range), ..Timing::default() })
     });
 
     let heartbeat = network.heartbeat;
@@ -190,9 +233,9 @@ fn TimingControls(SectionProps { session, network }: &SectionProps) -> Html {
 
     html! {
         <section class="group">
-            <h2>{ "Timing" }</h2>
+            <h3>{ "Timing" }</h3>
             <Permit action={Action::Timing(Timing::default())}>
-                { range("Election timeout", timeout, &ELECTION_TIMEOUTS_MS, &on_min, &on_max) }
+                { range("Election timeout", &ELECTION_TIMEOUTS_MS, timeout, &on_timeout) }
                 { span("Heartbeat", &HEARTBEATS_MS, heartbeat, &heartbeat_label, &on_heartbeat) }
             </Permit>
             if let Some(warning) = timing_warning(timeout, heartbeat) {
@@ -218,7 +261,7 @@ fn WorkloadControls(SectionProps { session, network }: &SectionProps) -> Html {
 
     html! {
         <section class="group">
-            <h2>{ "Clients" }</h2>
+            <h3>{ "Clients" }</h3>
             <Permit action={Action::Clients(None)}>
                 { single("Workload", &CLIENT_COUNTS, client_count, &label, on_change) }
             </Permit>

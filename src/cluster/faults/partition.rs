@@ -11,6 +11,7 @@ use yew::{
 
 use crate::cluster::faults::action_callback;
 use crate::ui::session::Session;
+use crate::ui::widgets::choices::Segments;
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::text::marked_text::problem_alert;
 
@@ -25,7 +26,7 @@ pub(crate) struct Props {
     pub(crate) is_cut: bool,
 }
 
-/// A checkbox for each node's side, and the *Split*, *Heal all*, and *Isolate leader* buttons.
+/// A checkbox for each node's side, and the *Split*, *Isolate leader*, and *Heal all* buttons.
 #[component]
 pub(crate) fn Partition(props: &Props) -> Html {
     // The nodes that the user has put on side A. The choice resets whenever the partition changes.
@@ -55,35 +56,36 @@ pub(crate) fn Partition(props: &Props) -> Html {
 
     html! {
         <section class="group">
-            <h2>{ "Partition" }</h2>
-            <fieldset class="choices">
-                <legend>{ "Choose side A (the rest form side B)" }</legend>
+            <h3>{ "Partition" }</h3>
+            <Segments legend="Choose the nodes on side A" is_compact=true>
                 { for checkboxes }
-            </fieldset>
+            </Segments>
             <div class="row">
                 <Permit action={Action::Partition(Vec::new())}>
-                    <button type="button" class="button" onclick={on_split}>{ "Split" }</button>
-                </Permit>
-                <Permit action={Action::Heal}>
-                    <button
-                        type="button"
-                        class="button"
-                        onclick={on_heal}
-                        disabled={!props.is_cut}
-                    >
-                        { "Heal all" }
+                    <button type="button" class="button compact" onclick={on_split}>
+                        { "Split" }
                     </button>
                 </Permit>
                 <Permit action={Action::Partition(Vec::new())}>
                     <button
                         type="button"
-                        class="button"
+                        class="button compact"
                         onclick={on_isolate}
                         disabled={props.leader.is_none()}
                         hidden={has_no_roles}
                         title="Cut the leader off from all other nodes"
                     >
                         { "Isolate leader" }
+                    </button>
+                </Permit>
+                <Permit action={Action::Heal}>
+                    <button
+                        type="button"
+                        class="button compact"
+                        onclick={on_heal}
+                        disabled={!props.is_cut}
+                    >
+                        { "Heal all" }
                     </button>
                 </Permit>
             </div>
@@ -121,7 +123,7 @@ fn side_checkbox(
     });
 
     html! {
-        <label key={node.0} class="choice">
+        <label key={node.0} class="segment">
             <input
                 type="checkbox"
                 checked={is_on_side_a}

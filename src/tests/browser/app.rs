@@ -154,7 +154,7 @@ async fn the_data_survives_the_death_of_the_leader() {
     app.leader(Some(first)).await;
     app.gets("color", "blue").await;
     app.set("shape", "round").await;
-    app.shows(SUMMARY, "all properties hold").await;
+    app.shows(SUMMARY, "No violations seen").await;
 }
 
 #[wasm_bindgen_test]

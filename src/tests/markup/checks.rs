@@ -27,7 +27,7 @@ fn play_a_second(playground: &mut Playground) {
 async fn a_property_holds_only_with_evidence() {
     let mut playground = Playground::new(3, 1);
     assert_eq!(panel(&playground).0, "No properties have been checked yet.");
-    assert!(header(&playground).await.contains("all properties hold"));
+    assert!(header(&playground).await.contains("No violations seen"));
 
     play_a_second(&mut playground);
     let (words, rows) = panel(&playground);
@@ -55,5 +55,5 @@ async fn a_property_holds_only_with_evidence() {
     }
     let (_, rows) = panel(&playground);
     assert!(rows.len() == 17 && rows[16].starts_with("The checker gave up on 1 key"), "{rows:?}");
-    assert!(header(&playground).await.contains("responses not checked"));
+    assert!(header(&playground).await.contains("Responses not checked"));
 }

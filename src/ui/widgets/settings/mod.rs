@@ -1,4 +1,4 @@
-//! Settings with a name, a value and sliders, and the slider stops that several of them share.
+//! Settings that show a name and a value above a slider, and the stops that several of them share.
 
 pub(crate) mod slider;
 
@@ -7,13 +7,13 @@ use kvorum_determinism::time::Duration;
 use kvorum_render::format::durations::{latency_words, millis};
 use yew::{AttrValue, Callback, Html, html};
 
-use slider::Slider;
+use slider::{Slider, thumb_percent};
 
-/// Milliseconds.
+/// The stops for a latency, in milliseconds.
 pub(crate) const LATENCIES: [u64; 16] =
     [1, 2, 5, 10, 15, 20, 30, 40, 50, 75, 100, 150, 200, 300, 500, 1_000];
 
-/// Per cent.
+/// The stops for a probability, in percent.
 pub(crate) const CHANCES: [u64; 16] = [0, 1, 2, 5, 10, 15, 20, 25, 30, 40, 50, 60, 70, 80, 90, 100];
 
 /// Converts a percentage to a [`Chance`].
@@ -26,7 +26,7 @@ pub(crate) fn percent(ppm: u32) -> u64 {
     u64::from(ppm / 10_000)
 }
 
-/// A setting with one slider.
+/// Renders a setting with one slider. `words` is the value as the user reads it.
 pub(crate) fn single(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
@@ -34,17 +34,19 @@ pub(crate) fn single(
     words: &str,
     on_change: Callback<u64>,
 ) -> Html {
-    let (name, words) = (name.into(), AttrValue::from(words.to_string()));
+    let name = name.into();
+    let words = AttrValue::from(words.to_string());
+
     html! {
         <div class="setting">
-            <span class="setting-name">{ &name }</span>
+            <span>{ &name }</span>
             <output class="setting-value">{ &words }</output>
             <Slider name={name.clone()} {stops} {value} words={words.clone()} {on_change} />
         </div>
     }
 }
 
-/// A setting with one slider for a span of time; the stops are milliseconds.
+/// Renders a setting with one slider for a duration. The stops are in milliseconds.
 pub(crate) fn span(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
@@ -55,29 +57,40 @@ pub(crate) fn span(
     single(name, stops, value.as_millis(), words, on_change.reform(Duration::from_millis))
 }
 
-/// A setting with two sliders, for the minimum and the maximum of a duration; the stops are
-/// milliseconds.
+/// Renders a setting for a range of durations, as one slider with two thumbs. Moving one thumb past
+/// the other moves both. The stops are in milliseconds.
+///
+/// Each thumb is a native input, and `styles/ui/sliders.css` lays one over the other.
 pub(crate) fn range(
     name: &'static str,
-    (min, max): (Duration, Duration),
     stops: &'static [u64],
-    on_min: &Callback<Duration>,
-    on_max: &Callback<Duration>,
+    (min, max): (Duration, Duration),
+    on_change: &Callback<(Duration, Duration)>,
 ) -> Html {
-    let slider = |which: &str, value: Duration, on_change: &Callback<Duration>| {
-        let (name, on_change) =
-            (format!("{name}, {which}"), on_change.reform(Duration::from_millis));
+    let on_min = on_change.reform(move |new_min: Duration| (new_min, max.max(new_min)));
+    let on_max = on_change.reform(move |new_max: Duration| (min.min(new_max), new_max));
+
+    let thumb = |end: &str, value: Duration, on_change: Callback<Duration>| {
         html! {
-            <Slider {name} {stops} value={value.as_millis()} words={millis(value)} {on_change} />
+            <Slider
+                name={format!("{name}, {end}")}
+                {stops}
+                value={value.as_millis()}
+                words={millis(value)}
+                on_change={on_change.reform(Duration::from_millis)}
+            />
         }
     };
+    let from = thumb_percent(stops, min.as_millis());
+    let to = thumb_percent(stops, max.as_millis());
+
     html! {
         <div class="setting" role="group" aria-label={name}>
-            <span class="setting-name">{ name }</span>
+            <span>{ name }</span>
             <output class="setting-value">{ latency_words((min, max)) }</output>
-            <div class="setting-pair">
-                { slider("least", min, on_min) }
-                { slider("most", max, on_max) }
+            <div class="range" style={format!("--from:{from};--to:{to}")}>
+                { thumb("minimum", min, on_min) }
+                { thumb("maximum", max, on_max) }
             </div>
         </div>
     }

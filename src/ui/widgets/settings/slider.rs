@@ -25,7 +25,8 @@ pub(crate) fn Slider(props: &Props) -> Html {
     let last = props.stops.len().saturating_sub(1);
     let position = nearest(props.stops, props.value);
     let oninput = {
-        let (stops, on_change) = (props.stops, props.on_change.clone());
+        let stops = props.stops;
+        let on_change = props.on_change.clone();
         Callback::from(move |event: InputEvent| {
             let position = field_value(event).parse::<usize>().ok();
             if let Some(value) = position.and_then(|position| stops.get(position)) {
@@ -33,8 +34,8 @@ pub(crate) fn Slider(props: &Props) -> Html {
             }
         })
     };
-    // The percentage of the track before the thumb, for CSS.
-    let filled = (position * 100).checked_div(last).unwrap_or(0);
+    let filled = thumb_percent(props.stops, props.value);
+
     html! {
         <input
             type="range"
@@ -49,4 +50,10 @@ pub(crate) fn Slider(props: &Props) -> Html {
             {oninput}
         />
     }
+}
+
+/// How far along the track the thumb is at this value, in percent.
+pub(super) fn thumb_percent(stops: &[u64], value: u64) -> usize {
+    let last = stops.len().saturating_sub(1);
+    (nearest(stops, value) * 100).checked_div(last).unwrap_or(0)
 }

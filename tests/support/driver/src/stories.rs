@@ -66,7 +66,7 @@ pub async fn main_journey(page: &Page) -> Outcome {
     page.get("color").await?;
     page.answered("get color", "green").await?;
 
-    page.shows("list", "The cluster now", "all properties hold").await?;
+    page.shows("list", "The cluster now", "No violations seen").await?;
     assert_eq!(page.console_errors().await?, Vec::<String>::new());
     Ok(())
 }
