@@ -53,12 +53,18 @@ pub(crate) async fn choose_file(page: &Page, name: &str, text: &str) -> WebDrive
 
 /// A challenge in which another node than this leader must lead, made by playing it.
 async fn build(page: &Page) -> WebDriverResult<(u32, String)> {
+    const IS_RESULT_VISIBLE: &str = "() => {
+        const box = selector => document.querySelector(selector).getBoundingClientRect();
+        return box('#builder-result').bottom <= box('[open] .dialog-foot').top;
+    }";
+
     page.find("button", "Play").await?;
     page.press("]").await?;
     let old = page.leader(&[]).await?;
     open(page, "Build a challenge").await?;
     page.click("button", "Check and finish").await?;
     page.shows("dialog", "Build a challenge", "Not ready yet. The challenge has no start").await?;
+    page.awaits("the result above the dialog's buttons", IS_RESULT_VISIBLE, &[]).await?;
     page.click("button", "Use this moment as the start").await?;
     page.shows("dialog", "Build a challenge", "Starts with 5 nodes").await?;
     page.press(Key::Escape + "").await?;

@@ -42,23 +42,18 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
         <Dialog class="dialog homework" id="given-title" {title} on_close={closer(session)}>
             if let Some(assignment) = assignment {
                 if is_sandboxed() {
-                    <p class="problem">
+                    <p class="message-box" data-tone="warning">
                         { "This is a preview, so saving and some buttons may not work. Before you \
                            start, download the file and open it in a browser." }
                     </p>
                 }
                 if !can_store {
-                    <p class="problem">
+                    <p class="message-box" data-tone="warning">
                         { "This browser can't save your progress. Hand in your work before you \
                            close the page, or you'll lose it." }
                     </p>
                 }
-                <PartList {assignment} student={props.student.clone()} />
-                <p class="quiet">
-                    { "Stuck on a challenge? You can hand in your attempt while the challenge is \
-                       open. Kvorum doesn't send anything for you." }
-                    { can_store.then_some(" Your progress is saved only in this browser.") }
-                </p>
+                <PartList {assignment} student={props.student.clone()} {can_store} />
             } else {
                 <p>
                     { "You don't have an assignment yet. Open the link your teacher gave you, or \
@@ -73,10 +68,11 @@ pub(crate) fn AssignmentDialog(props: &Props) -> Html {
 struct PartListProps {
     assignment: Assignment,
     student: StudentProps,
+    can_store: bool,
 }
 
 #[component]
-fn PartList(PartListProps { assignment, student }: &PartListProps) -> Html {
+fn PartList(PartListProps { assignment, student, can_store }: &PartListProps) -> Html {
     let name_field = use_name_field(student);
     let was_name_required = use_state_eq(|| false);
 
@@ -84,6 +80,7 @@ fn PartList(PartListProps { assignment, student }: &PartListProps) -> Html {
     let rows = part_rows(assignment, &work);
     let has_tasks = rows.iter().any(|row| row.kind != PartKind::Lesson);
     let is_ready = has_tasks && rows.iter().all(PartRow::is_done);
+    let next_part = rows.iter().position(|row| !row.is_done());
     let lacks_name = *was_name_required && work.name().is_empty();
 
     let name = work.name().to_string();
@@ -103,10 +100,17 @@ fn PartList(PartListProps { assignment, student }: &PartListProps) -> Html {
             { introduction(assignment, &rows) }
             if has_tasks { { name_field.view(&work) } }
             { problem_alert(lacks_name.then_some("Enter your name before you start the practice set.")) }
-            <ol role="list" class="homework-parts">
-                { for rows.iter().map(|row| row.view(&on_action)) }
+            <ol role="list" class="lined-list homework-parts">
+                for (index, row) in rows.iter().enumerate() {
+                    { row.view(next_part == Some(index), &on_action) }
+                }
             </ol>
-            <div class="row">
+            <small>
+                { "Stuck on a challenge? You can hand in your attempt while the challenge is open. \
+                   Kvorum doesn't send anything for you." }
+                { can_store.then_some(" Your progress is saved only in this browser.") }
+            </small>
+            <div class="dialog-foot">
                 <button
                     type="button"
                     class={if is_ready { "button primary" } else { "button" }}
@@ -143,8 +147,8 @@ fn open_attempt(student: &StudentProps, attempt: PracticeSubmission) {
 fn introduction(assignment: &Assignment, rows: &[PartRow]) -> Html {
     html! {
         <>
-            if !assignment.note.is_empty() { <p class="homework-note">{ &assignment.note }</p> }
-            <p role="status">{ progress_summary(rows) }</p>
+            if !assignment.note.is_empty() { <p class="message-box">{ &assignment.note }</p> }
+            <p role="status"><b>{ progress_summary(rows) }</b></p>
             if assignment.locks_solutions {
                 <p class="quiet">
                     { "Your teacher has locked each solution until you've solved the task \

@@ -33,8 +33,8 @@ pub(super) fn AssignmentPicker(Props { label, link, on_link }: &Props) -> Html {
 
     html! {
         <>
-            { area(label, link, 1, on_typed) }
-            <div class="row">
+            <div class="row field-row">
+                { area(label, link, 1, on_typed) }
                 { open_file("Open your assignment file…", MAX_SUBMISSION_BYTES as usize, on_file) }
             </div>
             { problem_alert(file_error.as_deref().or(link_error.as_deref())) }

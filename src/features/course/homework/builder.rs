@@ -18,8 +18,9 @@ use yew::{
 };
 
 use crate::browser::download::download;
+use crate::browser::page;
 use crate::features::course::homework::goals::{goals, offered, typed_goal};
-use crate::features::course::homework::parts::{choice, field, file_name};
+use crate::features::course::homework::parts::{choice, field, file_name, group};
 use crate::features::course::storage::{DRAFT, StoredDraft};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
@@ -130,10 +131,16 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
                 CheckResult::Finished,
             );
             change.emit(Box::new(|form| form.outcome = outcome));
+            // The button is always visible, but the result is at the end of a long form.
+            page::show_soon("#builder-result");
         };
         Timeout::new(30, work).forget();
     });
+
     let form = form.borrow();
+    // Once the challenge works, the next step is to copy its link.
+    let is_finished = matches!(form.outcome, CheckResult::Finished(_));
+
     html! {
         <Dialog
             class="dialog homework"
@@ -151,13 +158,19 @@ pub(crate) fn ChallengeBuilder(props: &StayingProps) -> Html {
             { goal(props, &form, &change) }
             { words(&form.draft, &change) }
             { limits(&form.draft, &change) }
-            <div class="row">
-                <button type="button" class="button primary" onclick={check}>
+            <div id="builder-result" class="stack" role="status">
+                { outcome(props, &form.outcome) }
+            </div>
+            <div class="dialog-foot">
+                { begin_anew(&form, &change) }
+                <button
+                    type="button"
+                    class={if is_finished { "button" } else { "button primary" }}
+                    onclick={check}
+                >
                     { "Check and finish" }
                 </button>
-                { begin_anew(&form, &change) }
             </div>
-            <div role="status">{ outcome(props, &form.outcome) }</div>
         </Dialog>
     }
 }
@@ -200,40 +213,40 @@ fn start(props: &StayingProps, form: &Form, change: &Change) -> Html {
             )
         },
     );
-    html! {
-        <fieldset class="homework-part">
-            <legend>{ "1. Starting point" }</legend>
-            <div class="row">
-                <button type="button" class="button" {onclick}>
-                    { "Use this moment as the start" }
-                </button>
-                <span role="status">{ summary }</span>
-            </div>
-        </fieldset>
-    }
+
+    let contents = html! {
+        <div class="row">
+            <button type="button" class="button" {onclick}>
+                { "Use this moment as the start" }
+            </button>
+            <span role="status">{ summary }</span>
+        </div>
+    };
+    group("1. Starting point", contents)
 }
 
 fn goal(props: &StayingProps, form: &Form, change: &Change) -> Html {
     let session = props.session.clone();
     let onclick = edit(change, move |form, _| take_goal(&session, form));
-    html! {
-        <fieldset class="homework-part">
-            <legend>{ "2. Goal" }</legend>
+
+    let contents = html! {
+        <>
             <div class="row">
                 <button type="button" class="button" {onclick}>
                     { "Use this moment as the goal" }
                 </button>
-                <span class="quiet">
+                <small>
                     { "Kvorum suggests goals based on the current state and records your actions \
                        since the start as the solution." }
-                </span>
+                </small>
             </div>
             { problem_alert(form.problem.as_deref()) }
             { offered(form, change) }
             { typed_goal(&props.session, form, change) }
             { goals(form, change) }
-        </fieldset>
-    }
+        </>
+    };
+    group("2. Goal", contents)
 }
 
 /// Takes the current facts as candidate goals, and the actions since the start as the solution.
@@ -262,15 +275,16 @@ fn words(draft: &Draft, change: &Change) -> Html {
     let on_hints = into(change, |draft| &mut draft.hints);
     let on_after = into(change, |draft| &mut draft.after);
     let example_task = "Make two nodes both think they're the leader.";
-    html! {
-        <fieldset class="homework-part">
-            <legend>{ "3. Text" }</legend>
+
+    let contents = html! {
+        <>
             { field("Title", &draft.title, "Two leaders", on_title) }
             { field("Task", &draft.task, example_task, on_task) }
             { area("Hints (one per line, gentlest first)", &draft.hints, 2, on_hints) }
             { field("Takeaway (shown once it's solved)", &draft.after, "", on_after) }
-        </fieldset>
-    }
+        </>
+    };
+    group("3. Text", contents)
 }
 
 fn limits(draft: &Draft, change: &Change) -> Html {
@@ -294,26 +308,27 @@ fn limits(draft: &Draft, change: &Change) -> Html {
     let on_within = into(change, |draft| &mut draft.within);
     let on_solution = into(change, |draft| &mut draft.solution);
     let policies = ["Allow all", "Allow only these", "Allow all except these"];
-    html! {
-        <fieldset class="homework-part">
-            <legend>{ "4. Limits and solution" }</legend>
+
+    let contents = html! {
+        <>
             { choice("Commands", &policies, which, on_which) }
             if which > 0 { { field("Which commands", words, "kill restart partition", on_words) } }
-            <div class="homework-pair">
+            <div class="field-grid">
                 { field("Maximum number of actions", &draft.limit, "no limit", on_limit) }
                 { field("Maximum cluster time", &draft.within, "10s", on_within) }
             </div>
             { area("Solution", &draft.solution, 4, on_solution) }
-        </fieldset>
-    }
+        </>
+    };
+    group("4. Limits and solution", contents)
 }
 
 fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
     let challenge = match outcome {
-        CheckResult::None => return html! { <p hidden=true /> },
+        CheckResult::None => return Html::default(),
         CheckResult::UnderWay => {
             return html! {
-                <p>
+                <p class="message-box">
                     { "Checking that your solution works and that the challenge can't be solved by \
                        doing nothing…" }
                 </p>
@@ -321,7 +336,9 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
         }
         CheckResult::Refused(why) => {
             return html! {
-                <p class="problem">{ problem_text(Some(&format!("Not ready yet. {why}"))) }</p>
+                <p class="message-box" data-tone="fault">
+                    { problem_text(Some(&format!("Not ready yet. {why}"))) }
+                </p>
             };
         }
         CheckResult::Finished(challenge) => challenge,
@@ -342,7 +359,7 @@ fn outcome(props: &StayingProps, outcome: &CheckResult) -> Html {
     let actions = counted(challenge.par as u64, "action", "actions");
     html! {
         <>
-            <p class="homework-verdict" data-passed="true">
+            <p class="message-box" data-tone="good">
                 { format!("The challenge works, and your solution takes {actions}.") }
             </p>
             <div class="row">

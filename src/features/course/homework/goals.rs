@@ -8,7 +8,8 @@ use yew::{Html, html};
 use crate::features::course::homework::builder::{Change, Form, edit};
 use crate::features::course::homework::parts::{choice, field};
 use crate::ui::session::Session;
-use crate::ui::widgets::events::{callback, field_value, is_checked};
+use crate::ui::widgets::choices::checkbox;
+use crate::ui::widgets::events::{callback, field_value};
 
 /// When a part must hold, in words.
 const WHEN: [(GoalTiming, &str); 3] = [
@@ -20,32 +21,27 @@ const WHEN: [(GoalTiming, &str); 3] = [
 /// A checkbox for each fact that holds at the chosen instant.
 pub(super) fn offered(form: &Form, change: &Change) -> Html {
     if form.facts.is_empty() {
-        return html! { <div hidden=true /> };
+        return Html::default();
     }
     let row = |fact: &Fact| {
         let claim = fact.claim.to_string();
         let is_chosen = form.draft.goals.iter().any(|goal| goal.claim == claim);
         let goal = DraftGoal { told: fact.told.clone(), when: fact.when, claim: claim.clone() };
-        let onchange = edit(change, move |form, event| {
+        let on_change = edit(change, move |form, is_on| {
             form.draft.goals.retain(|other| other.claim != goal.claim);
-            if is_checked(event) {
+            if is_on {
                 form.draft.goals.push(goal.clone());
             }
         });
-        html! {
-            <label key={claim.clone()} class="homework-choice">
-                <input type="checkbox" checked={is_chosen} {onchange} />
-                <span>
-                    { &fact.told }
-                    { if fact.is_new { " (new since the start)" } else { "" } }
-                </span>
-            </label>
-        }
+
+        let note = if fact.is_new { " (new since the start)" } else { "" };
+        let label = format!("{}{note}", fact.told);
+        html! { <div key={claim}>{ checkbox(label.into(), is_chosen, &on_change) }</div> }
     };
     html! {
-        <fieldset class="homework-choices homework-facts-now">
+        <fieldset class="choices">
             <legend>{ "Current facts and past events" }</legend>
-            { for form.facts.iter().map(row) }
+            <div class="checkbox-grid builder-facts">{ for form.facts.iter().map(row) }</div>
         </fieldset>
     }
 }
@@ -84,7 +80,7 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
         html! { <option key={words.clone()} value={words.clone()} /> }
     });
     html! {
-        <div class="row homework-typed">
+        <div class="row field-row">
             <label class="field">
                 <span>
                     { "Or type a condition, as you would after “expect” in the console" }
@@ -123,18 +119,22 @@ pub(super) fn goals(form: &Form, change: &Change) -> Html {
         let text_label = format!("Description of condition {number}");
         let when_label = format!("When condition {number} must hold");
         html! {
-            <li key={place}>
-                <code translate="no">{ &goal.claim }</code>
-                { field(&text_label, &goal.told, "What the student will see", on_text) }
-                { choice(&when_label, &WHEN.map(|(_, words)| words), when, on_when) }
-                <button
-                    type="button"
-                    class="button"
-                    aria-label={format!("Remove condition {number}")}
-                    {onclick}
-                >
-                    { "Remove" }
-                </button>
+            <li key={place} class="message-box stack">
+                <div class="item-row">
+                    <code translate="no">{ &goal.claim }</code>
+                    <button
+                        type="button"
+                        class="button text compact"
+                        aria-label={format!("Remove condition {number}")}
+                        {onclick}
+                    >
+                        { "Remove" }
+                    </button>
+                </div>
+                <div class="field-grid">
+                    { field(&text_label, &goal.told, "What the student will see", on_text) }
+                    { choice(&when_label, &WHEN.map(|(_, words)| words), when, on_when) }
+                </div>
             </li>
         }
     };
@@ -142,7 +142,7 @@ pub(super) fn goals(form: &Form, change: &Change) -> Html {
         return html! { <p class="quiet">{ "You haven't added any conditions yet." }</p> };
     }
     html! {
-        <ol role="list" class="homework-goals" aria-label="The goal">
+        <ol role="list" class="stack" aria-label="The goal">
             { for form.draft.goals.iter().enumerate().map(row) }
         </ol>
     }

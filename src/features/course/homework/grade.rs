@@ -26,6 +26,7 @@ use crate::model::run::origin::RunSource;
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_now, closer};
+use crate::ui::widgets::events::callback;
 use crate::ui::widgets::fields::{area, file_button};
 use crate::ui::widgets::text::marked_text::problem_text;
 
@@ -68,7 +69,8 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
             move || is_wanted.set(false)
         });
     }
-    let (session, for_files) = (props.session.clone(), props.session.clone());
+
+    let session = props.session.clone();
     let on_typed = Callback::from(move |text: String| {
         let links = answer_links(&text);
         if links.len() > 1 {
@@ -77,16 +79,11 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
             session.send(HomeworkEvent::OpenLink(link));
         }
     });
-    let on_files = move |files| collect(for_files.clone(), files);
     let has_class = props.collected.is_some();
-    let on_clear = props.session.sender().reform(|_| {
-        focus::set(".homework[open] input[multiple]");
-        HomeworkEvent::ClearSubmissions
-    });
-    let open_label = if has_class { "Add submissions…" } else { "Open class submissions…" };
+
     html! {
         <Dialog
-            class={if has_class { "dialog homework with-desk" } else { "dialog homework" }}
+            class={if has_class { "dialog wide homework" } else { "dialog homework" }}
             id="grade-title"
             title="Grade submissions"
             opening={props.opening}
@@ -100,31 +97,40 @@ pub(crate) fn GradingDialog(props: &Props) -> Html {
                 />
             }
             <div
+                class="stack"
                 role="status"
             >
-                { grading_status(&state, has_class) }
+                if !has_class { { grading_status(&state) } }
             </div>
-            if let (GradingState::Graded(graded), None) = (&*state, &props.collected) {
-                <div class="row">
-                    <button
-                        type="button"
-                        class="button primary"
-                        onclick={watch(&props.session, graded.0.to_watch())}
-                    >
-                        { "Watch it" }
-                    </button>
-                </div>
-            }
-            { area("Submission link", &props.link, 2, on_typed) }
-            <div
-                class="row"
-            >
-                { file_button(open_label, None, true, on_files) }
-                <button type="button" class="button" hidden={!has_class} onclick={on_clear}>
-                    { "Clear gradebook" }
-                </button>
-            </div>
+            { area("Submission link", &props.link, if has_class { 1 } else { 2 }, on_typed) }
+            { footer(&props.session, has_class, &state) }
         </Dialog>
+    }
+}
+
+fn footer(session: &Session, has_class: bool, state: &GradingState) -> Html {
+    let on_clear = session.sender().reform(|_| {
+        // This button is about to disappear.
+        focus::set(".homework[open] input[multiple]");
+        HomeworkEvent::ClearSubmissions
+    });
+    let on_files = callback(session.clone(), |session, files| collect(session.clone(), files));
+    let open_label = if has_class { "Add submissions…" } else { "Open class submissions…" };
+    let on_watch = match state {
+        GradingState::Graded(graded) if !has_class => Some(watch(session, graded.0.to_watch())),
+        _ => None,
+    };
+
+    html! {
+        <div class="dialog-foot">
+            <button type="button" class="button text" hidden={!has_class} onclick={on_clear}>
+                { "Clear gradebook" }
+            </button>
+            { file_button(open_label, None, true, move |files| on_files.emit(files)) }
+            if let Some(onclick) = on_watch {
+                <button type="button" class="button primary" {onclick}>{ "Watch it" }</button>
+            }
+        </div>
     }
 }
 
@@ -133,9 +139,8 @@ fn answer_links(text: &str) -> Vec<String> {
     places(text, ANSWER_MARK).filter_map(|link| fragment(&text[link.at..], ANSWER_MARK)).collect()
 }
 
-fn grading_status(state: &GradingState, has_class: bool) -> Html {
+fn grading_status(state: &GradingState) -> Html {
     match state {
-        _ if has_class => html! { <p hidden=true /> },
         GradingState::None => html! {
             <p>
                 { "Open a submission link or paste it here. To grade a whole class, drop the \
@@ -144,7 +149,11 @@ fn grading_status(state: &GradingState, has_class: bool) -> Html {
         },
         GradingState::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
         GradingState::Refused(why) => {
-            html! { <p class="problem">{ problem_text(Some(&format!("Not graded: {why}"))) }</p> }
+            html! {
+                <p class="message-box" data-tone="fault">
+                    { problem_text(Some(&format!("Not graded: {why}"))) }
+                </p>
+            }
         }
         GradingState::Graded(graded) => grade_view(&graded.0, &graded.1, &graded.2),
     }
@@ -205,12 +214,14 @@ fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
         ("Cluster time", seconds),
     ];
     let row = |(what, words): (&'static str, String)| {
-        html! { <div key={what}><dt>{ what }</dt><dd>{ words }</dd></div> }
+        html! { <><dt class="quiet">{ what }</dt><dd>{ words }</dd></> }
     };
+    let tone = if grade.solved.is_some() { "good" } else { "fault" };
+
     html! {
         <>
-            <p class="homework-verdict" data-passed={grade.solved.map(|_| "true")}>{ verdict }</p>
-            <dl class="homework-facts">{ for rows.into_iter().map(row) }</dl>
+            <p class="message-box" data-tone={tone}><b>{ verdict }</b></p>
+            <dl class="grade-facts">{ for rows.into_iter().map(row) }</dl>
             if !is_known {
                 <p class="quiet">
                     { format!("This challenge came with the submission and isn't part of the \

@@ -67,13 +67,15 @@ pub(crate) fn HandInDialog(props: &StudentProps) -> Html {
                 </p>
             }
             if assignment.is_some() {
-                <button
-                    type="button"
-                    class="button"
-                    onclick={session.on_click(Shortcut::Homework(HomeworkDialog::Assignment))}
-                >
-                    { "Show my assignment" }
-                </button>
+                <div class="dialog-foot">
+                    <button
+                        type="button"
+                        class="button"
+                        onclick={session.on_click(Shortcut::Homework(HomeworkDialog::Assignment))}
+                    >
+                        { "Show my assignment" }
+                    </button>
+                </div>
             }
         </Dialog>
     }
@@ -166,7 +168,11 @@ fn missing_tasks(assignment: &Assignment, answers: &[Answer], work: &StudentWork
     if titles.is_empty() {
         return Html::default();
     }
-    html! { <p class="homework-note">{ format!("Still to do: {}", titles.join(", ")) }</p> }
+    html! {
+        <p class="message-box" data-tone="warning">
+            { format!("Still to do: {}", titles.join(", ")) }
+        </p>
+    }
 }
 
 fn bundle_view(answers: &[Answer], name: &str) -> Html {
@@ -175,11 +181,11 @@ fn bundle_view(answers: &[Answer], name: &str) -> Html {
 
     html! {
         <>
-            <ul role="list" class="homework-included" aria-label="Included work">
+            <ul role="list" class="lined-list" aria-label="Included work">
                 { for answers.iter().map(|answer| html! { <li>{ answer_status(answer) }</li> }) }
             </ul>
             if is_sandboxed() {
-                <p class="problem">
+                <p class="message-box" data-tone="warning">
                     { "This preview may block downloads. Before you leave, copy your links and \
                        hand them in as text or in a text file." }
                 </p>
@@ -204,11 +210,11 @@ fn bundle_view(answers: &[Answer], name: &str) -> Html {
                     file={file_name("answers", name, "txt")}
                 />
             }
-            <p class="quiet">
+            <small>
                 { "Your submission contains your name and your work. For a challenge or an \
                    exercise, it also says how many minutes you spent. Kvorum doesn't send it \
                    anywhere, so give the link or file to your teacher yourself." }
-            </p>
+            </small>
         </>
     }
 }
@@ -249,14 +255,13 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
         });
 
     html! {
-        <div class="link">
+        <div class="stack">
             <div class="row">
                 <button type="button" class="button primary" onclick={on_save}>
                     { format!("Save all {} in one file", links.lines().count()) }
                 </button>
                 <button type="button" class="button" onclick={on_copy}>{ "Copy all links" }</button>
             </div>
-            <p role="status" class="share-said">{ status.as_str() }</p>
             <label class="field">
                 <span>{ "Links to your submissions" }</span>
                 <textarea
@@ -269,6 +274,7 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
                     onfocus={select_all()}
                 />
             </label>
+            <p role="status">{ status.as_str() }</p>
         </div>
     }
 }

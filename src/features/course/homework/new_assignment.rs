@@ -11,11 +11,12 @@ use yew::{
 };
 
 use crate::features::course::homework::assignment_picker::AssignmentPicker;
-use crate::features::course::homework::parts::{MAX_FILE_BYTES, field, file_name, tick};
+use crate::features::course::homework::parts::{MAX_FILE_BYTES, field, file_name, group};
 use crate::features::course::homework::practice_offer::{
     PracticeOffer, existing_sets, practice_choices,
 };
 use crate::features::course::walkthrough::stored;
+use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::dialog::{Dialog, StayingProps, closer};
 use crate::ui::widgets::events::{callback, set_state, toggle};
 use crate::ui::widgets::fields::open_file;
@@ -27,89 +28,124 @@ const ABOUT_LOCK: &str = "Students can see a solution only after they've solved 
 
 #[component]
 pub(crate) fn NewAssignmentDialog(props: &StayingProps) -> Html {
-    let (title, note) = (use_state_eq(String::new), use_state_eq(String::new));
-    let (parts, problem) = (use_state(Vec::<Part>::new), use_state(|| None::<String>));
-    let (locks, practice) = (use_state_eq(|| false), use_state_eq(PracticeOffer::default));
+    let form = Form {
+        title: use_state_eq(String::new),
+        note: use_state_eq(String::new),
+        parts: use_state(Vec::new),
+        practice: use_state_eq(PracticeOffer::default),
+        locks_solutions: use_state_eq(|| false),
+    };
     let own_talks = use_memo(props.opening, |opening| {
         let all = if opening.is_some() { stored::all(&props.session) } else { Vec::new() };
         all.into_iter().filter_map(talk_offer).collect::<Vec<Offer>>()
     });
-    let on_file = {
-        let (parts, problem) = (parts.clone(), problem.setter());
-        Callback::from(move |text: Result<String, String>| match text.and_then(own) {
-            Ok(part) => {
-                problem.set(None);
-                parts.set(parts.iter().cloned().chain([part]).collect());
-            }
-            Err(why) => problem.set(Some(why)),
-        })
-    };
 
-    let on_existing = callback(
-        (title.setter(), note.setter(), parts.setter(), locks.setter(), practice.setter()),
-        |(title, note, parts, locks, practice), existing: Assignment| {
-            title.set(existing.title);
-            note.set(existing.note);
-            locks.set(existing.locks_solutions);
-            // Its practice set stays among the parts. Making the set again could change its
-            // generator or its seed, and the students' answers would no longer count.
-            parts.set(existing.parts);
-            practice.set(PracticeOffer::default());
-        },
-    );
+    let Form { title, note, parts, practice, .. } = &form;
+    let exercises = EXERCISES
+        .iter()
+        .map(|exercise| (exercise.heading(), exercise.effort(), Part::Known(exercise.slug())));
 
-    let set = practice.to_set(title.trim());
-    let assignment = Assignment {
-        title: title.trim().to_string(),
-        note: note.trim().to_string(),
-        parts: parts
-            .iter()
-            .cloned()
-            .chain(set.iter().flatten().map(AssignedSet::to_part))
-            .collect(),
-        locks_solutions: *locks,
-    };
-    let stages =
-        EXERCISES.iter().map(|stage| (stage.heading(), stage.effort(), Part::Known(stage.slug())));
     html! {
         <Dialog
-            class="dialog homework"
+            class="dialog wide homework"
             id="give-title"
             title="Make an assignment"
             opening={props.opening}
             on_close={closer(&props.session)}
         >
-            <EditExisting {on_existing} />
-            { field("Assignment title", &title, "Week 3: elections", set_state(&title)) }
-            { field("Note", &note, "Due Friday. Email me your links.", set_state(&note)) }
-            <div hidden={own_talks.is_empty()}>
-                { choices("Your walkthroughs (no notes)", own_talks.iter().cloned(), &parts) }
+            <div class="assignment-form">
+                <div>
+                    <div class="group">
+                        <div class="field-grid">
+                            { field("Assignment title", title, "Week 3: elections", set_state(title)) }
+                            { field("Note", note, "Due Friday. Email me your links.", set_state(note)) }
+                        </div>
+                        <EditExisting on_existing={callback(form.clone(), Form::load)} />
+                    </div>
+                    if !own_talks.is_empty() {
+                        { choices("Your walkthroughs (no notes)", own_talks.iter().cloned(), parts) }
+                    }
+                    { choices("Lessons", LESSONS.iter().filter_map(offer), parts) }
+                    { choices("Challenges", CHALLENGES.iter().filter_map(offer), parts) }
+                    { choices("Build it", exercises, parts) }
+                    { existing_sets(parts).unwrap_or_else(|| practice_choices(practice, title.trim())) }
+                    <OwnFiles
+                        parts={(**parts).clone()}
+                        on_parts={set_state(parts)}
+                    />
+                </div>
+                <div class="panel group assignment-sharing">
+                    <h3>{ "Share with your students" }</h3>
+                    { sharing(&form) }
+                </div>
             </div>
-            { choices("Lessons", LESSONS.iter().filter_map(offer), &parts) }
-            { choices("Challenges", CHALLENGES.iter().filter_map(offer), &parts) }
-            { choices("Build it", stages, &parts) }
-            { existing_sets(&parts).unwrap_or_else(|| practice_choices(&practice, title.trim())) }
-            { own_parts(&parts) }
-            <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
-            { problem_alert(problem.as_deref()) }
-            if set.is_err() {
-                <p class="quiet">{ "Fix the practice set to get a link." }</p>
-            } else if assignment.parts.is_empty() {
-                <p class="quiet">
-                    { "Select at least one lesson, challenge, exercise, or practice set to get a \
-                       link." }
-                </p>
-            } else if assignment.parts.len() > MAX_ASSIGNMENT_PARTS {
-                <p class="problem">
-                    { format!("An assignment can have at most {MAX_ASSIGNMENT_PARTS} parts.") }
-                </p>
-            } else {
-                { summary(&assignment) }
-                { tick("Lock the solutions", *locks, set_state(&locks)) }
-                <p class="quiet">{ ABOUT_LOCK }</p>
-                { link(&assignment) }
-            }
         </Dialog>
+    }
+}
+
+#[derive(Clone)]
+struct Form {
+    title: UseStateHandle<String>,
+    note: UseStateHandle<String>,
+    parts: UseStateHandle<Vec<Part>>,
+    /// A new practice set, which comes after the other parts.
+    practice: UseStateHandle<PracticeOffer>,
+    locks_solutions: UseStateHandle<bool>,
+}
+
+impl Form {
+    fn load(&self, existing: Assignment) {
+        self.title.set(existing.title);
+        self.note.set(existing.note);
+        self.locks_solutions.set(existing.locks_solutions);
+
+        // Its practice set stays among the parts. Making the set again could change its generator
+        // or its seed, and the students' answers would no longer count.
+        self.parts.set(existing.parts);
+        self.practice.set(PracticeOffer::default());
+    }
+
+    /// Returns `None` while the practice set has an invalid field.
+    fn to_assignment(&self) -> Option<Assignment> {
+        let title = self.title.trim();
+        let set = self.practice.to_set(title).ok()?;
+
+        let mut parts = self.parts.to_vec();
+        parts.extend(set.as_ref().map(AssignedSet::to_part));
+        Some(Assignment {
+            title: title.to_string(),
+            note: self.note.trim().to_string(),
+            parts,
+            locks_solutions: *self.locks_solutions,
+        })
+    }
+}
+
+/// The assignment's link, or what the teacher has to do to get one.
+fn sharing(form: &Form) -> Html {
+    let Some(assignment) = form.to_assignment() else {
+        return html! { <p class="quiet">{ "Fix the practice set to get a link." }</p> };
+    };
+    if assignment.parts.is_empty() {
+        let hint =
+            "Select at least one lesson, challenge, exercise, or practice set to get a link.";
+        return html! { <p class="quiet">{ hint }</p> };
+    }
+    if assignment.parts.len() > MAX_ASSIGNMENT_PARTS {
+        let problem = format!("An assignment can have at most {MAX_ASSIGNMENT_PARTS} parts.");
+        return html! { <p class="problem">{ problem }</p> };
+    }
+
+    let on_lock = set_state(&form.locks_solutions);
+    html! {
+        <>
+            { summary(&assignment) }
+            <div>
+                { checkbox("Lock the solutions".into(), assignment.locks_solutions, &on_lock) }
+                <small>{ ABOUT_LOCK }</small>
+            </div>
+            { link(&assignment) }
+        </>
     }
 }
 
@@ -134,14 +170,16 @@ fn EditExisting(EditExistingProps { on_existing }: &EditExistingProps) -> Html {
 
     html! {
         <>
-            <button
-                type="button"
-                class="button"
-                aria-expanded={is_open.to_string()}
-                onclick={toggle(&is_open)}
-            >
-                { "Edit an existing assignment…" }
-            </button>
+            <div class="row">
+                <button
+                    type="button"
+                    class="button compact"
+                    aria-expanded={is_open.to_string()}
+                    onclick={toggle(&is_open)}
+                >
+                    { "Edit an existing assignment…" }
+                </button>
+            </div>
             if *is_open {
                 <AssignmentPicker label="Link to edit" link={link.to_string()} {on_link} />
             }
@@ -168,7 +206,7 @@ fn summary(assignment: &Assignment) -> Html {
 }
 
 /// Parses a teacher's own file as a part of the assignment.
-fn own(text: String) -> Result<Part, String> {
+fn parse_own_file(text: String) -> Result<Part, String> {
     match CourseFile::parse(&text) {
         Ok(_) => Ok(Part::Own(text).without_notes()),
         Err(why) => Err(format!(
@@ -195,57 +233,84 @@ fn choices(
     offers: impl Iterator<Item = Offer>,
     parts: &UseStateHandle<Vec<Part>>,
 ) -> Html {
-    let choice = |(place, (title, effort, part)): (usize, Offer)| {
+    let choice = |(index, (title, effort, part)): (usize, Offer)| {
         let is_chosen = parts.contains(&part);
-        let on_ticked = callback(parts.clone(), move |parts, is_on: bool| {
+        let on_change = callback(parts.clone(), move |parts, is_on: bool| {
             let others = parts.iter().filter(|other| **other != part).cloned();
             parts.set(others.chain(is_on.then(|| part.clone())).collect());
         });
         html! {
-            <div key={place} class="homework-offer">
-                { tick(&title, is_chosen, on_ticked) }
+            <div key={index} class="homework-offer">
+                { checkbox(title.into(), is_chosen, &on_change) }
                 <small>{ effort.to_string() }</small>
             </div>
         }
     };
+    group(title, html! { <div class="checkbox-grid">{ for offers.enumerate().map(choice) }</div> })
+}
+
+#[derive(Properties, PartialEq)]
+struct OwnFilesProps {
+    /// All of the assignment's parts, including those from the course.
+    parts: Vec<Part>,
+    on_parts: Callback<Vec<Part>>,
+}
+
+/// Lists the parts that came from files, and lets the teacher add another.
+#[component]
+fn OwnFiles(props: &OwnFilesProps) -> Html {
+    let problem = use_state(|| None::<String>);
+
+    let handles = (props.parts.clone(), props.on_parts.clone(), problem.setter());
+    let on_file = callback(handles, |(parts, on_parts, problem), text: Result<String, String>| {
+        match text.and_then(parse_own_file) {
+            Ok(part) => {
+                problem.set(None);
+                on_parts.emit(parts.iter().cloned().chain([part]).collect());
+            }
+            Err(message) => problem.set(Some(message)),
+        }
+    });
+    let rows: Vec<Html> =
+        (0..props.parts.len()).filter_map(|index| own_file_row(props, index)).collect();
+
     html! {
-        <fieldset class="homework-choices">
-            <legend>{ title }</legend>
-            { for offers.enumerate().map(choice) }
-        </fieldset>
+        <div class="group">
+            <h3>{ "Your own lessons and challenges" }</h3>
+            if !rows.is_empty() {
+                <ul role="list" class="lined-list" aria-label="Your own files">{ for rows }</ul>
+            }
+            <div
+                class="row"
+            >
+                { open_file("Add your own file…", MAX_FILE_BYTES, on_file) }
+            </div>
+            { problem_alert(problem.as_deref()) }
+        </div>
     }
 }
 
-/// The parts that came from files, each with a button that removes it.
-fn own_parts(parts: &UseStateHandle<Vec<Part>>) -> Html {
-    let row = |(place, part): (usize, &Part)| {
-        let Part::Own(text) = part else { return None };
-        let title = CourseFile::parse(text).map(|file| file.heading().title.clone()).ok()?;
-        let onclick = callback(parts.clone(), move |parts, _| {
-            let others = parts.iter().enumerate().filter(|(other, _)| *other != place);
-            parts.set(others.map(|(_, part)| part.clone()).collect());
-        });
-        Some(html! {
-            <li key={place}>
-                <span>
-                    { &title }
-                    { " " }
-                    <small>{ part.effort().map(|effort| effort.to_string()) }</small>
-                </span>
-                <button
-                    type="button"
-                    class="button"
-                    aria-label={format!("Remove {title}")}
-                    {onclick}
-                >
-                    { "Remove" }
-                </button>
-            </li>
-        })
-    };
-    let rows: Vec<Html> = parts.iter().enumerate().filter_map(row).collect();
-    if rows.is_empty() {
-        return html! { <div hidden=true /> };
-    }
-    html! { <ul role="list" class="homework-own" aria-label="Your own files">{ for rows }</ul> }
+/// Returns `None` if the part at `index` didn't come from a file.
+fn own_file_row(props: &OwnFilesProps, index: usize) -> Option<Html> {
+    let part = &props.parts[index];
+    let Part::Own(text) = part else { return None };
+    let title = CourseFile::parse(text).ok()?.heading().title.clone();
+
+    let mut other_parts = props.parts.clone();
+    other_parts.remove(index);
+    let onclick = props.on_parts.reform(move |_| other_parts.clone());
+
+    Some(html! {
+        <li key={index} class="item-row">
+            <div>{ &title }<small>{ part.effort().map(|effort| effort.to_string()) }</small></div>
+            <button
+                type="button"
+                class="button compact"
+                aria-label={format!("Remove {title}")}
+                {onclick}
+            >
+                { "Remove" }
+            </button>
+        </li>
+    })
 }

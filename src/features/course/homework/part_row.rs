@@ -169,7 +169,8 @@ impl PartRow {
         }
     }
 
-    pub(super) fn view(&self, on_action: &Callback<PartAction>) -> Html {
+    /// `is_next` marks the first part that's left to do, which gets the primary button.
+    pub(super) fn view(&self, is_next: bool, on_action: &Callback<PartAction>) -> Html {
         let Self { kind, title, effort, description, .. } = self;
         let status = match &self.status {
             Status::NotStarted => "To do",
@@ -183,11 +184,11 @@ impl PartRow {
                 <div>
                     <b>{ title }</b>
                     <small>{ format!("{}, {effort}. {description}", kind.label()) }</small>
-                    <small class="homework-state">{ status }</small>
+                    <p>{ status }</p>
                 </div>
                 <button
                     type="button"
-                    class={if self.is_done() { "button" } else { "button primary" }}
+                    class={if is_next { "button primary" } else { "button" }}
                     aria-label={format!("{}: {title}", self.button_label())}
                     onclick={on_action.reform(move |_| action.clone())}
                 >
@@ -212,11 +213,11 @@ impl PartRow {
 fn attempt_row(attempt: &SetAttempt, number: usize, on_action: &Callback<PartAction>) -> Html {
     let review = PartAction::Review(attempt.submission.clone());
     html! {
-        <div class="homework-attempt">
+        <div class="item-row">
             <small>{ format!("Attempt {number}: {}", attempt.summary()) }</small>
             <button
                 type="button"
-                class="button"
+                class="button text compact underlined"
                 aria-label={format!("Review attempt {number}")}
                 onclick={on_action.reform(move |_| review.clone())}
             >

@@ -2,7 +2,7 @@
 
 use yew::{Callback, Html, html};
 
-use crate::ui::widgets::events::{field_value, is_checked, selected_index};
+use crate::ui::widgets::events::{field_value, selected_index};
 
 /// The size limit for the file of a lesson or a challenge.
 pub(super) const MAX_FILE_BYTES: usize = 65_536;
@@ -39,15 +39,9 @@ pub(super) fn file_name(kind: &str, words: &str, ending: &str) -> String {
     format!("{}.{ending}", parts.collect::<Vec<_>>().join("-"))
 }
 
-/// A labelled checkbox.
-pub(super) fn tick(words: &str, is_on: bool, on_ticked: Callback<bool>) -> Html {
-    let onchange = on_ticked.reform(is_checked);
-    html! {
-        <label class="homework-choice">
-            <input type="checkbox" checked={is_on} {onchange} />
-            <span>{ words.to_string() }</span>
-        </label>
-    }
+/// A section of a dialog, with a title that also names it for screen readers.
+pub(super) fn group(title: &'static str, contents: Html) -> Html {
+    html! { <div class="group" role="group" aria-label={title}><h3>{ title }</h3>{ contents }</div> }
 }
 
 /// A labelled `<select>` that reports the index of the chosen option.

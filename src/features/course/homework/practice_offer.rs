@@ -6,7 +6,8 @@ use yew::{Html, UseStateHandle, html};
 
 use crate::browser::download::download;
 use crate::browser::{focus, page};
-use crate::features::course::homework::parts::{file_name, tick};
+use crate::features::course::homework::parts::{file_name, group};
+use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
@@ -61,42 +62,48 @@ pub(super) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
 
     let on_remove = callback(parts.clone(), |parts, _| {
         parts.set(parts.iter().filter(|part| AssignedSet::of(part).is_none()).cloned().collect());
-        focus::set_when_rendered(".homework-practice input");
+        focus::set_when_rendered("#add-practice-set input");
     });
-    Some(html! {
-        <fieldset class="homework-practice">
-            <legend>{ "Practice" }</legend>
-            { for sets.iter().map(|set| html! { <p>{ set.title() }</p> }) }
-            <p class="quiet">
+    let contents = html! {
+        <>
+            <div class="item-row">
+                <div>{ for sets.iter().map(|set| html! { <p>{ set.title() }</p> }) }</div>
+                <button type="button" class="button compact" onclick={on_remove}>
+                    { "Remove this set" }
+                </button>
+            </div>
+            <small>
                 { "This set stays the same, so the answers that students have already given still \
                    count. To assign new problems, remove it and add another." }
-            </p>
-            <button type="button" class="button" onclick={on_remove}>{ "Remove this set" }</button>
-        </fieldset>
-    })
+            </small>
+        </>
+    };
+    Some(group("Practice", contents))
 }
 
 pub(super) fn practice_choices(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
     let on_included = callback(offer.clone(), |offer, is_included| {
         offer.set(PracticeOffer { is_included, ..PracticeOffer::clone(offer) });
     });
-    html! {
-        <fieldset class="homework-practice">
-            <legend>{ "Practice" }</legend>
-            { tick("Add a practice set", offer.is_included, on_included) }
+    let contents = html! {
+        <>
+            <div id="add-practice-set">
+                { checkbox("Add a practice set".into(), offer.is_included, &on_included) }
+            </div>
             if offer.is_included { { details(offer, title) } }
-        </fieldset>
-    }
+        </>
+    };
+    group("Practice", contents)
 }
 
 fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
     let kind_choice = |kind: Kind| {
-        let on_ticked = callback(offer.clone(), move |offer, is_on: bool| {
+        let on_change = callback(offer.clone(), move |offer, is_on: bool| {
             let others = offer.kinds.iter().copied().filter(|other| *other != kind);
             let kinds = others.chain(is_on.then_some(kind)).collect();
             offer.set(PracticeOffer { kinds, ..PracticeOffer::clone(offer) });
         });
-        tick(kind.title(), offer.kinds.contains(&kind), on_ticked)
+        checkbox(kind.title().into(), offer.kinds.contains(&kind), &on_change)
     };
     let on_count = callback(offer.clone(), |offer, count| {
         offer.set(PracticeOffer { count, ..PracticeOffer::clone(offer) });
@@ -114,10 +121,10 @@ fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
     });
     html! {
         <>
-            <div class="homework-choices" role="group" aria-label="Kinds of problem">
+            <div class="checkbox-grid" role="group" aria-label="Kinds of problem">
                 { for Kind::ALL.into_iter().map(kind_choice) }
             </div>
-            <div class="row homework-typed">
+            <div class="row field-row">
                 <label class="field">
                     <span>{ "Number of problems" }</span>
                     <input
@@ -133,17 +140,17 @@ fn details(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
                 </button>
             </div>
             { problem_alert(problem.as_deref()) }
-            <p class="quiet">
+            <small>
                 { format!("Students get new problems in each attempt, and their best attempt \
                     counts. Every correct answer earns partial credit, and \
                     {PASSING_PERCENT}% counts as passing. Practice sets suit homework rather than \
                     exams because the student's browser knows the answers.") }
-            </p>
-            <p class="quiet">
+            </small>
+            <small>
                 { "This is a new set, so answers to earlier sets won't count toward it. To change \
                    an assignment that you've already given out, use “Edit an existing \
                    assignment…” above." }
-            </p>
+            </small>
         </>
     }
 }

@@ -2,7 +2,7 @@
 
 use kvorum_course::{Progress, Solutions};
 use kvorum_sim::counts::counted;
-use yew::{Callback, Html, component, html, use_state, use_state_eq};
+use yew::{Callback, Html, MouseEvent, component, html, use_state, use_state_eq};
 
 use crate::browser::download::{download, saved_status};
 use crate::browser::page;
@@ -22,7 +22,9 @@ const MAX_FILE_BYTES: usize = 300_000;
 
 #[component]
 pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
-    let (status, asks) = (use_state(String::new), use_state_eq(|| false));
+    let status = use_state(String::new);
+    let is_confirming = use_state_eq(|| false);
+
     let save = callback((props.progress.clone(), status.setter()), move |(progress, status), _| {
         download(FILE_NAME, progress.get().to_text());
         status.set(saved_status(format!("Saved as {FILE_NAME}.")));
@@ -33,66 +35,65 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
             status.set(text.map_or_else(|why| why, |text| merge_file(&progress, &text)));
         })
     };
-    let forget = {
-        let (progress, solutions) = (props.progress.clone(), props.solutions.clone());
-        let (responses, asks, status) = (props.responses.clone(), asks.setter(), status.setter());
-        let session = props.session.clone();
-        Callback::from(move |_| {
-            progress.change(|progress| *progress = Progress::default());
-            solutions.change(|solutions| *solutions = Solutions::default());
-            responses.change(|responses| *responses = PracticeResponses::default());
-            let practice_results = page::local_get(StorageKey::PracticeProgress.name());
-            session.send(PracticeEvent::DeleteProgress(practice_results));
-            asks.set(false);
-            status.set("Your progress has been reset.".to_string());
-        })
-    };
+    let handles = (props.clone(), is_confirming.setter(), status.setter());
+    let forget = callback(handles, |(student, is_confirming, status), _| {
+        delete_progress(student);
+        is_confirming.set(false);
+        status.set("Your progress has been reset.".to_string());
+    });
+
     let done = progress_summary(&props.progress.get());
     html! {
         <Dialog
-            class="dialog homework"
+            class="dialog small homework"
             id="progress-title"
             title="Your progress"
             on_close={closer(&props.session)}
         >
             <p>{ format!("{done} Your progress is saved only in this browser.") }</p>
             <div class="row">
-                <button type="button" class="button primary" onclick={save}>
-                    { "Save progress as a file" }
-                </button>
-                { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
                 <button
                     type="button"
-                    class="button"
-                    aria-expanded={asks.to_string()}
-                    onclick={toggle(&asks)}
+                    class="button compact"
+                    aria-expanded={is_confirming.to_string()}
+                    onclick={toggle(&is_confirming)}
                 >
                     { "Start over…" }
                 </button>
             </div>
-            if *asks {
-                <div class="homework-question" role="group" aria-label="Start over?">
-                    <p>
-                        { "Delete all your course progress and practice results? This can't be undone." }
-                    </p>
-                    <div class="row">
-                        <button type="button" class="button danger" onclick={forget}>
-                            { "Delete progress" }
-                        </button>
-                        <button type="button" class="button" onclick={toggle(&asks)}>
-                            { "Keep it" }
-                        </button>
-                    </div>
-                </div>
-            }
-            <p
-                role="status"
-                class="share-said"
-            >
-                { (*status).clone() }
-            </p>
+            if *is_confirming { { confirmation(forget, toggle(&is_confirming)) } }
+            <p role="status">{ status.as_str() }</p>
+            <div class="dialog-foot">
+                { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
+                <button type="button" class="button primary" onclick={save}>
+                    { "Save progress as a file" }
+                </button>
+            </div>
         </Dialog>
     }
+}
+
+fn confirmation(on_delete: Callback<MouseEvent>, on_keep: Callback<MouseEvent>) -> Html {
+    html! {
+        <div class="message-box stack" data-tone="fault" role="group" aria-label="Start over?">
+            <p>{ "Delete all your course progress and practice results? This can't be undone." }</p>
+            <div class="row">
+                <button type="button" class="button" onclick={on_delete}>
+                    { "Delete progress" }
+                </button>
+                <button type="button" class="button" onclick={on_keep}>{ "Keep it" }</button>
+            </div>
+        </div>
+    }
+}
+
+fn delete_progress(student: &StudentProps) {
+    student.progress.change(|progress| *progress = Progress::default());
+    student.solutions.change(|solutions| *solutions = Solutions::default());
+    student.responses.change(|responses| *responses = PracticeResponses::default());
+
+    let practice_results = page::local_get(StorageKey::PracticeProgress.name());
+    student.session.send(PracticeEvent::DeleteProgress(practice_results));
 }
 
 /// Merges a file's progress into the current one. Returns a message for the user.

@@ -102,7 +102,7 @@ impl NameField {
         });
 
         html! {
-            <div class="homework-question">
+            <div class="message-box stack" data-tone="warning">
                 <p>
                     { format!("This browser also has work by “{other}”. It will stay saved, but it \
                         won't be handed in with yours.") }

@@ -74,21 +74,23 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
                 { "A worksheet contains a lesson's questions, each with a picture of the cluster. \
                    The answer key starts on a separate page." }
             </p>
-            { choice("Lesson", &titles, *chosen, set_state(&chosen)) }
-            <div class="row">
-                <button type="button" class="button primary" onclick={on_save(Reader::Student)}>
-                    { "Save worksheet" }
-                </button>
+            <div class="row field-row">
+                { choice("Lesson", &titles, *chosen, set_state(&chosen)) }
+                { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
+            </div>
+            <small>
+                { "To print practice problems instead, choose “Make an assignment”, add a practice \
+                   set, and save its worksheet." }
+            </small>
+            <p role="status">{ status.as_str() }</p>
+            <div class="dialog-foot">
                 <button type="button" class="button" onclick={on_save(Reader::Teacher)}>
                     { "Save with answer key" }
                 </button>
-                { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
+                <button type="button" class="button primary" onclick={on_save(Reader::Student)}>
+                    { "Save worksheet" }
+                </button>
             </div>
-            <p class="quiet">
-                { "To print practice problems instead, choose “Make an assignment”, add a practice \
-                   set, and save its worksheet." }
-            </p>
-            <p class="share-said" role="status">{ (*status).clone() }</p>
         </Dialog>
     }
 }

@@ -13,7 +13,8 @@ use super::Class;
 use super::choices::OpenedSheet;
 use crate::browser::download::download;
 use crate::browser::files::{UNREADABLE, read_bytes};
-use crate::features::course::homework::parts::{choice, file_name, tick};
+use crate::features::course::homework::parts::{choice, file_name};
+use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::fields::file_button;
 use crate::ui::widgets::text::marked_text::problem_alert;
@@ -32,24 +33,27 @@ pub(super) fn section(class: &Class, gradebook: &Rc<Gradebook>, assignment_title
 
     html! {
         <>
-            <h3 id="desk-points">{ "Points for each task" }</h3>
-            <div class="desk-points" role="group" aria-labelledby="desk-points">
-                { for tasks.iter().map(|task| points_field(class, task)) }
+            <div class="group" role="group" aria-labelledby="points-title">
+                <h3 id="points-title">{ "Points for each task" }</h3>
+                <div class="field-grid">{ for tasks.iter().map(|task| points_field(class, task)) }</div>
+                { problem_alert(points_error.as_deref()) }
             </div>
-            { problem_alert(points_error.as_deref()) }
-            <div class="row desk-export">
-                <button
-                    type="button"
-                    class="button"
-                    disabled={points_error.is_some()}
-                    onclick={on_save}
-                >
-                    { "Save gradebook as CSV" }
-                </button>
-                { tick("Use decimal commas", style.decimal_comma, on_decimal_comma) }
-                { open_sheet_button(class) }
+            <div class="group desk-export">
+                <h3>{ "Export the grades" }</h3>
+                <div class="row">
+                    <button
+                        type="button"
+                        class="button"
+                        disabled={points_error.is_some()}
+                        onclick={on_save}
+                    >
+                        { "Save gradebook as CSV" }
+                    </button>
+                    { open_sheet_button(class) }
+                    { checkbox("Use decimal commas".into(), style.decimal_comma, &on_decimal_comma) }
+                </div>
+                if points_error.is_none() { { sheet_panel(class, gradebook, assignment_title) } }
             </div>
-            if points_error.is_none() { { sheet_panel(class, gradebook, assignment_title) } }
         </>
     }
 }
@@ -114,9 +118,9 @@ fn sheet_panel(class: &Class, gradebook: &Gradebook, assignment_title: &str) -> 
     };
 
     html! {
-        <div class="desk-sheet" role="group" aria-label="Your sheet">
+        <div class="panel stack" role="group" aria-label="Your sheet">
             <b>{ format!("{file_name} ({})", sheet.platform()) }</b>
-            { column_select(class, sheet, column) }
+            <div class="field-grid">{ column_select(class, sheet, column) }</div>
             { result }
         </div>
     }
@@ -146,10 +150,10 @@ fn filled_sheet(FilledSheet { text, filled, warnings }: FilledSheet, original_na
             <p role="status">
                 { format!("Filled in {}.", counted(filled as u64, "grade", "grades")) }
             </p>
-            { for warnings.iter().map(|warning| html! { <p><strong>{ warning }</strong></p> }) }
-            <button type="button" class="button primary" {onclick}>
-                { "Save filled-in sheet" }
-            </button>
+            for warning in &warnings { <p class="message-box" data-tone="warning">{ warning }</p> }
+            <div class="row">
+                <button type="button" class="button primary" {onclick}>{ "Save filled-in sheet" }</button>
+            </div>
         </>
     }
 }

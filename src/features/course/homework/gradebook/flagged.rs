@@ -19,8 +19,16 @@ pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
 
     html! {
         if !items.is_empty() {
-            <h3 id="desk-flagged">{ "Flagged submissions" }</h3>
-            <ul role="list" class="desk-flagged" aria-labelledby="desk-flagged">{ for items }</ul>
+            <div class="group">
+                <h3 id="flagged-title">{ "Flagged submissions" }</h3>
+                <ul
+                    role="list"
+                    class="lined-list gradebook-flagged"
+                    aria-labelledby="flagged-title"
+                >
+                    { for items }
+                </ul>
+            </div>
         }
     }
 }
@@ -38,8 +46,12 @@ fn item(class: &Class, student_name: &str, index: usize) -> Html {
         class.on_decision(move |decisions, _| decisions.set_accepted(&fingerprint, should_accept));
 
     html! {
-        <li key={index}>
-            <div><b>{ student_name }</b><p>{ status }</p><small>{ &graded.source }</small></div>
+        <li key={index} class="item-row">
+            <div>
+                <b>{ student_name }</b>
+                <p>{ status }</p>
+                <small>{ class.task_title(&graded.task) }</small>
+            </div>
             { item_button("Review", format!("Review: {student_name}"), class.on_open(index)) }
             if graded.can_be_accepted() || graded.is_accepted() {
                 { item_button(toggle_label, format!("{toggle_label}: {student_name}"), Some(on_toggle)) }

@@ -16,7 +16,7 @@ use std::rc::Rc;
 
 use kvorum_course::{
     Assignment, Gradebook, GradedSubmission, PracticeSubmission, Submissions, Task, assigned_tasks,
-    listed_answers,
+    listed_answers, task_title,
 };
 use kvorum_sim::counts::counted;
 use yew::{
@@ -81,24 +81,27 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
 
     html! {
         <>
-            <p class="class-verdict" role="status">{ status(&progress, &class) }</p>
-            <button
-                type="button"
-                class="button"
-                hidden={!matches!(*progress, GradingProgress::NoEngine)}
-                onclick={on_retry.reform(|_| ())}
-            >
-                { "Try again" }
-            </button>
-            <div class="desk">
-                if class.is_fully_graded() { { overview(&class, Option::as_ref(&assignment)) } }
+            <div class="row">
+                <p class="class-verdict" role="status">{ status(&progress, &class) }</p>
+                <button
+                    type="button"
+                    class="button"
+                    hidden={!matches!(*progress, GradingProgress::NoEngine)}
+                    onclick={on_retry.reform(|_| ())}
+                >
+                    { "Try again" }
+                </button>
             </div>
+            if class.is_fully_graded() { { overview(&class, Option::as_ref(&assignment)) } }
             { submissions::section(&class) }
-            <AssignmentPicker
-                label="Assignment link (to count only assigned tasks)"
-                link={link.to_string()}
-                on_link={set_state(&link)}
-            />
+            <div class="group">
+                <h3>{ "Add the assignment or more submissions" }</h3>
+                <AssignmentPicker
+                    label="Assignment link (to count only assigned tasks)"
+                    link={link.to_string()}
+                    on_link={set_state(&link)}
+                />
+            </div>
         </>
     }
 }
@@ -159,6 +162,12 @@ impl Class {
         self.graded.len() == self.collected.answers.len()
     }
 
+    fn task_title(&self, task_id: &str) -> String {
+        // Only the assignment knows the titles of the teacher's own challenges.
+        let assigned = self.assigned_tasks.iter().find(|task| task.id == task_id);
+        assigned.map_or_else(|| task_title(task_id), |task| task.title.clone())
+    }
+
     fn on_choice<T>(&self, change: impl Fn(&mut Choices, T) + 'static) -> Callback<T> {
         callback(self.choices.clone(), move |state, input| {
             let mut choices = Choices::clone(state);
@@ -210,7 +219,7 @@ impl Class {
 fn item_button(label: &str, full_label: String, onclick: Option<Callback<MouseEvent>>) -> Html {
     html! {
         if let Some(onclick) = onclick {
-            <button type="button" class="button" aria-label={full_label} {onclick}>
+            <button type="button" class="button compact" aria-label={full_label} {onclick}>
                 { label }
             </button>
         }

@@ -25,8 +25,10 @@ pub(super) fn misconceptions(class: &Class, gradebook: &Gradebook) -> Html {
 fn card_list(title: &'static str, cards: Vec<Html>) -> Html {
     html! {
         if !cards.is_empty() {
-            <h3>{ title }</h3>
-            <ol role="list" class="desk-hurdles" aria-label={title}>{ for cards }</ol>
+            <div class="group">
+                <h3>{ title }</h3>
+                <ol role="list" class="gradebook-cards" aria-label={title}>{ for cards }</ol>
+            </div>
         }
     }
 }
@@ -37,7 +39,7 @@ fn hard_task_card(class: &Class, overview: &Overview, task: &HardTask) -> Html {
     let on_open = task.example.and_then(|index| class.on_open(index));
 
     html! {
-        <li key={task.task}>
+        <li key={task.task} class="panel">
             <b>{ title }</b>
             <p>{ task.words(overview.students.len()) }</p>
             if let (Some((_, count)), Some(example)) = (&task.mistake, task.example) {
@@ -57,7 +59,7 @@ fn misconception_card(class: &Class, common: &CommonMisconception) -> Html {
     let on_review = class.on_review(common.example_submission, common.example_problem);
 
     html! {
-        <li key={common.misconception.id()}>
+        <li key={common.misconception.id()} class="panel">
             <b>{ common.misconception.kind().title() }</b>
             <p>{ format!("{} may be assuming that {belief}.", students(common.students)) }</p>
             { item_button("Show an example", format!("Show an example: {belief}"), on_review) }

@@ -2,7 +2,7 @@
 
 use kvorum_course::{Gradebook, GradedSubmission, Mark, Student, StudentRecord, Task};
 use kvorum_sim::counts::counted;
-use yew::{Html, html};
+use yew::{Html, classes, html};
 
 use super::Class;
 
@@ -12,22 +12,22 @@ pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     let rows = gradebook.students().map(|(student, record)| row(class, gradebook, student, record));
 
     html! {
-        <>
+        <div class="group">
             <h3>{ counted(gradebook.records.len() as u64, "student", "students") }</h3>
-            for warning in gradebook.warnings() { <p><strong>{ warning }</strong></p> }
-            <div class="desk-students" tabindex="0" role="group" aria-label="Students">
-                <table>
+            for warning in gradebook.warnings() { <p class="message-box" data-tone="warning">{ warning }</p> }
+            <div class="gradebook-table desk-students" tabindex="0" role="group" aria-label="Students">
+                <table class="table">
                     <thead>
                         <tr>{ for headings.map(|heading| html! { <th scope="col">{ heading }</th> }) }</tr>
                     </thead>
                     <tbody>{ for rows }</tbody>
                 </table>
             </div>
-            <p class="quiet">
+            <small>
                 { "Click a result to see the student's work. Minutes and hints are reported by \
                    each student's browser." }
-            </p>
-        </>
+            </small>
+        </div>
     }
 }
 
@@ -73,7 +73,8 @@ fn name_cell(student: &Student, record: &StudentRecord) -> Html {
                 <small translate="no">{ &contact }</small>
             }
             if record.is_late {
-                <small><strong>{ "Late" }</strong></small>
+                { " " }
+                <span class="tag">{ "Late" }</span>
             }
             if !unreadable.is_empty() {
                 <small title={unreadable.join("\n")}>
@@ -112,7 +113,7 @@ fn task_result(class: &Class, student_name: &str, task: &Task, index: usize, mar
     html! {
         <@{tag}
             type={onclick.is_some().then_some("button")}
-            class="desk-mark"
+            class={classes!("desk-mark", onclick.is_some().then_some("menu-item"))}
             data-passed={mark.has_passed().then_some("true")}
             title={graded.reason()}
             {onclick}

@@ -2,7 +2,7 @@
 
 use kvorum_course::{
     GradedSubmission, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_answers,
-    submissions_as_csv, task_title,
+    submissions_as_csv,
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
@@ -21,10 +21,15 @@ pub(super) fn section(class: &Class) -> Html {
     let on_save = callback(class.clone(), |class, _| save(class));
 
     html! {
-        <>
-            <h3>{ "All submissions" }</h3>
-            <div class="class-grades" tabindex="0" role="group" aria-label="Grades">
-                <table>
+        <div class="group">
+            <div class="panel-head">
+                <h3>{ "All submissions" }</h3>
+                <button type="button" class="button compact" onclick={on_save} disabled={!can_save}>
+                    { "Save as CSV" }
+                </button>
+            </div>
+            <div class="gradebook-table class-grades" tabindex="0" role="group" aria-label="Grades">
+                <table class="table">
                     <thead>
                         <tr>
                             for heading in ["From", "Task", "Result", "Actions", "Hints"] {
@@ -37,12 +42,7 @@ pub(super) fn section(class: &Class) -> Html {
                 </table>
             </div>
             for note in file_notes(&class.collected) { <p class="quiet">{ note }</p> }
-            <div class="row">
-                <button type="button" class="button" onclick={on_save} disabled={!can_save}>
-                    { "Save as CSV" }
-                </button>
-            </div>
-        </>
+        </div>
     }
 }
 
@@ -61,15 +61,12 @@ fn file_notes(Submissions { skipped, doubts, .. }: &Submissions) -> impl Iterato
 fn row(class: &Class, index: usize) -> Html {
     let graded = &class.graded[index];
     let name = if graded.name.is_empty() { &graded.source } else { &graded.name };
-    // Only the assignment knows the titles of the teacher's own challenges.
-    let assigned = class.assigned_tasks.iter().find(|task| task.id == graded.task);
-    let title = assigned.map_or_else(|| task_title(&graded.task), |task| task.title.clone());
     let open_label = if graded.practice().is_some() { "Review" } else { "Watch" };
 
     html! {
         <tr key={index} data-passed={graded.passed().then_some("true")}>
             <th scope="row">{ name }<small>{ &graded.source }</small></th>
-            <td>{ title }</td>
+            <td>{ class.task_title(&graded.task) }</td>
             <td>
                 { text_with_marks(&verdict(graded)) }
                 for detail in details(graded) { <small>{ detail }</small> }
