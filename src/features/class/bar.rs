@@ -186,10 +186,10 @@ pub(super) fn question_buttons(put: &ClassQuestion, on_command: &Callback<Comman
     };
     html! {
         <>
+            { button(Command::Withdraw, "Remove the question", "button") }
             if put.tally.is_none() {
                 { button(Command::Reveal, "Show all answers", "button primary") }
             }
-            { button(Command::Withdraw, "Remove the question", "button") }
         </>
     }
 }
@@ -205,13 +205,13 @@ fn name(props: &Props) -> Html {
         <div class="guide-small">
             <button
                 type="button"
-                class="button"
+                class="button text compact"
                 popovertarget={NAME_ID}
                 title="Change the name that the class sees"
             >
                 { words }
             </button>
-            <div id={NAME_ID} class="guide-popover" popover="auto">
+            <div id={NAME_ID} class="popup guide-popover" popover="auto">
                 <NameForm
                     name={view.name.clone()}
                     on_name={session.sender().reform(ParticipantEvent::Rename)}
@@ -241,7 +241,7 @@ fn NameForm(props: &NameProps) -> Html {
         })
     };
     html! {
-        <form class="class-name" {onsubmit}>
+        <form class="row field-row" {onsubmit}>
             <label class="field">
                 <span>{ "Your name (visible to the class)" }</span>
                 <input

@@ -22,6 +22,7 @@ use crate::model::keys::Shortcut;
 use crate::model::link_scope::LinkScope;
 use crate::model::startup::StorageKey;
 use crate::ui::session::{Session, SessionProps};
+use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::confirm::ConfirmButton;
 use crate::ui::widgets::dialog::{Dialog, close_then, closer};
 use crate::ui::widgets::events::{callback, switch_off, toggle};
@@ -60,22 +61,24 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
             on_close={closer(&props.session)}
         >
             if class.is_some_and(|class| class.has_ended) {
-                <p>
+                <p class="message-box">
                     <b>{ "The class has ended." }</b>
                     { " Everyone keeps a copy of the cluster. To start another class, restart \
                        Kvorum in your terminal." }
                 </p>
             } else if let Some(class) = class {
-                <Address addresses={class.addresses.clone()} />
-                { people(&class.people) }
-                { may_ask(class.class.may_ask, &on_command) }
+                <div class="group">
+                    <Address addresses={class.addresses.clone()} />
+                    { people(&class.people) }
+                    { request_policy(class.class.may_ask, &on_command) }
+                </div>
                 if let Some(put) = &class.class.question {
                     { put_question(put, class.counts(), &on_command) }
                 } else {
                     <QuestionForm on_command={on_question.clone()} />
                 }
             } else {
-                <p>
+                <p class="message-box">
                     { "To let students follow along on their phones and laptops, start Kvorum \
                        with " }
                     <code translate="no">{ "kvorum class" }</code>
@@ -92,7 +95,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
                 { tally_buttons(&tallies, render) }
             }
             <div
-                class="row dialog-foot"
+                class="dialog-foot"
             >
                 <button
                     type="button"
@@ -162,30 +165,32 @@ struct AddressProps {
 /// The address of the class, as text and as a full-screen QR code.
 #[component]
 fn Address(props: &AddressProps) -> Html {
-    let is_editor_open = use_state(|| false);
+    let is_code_open = use_state(|| false);
     let Some(address) = props.addresses.first() else {
         return html! {
-            <p class="problem">
+            <p class="message-box" data-tone="warning">
                 { "This computer isn't connected to a network, so no one else can join." }
             </p>
         };
     };
     html! {
-        <div class="class-address">
-            <p><code translate="no">{ address.clone() }</code></p>
-            <button type="button" class="button primary" onclick={toggle(&is_editor_open)}>
-                { "Show QR code" }
-            </button>
+        <>
+            <div class="item-row">
+                <p class="class-address" translate="no">{ address }</p>
+                <button type="button" class="button" onclick={toggle(&is_code_open)}>
+                    { "Show QR code" }
+                </button>
+            </div>
             if LinkScope::of(address) == LinkScope::ThisComputer {
-                <p class="problem">
+                <p class="message-box" data-tone="warning">
                     { "This address works only on this computer. To let students join, start \
                        Kvorum without --listen." }
                 </p>
             }
-            if *is_editor_open {
-                <QrDialog link={address.clone()} on_close={switch_off(&is_editor_open)} />
+            if *is_code_open {
+                <QrDialog link={address.clone()} on_close={switch_off(&is_code_open)} />
             }
-        </div>
+        </>
     }
 }
 
@@ -199,32 +204,21 @@ fn people(people: &[Person]) -> Html {
         (false, 0) => format!(": {}", names.join(", ")),
         (false, unnamed) => format!(": {}, and {unnamed} unnamed", names.join(", ")),
     };
-    html! {
-        <p class="class-people">
-            <b>{ counted(here.len() as u64, "participant", "participants") }</b>
-            { names }
-        </p>
-    }
+    html! { <p><b>{ counted(here.len() as u64, "participant", "participants") }</b>{ names }</p> }
 }
 
-fn may_ask(now: RequestPolicy, on_command: &Callback<Command>) -> Html {
-    let slowly = format!("One per person every {} seconds", RequestPolicy::REST_SECS);
-    let choice = |may_ask: RequestPolicy, words: &str| {
-        let onchange = on_command.reform(move |_: yew::Event| Command::MayAsk(may_ask));
-        html! {
-            <label class="choice">
-                <input type="radio" name="may-ask" checked={now == may_ask} {onchange} />
-                <span>{ words.to_string() }</span>
-            </label>
-        }
+fn request_policy(current: RequestPolicy, on_command: &Callback<Command>) -> Html {
+    let option = |policy: RequestPolicy, label: &str| {
+        let on_select = on_command.reform(move |_| Command::MayAsk(policy));
+        segment("may-ask", label, policy == current, on_select)
     };
+
     html! {
-        <fieldset class="choices">
-            <legend>{ "Requests from participants" }</legend>
-            { choice(RequestPolicy::Freely, "Unlimited") }
-            { choice(RequestPolicy::Slowly, &slowly) }
-            { choice(RequestPolicy::Never, "None") }
-        </fieldset>
+        <Segments legend="Requests from each participant">
+            { option(RequestPolicy::Freely, "Unlimited") }
+            { option(RequestPolicy::Slowly, &format!("One every {} s", RequestPolicy::REST_SECS)) }
+            { option(RequestPolicy::Never, "None") }
+        </Segments>
     }
 }
 
@@ -234,8 +228,8 @@ fn put_question(
     on_command: &Callback<Command>,
 ) -> Html {
     html! {
-        <section class="class-question" aria-label="Question for the class">
-            <p><b>{ text_with_marks(&question.text) }</b></p>
+        <section class="group" aria-label="Question for the class">
+            <h3>{ text_with_marks(&question.text) }</h3>
             { question::answers(question, None, None) }
             <p role="status">{ format!("{answered} of {here} have answered.") }</p>
             <div class="row">{ question_buttons(question, on_command) }</div>
@@ -268,10 +262,11 @@ fn QuestionForm(props: &CommandProps) -> Html {
         })
     };
     html! {
-        <form class="class-question" {onsubmit} novalidate=true aria-label="Ask the class">
+        <form class="group" {onsubmit} novalidate=true aria-label="Ask the class">
+            <h3>{ "New question" }</h3>
             <label class="field">
                 <span>{ "Ask the class" }</span>
-                <textarea ref={text} id="class-ask" rows="2" />
+                <textarea ref={text} id="class-ask" rows="1" />
             </label>
             <label class="field">
                 <span>{ "Answers, one per line" }</span>
@@ -283,7 +278,7 @@ fn QuestionForm(props: &CommandProps) -> Html {
                 />
             </label>
             { problem_alert(problem.as_deref()) }
-            <button type="submit" class="button">{ "Ask" }</button>
+            <div class="row"><button type="submit" class="button primary">{ "Ask" }</button></div>
         </form>
     }
 }

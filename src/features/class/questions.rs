@@ -121,31 +121,33 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
     let questions = read.as_deref().unwrap_or_default();
     let tallies = props.tallies.get();
     html! {
-        <section class="class-prepared" aria-labelledby="prepared-title">
+        <section class="group class-prepared" aria-labelledby="prepared-title">
             <h3 id="prepared-title">{ "Prepared questions" }</h3>
             { other_versions(&stored.versions, &on_version) }
-            <ol role="list" hidden={questions.is_empty()}>
+            <ol role="list" class="lined-list" hidden={questions.is_empty()}>
                 { for questions.iter().map(|prepared| question(props, &tallies, prepared)) }
             </ol>
             <details>
                 <summary>{ "Edit questions (reveals the correct answers)" }</summary>
-                <p>
-                    { "Use this format for each question, and mark the correct answer with an \
+                <div class="stack">
+                    <p>
+                        { "Use this format for each question, and mark the correct answer with an \
                        asterisk. The explanation is optional." }
-                </p>
-                <pre translate="no">{ EXAMPLE }</pre>
-                { area("Your questions (saved in this browser)", &text, 8, on_typed) }
-                <div class="row">
-                    // In UTF-8, a character has up to four bytes.
-                    { open_file("Replace from a file…", 4 * MAX_QUESTIONS_CHARS, on_file) }
-                    <button
-                        type="button"
-                        class="button"
-                        disabled={text.is_empty()}
-                        onclick={on_save}
-                    >
-                        { "Save to a file" }
-                    </button>
+                    </p>
+                    <pre class="message-box" translate="no">{ EXAMPLE }</pre>
+                    { area("Your questions (saved in this browser)", &text, 8, on_typed) }
+                    <div class="row">
+                        // In UTF-8, a character has up to four bytes.
+                        { open_file("Replace from a file…", 4 * MAX_QUESTIONS_CHARS, on_file) }
+                        <button
+                            type="button"
+                            class="button"
+                            disabled={text.is_empty()}
+                            onclick={on_save}
+                        >
+                            { "Save to a file" }
+                        </button>
+                    </div>
                 </div>
             </details>
             <p class="problem" role="status">
@@ -208,12 +210,12 @@ fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Ht
         })
     };
     html! {
-        <li>
+        <li class="item-row">
             <div>{ text_with_marks(&question.text) }<small>{ about }</small></div>
             if class.is_some() {
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     aria-label={format!("Ask: {}", question.text)}
                     disabled={waits}
                     title={waits.then_some("Finish the current question first")}
@@ -230,7 +232,7 @@ fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Ht
 pub(super) fn tally_buttons(tallies: &StoredValue<Tallies>, render: UseForceUpdateHandle) -> Html {
     let count = tallies.get().count();
     if count == 0 {
-        return html! { <div hidden=true /> };
+        return Html::default();
     }
     let [saved, forgotten] = [tallies.clone(), tallies.clone()];
     let on_confirm = move |()| {
@@ -240,12 +242,15 @@ pub(super) fn tally_buttons(tallies: &StoredValue<Tallies>, render: UseForceUpda
     };
     let questions = counted(count as u64, "question", "questions");
     html! {
-        <div class="row">
+        <div class="group">
+            <h3>{ "Poll results" }</h3>
             <p>{ format!("Results for {questions} are saved in this browser.") }</p>
-            <button type="button" class="button" onclick={move |_| save(&saved.get())}>
-                { "Save results" }
-            </button>
-            <ConfirmButton labels={["Delete results", "Yes, delete them"]} {on_confirm} />
+            <div class="row">
+                <button type="button" class="button" onclick={move |_| save(&saved.get())}>
+                    { "Save results" }
+                </button>
+                <ConfirmButton labels={["Delete results", "Yes, delete them"]} {on_confirm} />
+            </div>
         </div>
     }
 }
