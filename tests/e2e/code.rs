@@ -2,6 +2,7 @@
 
 use driver::code::{RAFT, VOTE_RULE, native_digest, without_vote_rule};
 use driver::{HoldMode, Outcome, Page, Site, Window, stories};
+use kvorum_course::EXERCISES;
 use thirtyfour::Key;
 
 use crate::looks::MEASURE;
@@ -62,6 +63,17 @@ async fn a_newcomer_deletes_the_vote_rule_sees_two_leaders_and_puts_it_back() ->
             Ok(())
         })
         .await
+}
+
+#[tokio::test]
+async fn the_toolbar_opens_the_first_exercise() -> Outcome {
+    let story = async |page: &Page| {
+        page.click("button", "Exercises").await?;
+
+        page.has_program(&EXERCISES[0].start()).await?;
+        Ok(page.wait_for_focus("group", "Task").await?)
+    };
+    Window::LAPTOP.open(PAUSED, story).await
 }
 
 #[tokio::test]

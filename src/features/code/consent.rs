@@ -22,19 +22,23 @@ pub(crate) fn ConsentDialog(props: &SessionProps) -> Html {
     });
     let programs = props.session.playground().programs_to_open();
     html! {
-        <Dialog class="dialog consent" title="This run has a program" on_close={&refuse}>
-            <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
-            <div>{ for programs.iter().map(program) }</div>
+        <Dialog
+            class="dialog consent"
+            id="consent-title"
+            title="This run has a program"
+            on_close={&refuse}
+        >
+            { for programs.iter().map(program) }
             <p>
                 { "The program can only control the simulated nodes. It can't access this page, \
                    your saved data, or the network." }
             </p>
-            <div class="row">
-                <button type="button" class="button primary" onclick={run}>
-                    { "Run the program" }
-                </button>
+            <div class="dialog-foot">
                 <button type="button" class="button" onclick={refuse.reform(|_| ())}>
                     { "Don't run it" }
+                </button>
+                <button type="button" class="button primary" onclick={run}>
+                    { "Run the program" }
                 </button>
             </div>
         </Dialog>
@@ -55,7 +59,7 @@ fn program(source: &Source) -> Html {
             <p>{ whose }</p>
             <details>
                 <summary>{ format!("View the source ({lines})") }</summary>
-                <pre translate="no" tabindex="0">{ source.text() }</pre>
+                <pre class="message-box" translate="no" tabindex="0">{ source.text() }</pre>
             </details>
         </div>
     }

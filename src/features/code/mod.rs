@@ -11,6 +11,7 @@ mod listing;
 pub(crate) mod module_panel;
 pub(crate) mod panel;
 pub(crate) mod props;
+mod reference;
 mod report;
 mod search;
 mod toolbar;

@@ -131,17 +131,19 @@ impl ModulePanel {
         let is_outdated = lab.is_some_and(|lab| lab.program.digest != module.digest)
             && ctx.props().session.playground().progress().is_none();
         html! {
-            <div class="workbench-bar">
+            <div class="row workbench-bar">
                 <h2>
                     { format!("Go, {} ", module.part) }
                     <span class="quiet" role="status">
                         { is_building.then_some("Building…") }
                     </span>
                 </h2>
-                <select aria-label="File" translate="no" {onchange}>{ for options }</select>
+                <select class="compact" aria-label="File" translate="no" {onchange}>
+                    { for options }
+                </select>
                 <button
                     type="button"
-                    class="button"
+                    class="button text compact"
                     onclick={with_session(save)}
                     title="Save the compiled program as a file that runs on any Kvorum page"
                 >
@@ -150,7 +152,7 @@ impl ModulePanel {
                 if is_outdated {
                     <button
                         type="button"
-                        class="button"
+                        class="button text compact"
                         onclick={with_session(|session, _| module_runs::run_last_build(session))}
                         title="This run uses a different version of your code. Replay it with the \
                             version in your folder."
@@ -160,7 +162,7 @@ impl ModulePanel {
                 } else if lab.is_none() {
                     <button
                         type="button"
-                        class="button"
+                        class="button text compact"
                         onclick={with_session(|session, _| module_runs::leave(session))}
                         title="Start over without this module. This run stays in Saved runs."
                     >
@@ -175,7 +177,7 @@ impl ModulePanel {
         if let Some(BuildState::Failed(message)) = lab.map(|lab| &lab.build) {
             return html! {
                 <div
-                    class="workbench-report"
+                    class="message-box workbench-report"
                     data-tone="fault"
                     tabindex="0"
                     role="group"

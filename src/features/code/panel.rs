@@ -9,11 +9,11 @@ use kvorum_render::format::sentences::sentence;
 use kvorum_script::examples::EXAMPLES;
 use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::{Failure, Source, engine};
-use yew::{Component, Context, Html, KeyboardEvent, html};
+use yew::{Callback, Component, Context, Html, KeyboardEvent, MouseEvent, html};
 
 use crate::browser::keyboard::is_composing;
 use crate::browser::preferences::preferred_speed;
-use crate::browser::{focus, load_failure, page};
+use crate::browser::{focus, load_failure, offline, page};
 use crate::features::code::drafts::Draft;
 use crate::features::code::editor::{self, Editor};
 use crate::features::code::examples;
@@ -168,35 +168,46 @@ impl Component for CodePanel {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let parts = [self.script, ctx.props().session.state().programs.engine()];
-        let has_failed = parts.contains(&LoadState::Failed) && !parts.contains(&LoadState::Loading);
-        let failure = if load_failure::is_host_reachable() {
-            "Couldn't load the editor. Its files may be missing from this site."
-        } else {
-            "Couldn't load the editor. Check your connection."
-        };
+        let is_hidden = !ctx.props().is_shown;
+        let is_ready = self.script == LoadState::Loaded && self.seen.is_some();
+
         html! {
-            <section class="workbench" aria-label="Code" hidden={!ctx.props().is_shown}>
-                if self.script == LoadState::Loaded && self.seen.is_some() {
-                    { self.contents(ctx) }
-                } else if has_failed {
-                    { failed_part(failure, ctx.link().callback(|_| Message::Load)) }
-                } else if ctx.props().session.state().programs.is_engine_building() {
-                    <p class="awaited" role="status">
-                        { "The JavaScript engine is still building, and the editor will open when \
-                           it's ready. Check your terminal for progress." }
-                    </p>
-                } else {
-                    <p class="awaited" role="status">
-                        { "Loading the editor and JavaScript engine (a one-time 2 MB download)…" }
-                    </p>
+            <>
+                // The task is outside of the panel so that the app's grid can put it above the cluster.
+                if is_ready && let Some(work) = &self.work {
+                    <section class="exercise-task" aria-label="Build it" hidden={is_hidden}>
+                        { work.task(&self.draft.text, &ctx.link().callback(Message::GoTo)) }
+                    </section>
                 }
-            </section>
+                <section
+                    class="workbench"
+                    aria-label="Code"
+                    hidden={is_hidden}
+                >
+                    if is_ready { { self.contents(ctx) } } else { { self.loading_status(ctx) } }
+                </section>
+            </>
         }
     }
 }
 
 impl CodePanel {
+    fn loading_status(&self, ctx: &Context<Self>) -> Html {
+        let state = ctx.props().session.state();
+        let parts = [self.script, state.programs.engine()];
+        if parts.contains(&LoadState::Failed) && !parts.contains(&LoadState::Loading) {
+            return load_error(ctx.link().callback(|_| Message::Load));
+        }
+
+        let status = if state.programs.is_engine_building() {
+            "The JavaScript engine is still building, and the editor will open when it's ready. \
+             Check your terminal for progress."
+        } else {
+            "Loading the editor and JavaScript engine (a one-time 2 MB download)…"
+        };
+        html! { <p class="awaited" role="status">{ status }</p> }
+    }
+
     fn contents(&self, ctx: &Context<Self>) -> Html {
         let (Props { session, pool, progress, .. }, link) = (ctx.props(), ctx.link());
         let on_ask = &session.sender();
@@ -227,7 +238,6 @@ impl CodePanel {
             <>
                 if let Some(work) = work {
                     { work.bar(&self.draft.text, &on_step, on_ask) }
-                    { work.task(&self.draft.text, &report.on_line) }
                 } else {
                     <Toolbar
                         session={session.clone()}
@@ -450,6 +460,20 @@ impl CodePanel {
             None => (String::new(), None),
         };
     }
+}
+
+fn load_error(on_retry: Callback<MouseEvent>) -> Html {
+    // Until the user dismisses it, a notice already offers the new version.
+    if offline::is_outdated() && offline::has_new_version() {
+        return html! { <p class="awaited">{ "The editor will open once you've updated." }</p> };
+    }
+
+    let message = if load_failure::is_host_reachable() {
+        "Couldn't load the editor. Its files may be missing from this site."
+    } else {
+        "Couldn't load the editor. Check your connection."
+    };
+    failed_part(message, on_retry)
 }
 
 /// Tab indents, so Escape leaves the editor.

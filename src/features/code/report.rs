@@ -18,6 +18,7 @@ use yew::{Callback, Html, MouseEvent, html};
 
 use crate::features::code::finding::Finding;
 use crate::features::code::props::Props;
+use crate::features::code::reference::api_reference;
 use crate::model::Event;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
@@ -162,7 +163,7 @@ impl<'a> Report<'a> {
         let shown_change = || playground.change().filter(|change| self.shows(change));
         html! {
             <div
-                class="workbench-report"
+                class="message-box workbench-report"
                 data-tone={tone}
                 tabindex="0"
                 role="group"
@@ -182,7 +183,9 @@ impl<'a> Report<'a> {
                     <div>{ shown_change().map(|change| self.change(change)) }</div>
                     <div>{ self.story() }</div>
                 }
-                { if is_module { Html::default() } else { reference() } }
+                if !is_module {
+                    { api_reference() }
+                }
             </div>
         }
     }
@@ -223,7 +226,9 @@ impl<'a> Report<'a> {
     fn offer(&self, words: &str) -> Html {
         html! {
             <div class="row">
-                <button type="button" class="button" onclick={&self.on_run}>{ words }</button>
+                <button type="button" class="button compact" onclick={&self.on_run}>
+                    { words }
+                </button>
             </div>
         }
     }
@@ -305,7 +310,7 @@ impl<'a> Report<'a> {
                 <div class="row" hidden={self.advice.is_some()}>
                     <button
                         type="button"
-                        class="button"
+                        class="button compact"
                         onclick={self.session.on_click(Shortcut::Checks)}
                         title="Open the Checks tab"
                     >
@@ -382,7 +387,7 @@ impl<'a> Report<'a> {
                 <p>{ format!("Your last edit changes the following at {at}:") }</p>
                 <ul role="list">{ for change.nodes.iter().map(node) }</ul>
                 <div class="row">
-                    <button type="button" class="button" onclick={compare}>
+                    <button type="button" class="button compact" onclick={compare}>
                         { "Compare both versions" }
                     </button>
                 </div>
@@ -420,7 +425,7 @@ impl<'a> Report<'a> {
             <>
                 <div class="row">
                     <b>{ format!("This run has {count}") }</b>
-                    <button type="button" class="button" onclick={again}>
+                    <button type="button" class="button compact" onclick={again}>
                         { "Play from the start" }
                     </button>
                 </div>
@@ -486,28 +491,5 @@ pub(super) fn explain(session: &Session) {
     if let Some(property) = property {
         // If this is refused, the report just omits the facts.
         session.send(Event::Background(Input::Why(Question::Broken(property))));
-    }
-}
-
-/// A short reference of the programs' API.
-fn reference() -> Html {
-    const LINES: [&str; 6] = [
-        "Kvorum calls `start(node)`, `timer(node, name)`, `receive(node, from, msg)` and \
-         `request(node, id, op)`.",
-        "`this` holds the node's in-memory state. `node.save(data)` writes to disk, and `start` \
-         can read the data back from `node.saved`.",
-        "`node.send(to, msg)` sends a message to another node's `receive`. `node.setTimer(name, \
-         ms)` calls `timer` once, unless you reset it or call `node.stopTimer(name)` first.",
-        "`node.id` is this node's name, and `node.peers` lists the others. `node.now` is its clock \
-         in milliseconds, and `node.random()` returns a number between 0 and 1.",
-        "`op` is `{ type, key, value, from }`. Respond with `node.reply(id, before)`, where \
-         `before` is the key's previous value, or with `node.redirect(id, to)`.",
-        "`node.log(…)` prints a line here. To send a request, click “You” in the cluster view.",
-    ];
-    html! {
-        <details>
-            <summary>{ "API reference" }</summary>
-            { for LINES.map(|line| html! { <p>{ text_with_marks(line) }</p> }) }
-        </details>
     }
 }

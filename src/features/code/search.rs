@@ -72,7 +72,7 @@ pub(super) fn Search(props: &Props) -> Html {
     let is_vote =
         matches!(&status.stage, SearchPhase::Found(find) if find.property == Property::OneVote);
     html! {
-        <div class="workbench-search">
+        <div class="row workbench-search">
             <button
                 type="button"
                 class="button primary"

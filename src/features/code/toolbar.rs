@@ -40,12 +40,12 @@ pub(super) fn Toolbar(props: &Props) -> Html {
     let file = origin.map_or_else(|| "program.js".to_string(), Example::file);
     let save = move |_| download(&file, source.text());
     html! {
-        <div class="workbench-bar">
+        <div class="row workbench-bar">
             <h2>{ name }</h2>
             { nodes(props) }
             <button
                 type="button"
-                class="button"
+                class="button text compact"
                 disabled={original.is_none()}
                 onclick={reset}
                 title="Restore the example. Your version stays available under “Open…”."
@@ -54,22 +54,27 @@ pub(super) fn Toolbar(props: &Props) -> Html {
             </button>
             <button
                 type="button"
-                class="button"
+                class="button text compact"
                 aria-haspopup="dialog"
                 onclick={set_open.reform(|_| true)}
             >
                 { "Open…" }
             </button>
-            <button type="button" class="button" onclick={save} title="Save the program as a file">
+            <button
+                type="button"
+                class="button text compact"
+                onclick={save}
+                title="Save the program as a file"
+            >
                 { "Save" }
             </button>
             <button
                 type="button"
-                class="button"
+                class="button text compact"
                 onclick={props.on_build.reform(|_| ())}
-                title="Write your own Raft in eight exercises"
+                title="Build it: write your own Raft in eight exercises"
             >
-                { "Build it" }
+                { "Exercises" }
             </button>
             if *is_open {
                 <OpenProgramDialog
@@ -108,6 +113,7 @@ fn nodes(props: &Props) -> Html {
         .reform(move |event| choices.get(selected_index(event)).cloned().unwrap_or_default());
     html! {
         <select
+            class="compact"
             aria-label="Nodes that run the program"
             title="The other nodes run the built-in Raft"
             {onchange}
@@ -133,10 +139,10 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
         let onclick = props.on_close.reform(move |_| on_open.emit(text.clone()));
         html! {
             <li>
-                <button type="button" class="button" {onclick}>
+                <button type="button" class="menu-item" {onclick}>
                     <b>{ name }</b>
                     { " " }
-                    <span class="quiet">{ about }</span>
+                    <small>{ about }</small>
                 </button>
             </li>
         }
@@ -150,16 +156,26 @@ fn OpenProgramDialog(props: &OpenProps) -> Html {
         EXAMPLES.iter().map(|example| row(example.file(), example.about.into(), example.text));
     html! {
         <Dialog
-            class="dialog programs"
+            class="dialog small programs"
             id="programs-title"
             title="Open a program"
             on_close={&props.on_close}
         >
-            <h3>{ "Examples" }</h3>
-            <ul role="list">{ for example_rows }</ul>
-            <h3 hidden={drafts.is_empty()}>{ "Your drafts in this browser" }</h3>
-            <ul role="list" hidden={drafts.is_empty()}>{ for drafts.iter().map(draft) }</ul>
-            <div class="row">{ open_button(&props.session, props.on_close.clone()) }</div>
+            <div class="group">
+                <h3>{ "Examples" }</h3>
+                <ul role="list">{ for example_rows }</ul>
+            </div>
+            if !drafts.is_empty() {
+                <div class="group">
+                    <h3>{ "Your drafts in this browser" }</h3>
+                    <ul role="list">{ for drafts.iter().map(draft) }</ul>
+                </div>
+            }
+            <div
+                class="dialog-foot"
+            >
+                { open_button(&props.session, props.on_close.clone()) }
+            </div>
         </Dialog>
     }
 }

@@ -275,6 +275,11 @@ async fn the_editor_offers_the_next_version_once_the_host_has_replaced_its_files
                 host.gets_the_next_build();
 
                 page.menu("Code").await?;
+                // The editor makes the offer only after the notice has been dismissed.
+                page.sees("The editor will open once you've updated.").await?;
+                page.find("button", "Use it now").await?;
+                assert!(page.find_all("button", "Use the new version").await?.is_empty());
+                page.click("button", "OK: close this message").await?;
                 page.click("button", "Use the new version").await?;
 
                 page.until("the next version", async || Ok(is_next(page).await.then_some(())))

@@ -139,7 +139,7 @@ impl ExerciseState {
                 } else {
                     props.progress.change(|progress| progress.watch(&self.exercise.slug()));
                 }
-                focus::set_when_rendered(".workbench-search > .primary");
+                focus::set_when_rendered("#run-tests");
                 return Some(self.exercise.solution());
             }
             ExerciseMessage::Own => return self.own.take(),

@@ -40,22 +40,14 @@ impl ExerciseState {
         });
         let (saved, is_reset) = (text.to_string(), self.before_reset.is_some());
         html! {
-            <div class="workbench-bar">
+            <div class="row workbench-bar">
                 <h2 class="hidden">{ "Build it" }</h2>
-                <select class="workbench-stages" aria-label="Exercise" {onchange}>
+                <select class="compact workbench-stages" aria-label="Exercise" {onchange}>
                     { for EXERCISES.iter().map(option) }
                 </select>
                 <button
                     type="button"
-                    class="button"
-                    onclick={on_ask.reform(|_| GuideRequest::StopBuilding)}
-                    title="Your program is saved in this browser"
-                >
-                    { "Exit" }
-                </button>
-                <button
-                    type="button"
-                    class="button"
+                    class="button text compact"
                     disabled={!is_reset && text == exercise.start()}
                     onclick={on_step.reform(|_| ExerciseMessage::Reset)}
                     title={(!is_reset).then_some("Restore the starter code")}
@@ -64,11 +56,19 @@ impl ExerciseState {
                 </button>
                 <button
                     type="button"
-                    class="button"
+                    class="button text compact"
                     onclick={move |_| download(&format!("{}.js", exercise.id), saved.as_str())}
                     title="Save the program as a file"
                 >
                     { "Save" }
+                </button>
+                <button
+                    type="button"
+                    class="button text compact"
+                    onclick={on_ask.reform(|_| GuideRequest::StopBuilding)}
+                    title="Your program is saved in this browser"
+                >
+                    { "Exit" }
                 </button>
             </div>
         }
@@ -105,7 +105,12 @@ impl ExerciseState {
             "Replace your program with the solution? Your submission will show that you viewed it."
         };
         html! {
-            <div key="doubt" class="workbench-search" role="group" aria-label="Show the solution?">
+            <div
+                key="doubt"
+                class="row workbench-search"
+                role="group"
+                aria-label="Show the solution?"
+            >
                 <span>{ question }</span>
                 <button type="button" class="button" onclick={on_show}>{ "Show it" }</button>
                 <button type="button" class="button" id="stage-solution" onclick={on_cancel}>
@@ -141,11 +146,15 @@ impl ExerciseState {
         };
         let hint_label =
             if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") };
+        // After a pass, the report has the button for the next step.
+        let has_passed = self.verdict.as_ref().is_some_and(|verdict| verdict.failed.is_none());
+
         html! {
-            <div key="buttons" class="workbench-search">
+            <div key="buttons" class="row workbench-search">
                 <button
                     type="button"
-                    class="button primary"
+                    id="run-tests"
+                    class={if has_passed { "button" } else { "button primary" }}
                     disabled={!is_valid}
                     onclick={on(|| ExerciseMessage::Test)}
                 >
