@@ -150,7 +150,7 @@ fn filled_sheet(FilledSheet { text, filled, warnings }: FilledSheet, original_na
             <p role="status">
                 { format!("Filled in {}.", counted(filled as u64, "grade", "grades")) }
             </p>
-            for warning in &warnings { <p class="message-box" data-tone="warning">{ warning }</p> }
+            for warning in warnings.iter() { <p class="message-box" data-tone="warning">{ warning }</p> }
             <div class="row">
                 <button type="button" class="button primary" {onclick}>{ "Save filled-in sheet" }</button>
             </div>
