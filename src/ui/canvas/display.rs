@@ -1,6 +1,6 @@
 //! Draws a display list on a canvas.
 
-use kvorum_render::display::{Align, DisplayList, Font, HALO, Item, Paint, Stroke};
+use kvorum_render::display::{Align, DisplayList, Font, Item, Paint, Stroke};
 use wasm_bindgen::JsValue;
 use web_sys::CanvasRenderingContext2d;
 
@@ -52,14 +52,9 @@ pub(crate) fn draw(
                     stroke_path(ctx, palette, edge);
                 }
             }
-            Item::Text { at: (x, y), ref text, font, color, halo } => {
+            Item::Text { at: (x, y), ref text, font, color } => {
                 ctx.set_global_alpha(1.0);
                 set_font(ctx, palette, font);
-                if let Some(halo) = halo {
-                    ctx.set_stroke_style_str(palette.get(halo));
-                    ctx.set_line_width(HALO);
-                    let _ = ctx.stroke_text(text, x, y);
-                }
                 ctx.set_fill_style_str(palette.get(color));
                 let _ = ctx.fill_text(text, x, y);
             }

@@ -35,15 +35,12 @@ pub struct DisplayList {
 pub enum Item {
     Line { points: Vec<Point>, stroke: Stroke, opacity: f64 },
     Rect { place: Rect, radius: f64, fill: Paint, edge: Option<Stroke>, opacity: f64 },
-    // A text is vertically centered on its point. A halo keeps lines from crossing the letters.
-    Text { at: Point, text: String, font: Font, color: Color, halo: Option<Color> },
+    // A text is vertically centered on its point.
+    Text { at: Point, text: String, font: Font, color: Color },
     Sign { at: Point, sign: Sign, scale: f64, own: Paint },
     // Hides what later items draw outside of the area. It replaces the previous clip.
     Clip(Option<Rect>),
 }
-
-/// The width of a text's halo.
-pub const HALO: f64 = 5.0;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Stroke {
@@ -98,7 +95,7 @@ impl DisplayList {
     }
 
     fn text(&mut self, at: Point, text: String, font: Font, color: Color) {
-        self.items.push(Item::Text { at, text, font, color, halo: None });
+        self.items.push(Item::Text { at, text, font, color });
     }
 
     /// Adds a sign that belongs to no term, at its natural size.

@@ -7,6 +7,7 @@ use kvorum_playground::view::{MarkKind, MessageEnd};
 
 use super::axis::Grid;
 use super::{Align, DisplayList, Focus, Font, Item, Stroke};
+use crate::geometry::Point;
 use crate::geometry::layout::Rect;
 use crate::geometry::operations::{
     BAR_HEIGHT, BOTTOM, Chart, LEFT, TITLE, TOP, room_beside, shortened,
@@ -16,6 +17,10 @@ use crate::geometry::signs::{self, Color};
 // Distances in pixels.
 const LABEL_PADDING: f64 = 5.0;
 const ROOM_FOR_FAULT_MARK: f64 = 16.0;
+/// The gap between the outline and the fill of a write that hasn't been acknowledged.
+const FILL_INSET: f64 = 3.0;
+/// How far the patch behind a label extends to its left and right.
+const PATCH_PADDING: f64 = 2.0;
 
 /// Draws the operations.
 pub struct OperationsPainter<'a> {
@@ -51,31 +56,44 @@ impl OperationsPainter<'_> {
         let title = format!("{}{mark}", shortened(&history.key));
         list.text((LEFT + 2.0, top + TITLE / 2.0), title, Font::Name(Align::Left), color);
 
-        for (place, bar) in history.bars.iter().enumerate() {
-            let is_wrong = contrary.contains(&place) || self.stale_reads.contains(bar.id);
-            self.bar(list, top, bar, is_wrong);
+        let is_wrong = |index: usize| {
+            contrary.contains(&index) || self.stale_reads.contains(history.bars[index].id)
+        };
+        for (index, bar) in history.bars.iter().enumerate() {
+            self.bar(list, top, bar, is_wrong(index));
         }
-        self.order(list, top, order.iter().map(|place| &history.bars[*place]));
-        for (place, bar) in history.bars.iter().enumerate() {
-            list.items.extend(self.label(top, history, bar, contrary.contains(&place)));
+        self.order(list, top, order.iter().map(|index| &history.bars[*index]));
+        for (index, bar) in history.bars.iter().enumerate() {
+            self.label(list, top, history, bar, is_wrong(index));
         }
     }
 
     fn bar(&self, list: &mut DisplayList, top: f64, bar: &Bar, is_wrong: bool) {
         let (left, right, middle) = self.chart.bar(top, bar);
+        let outline = Rect::around(left.midpoint(right), middle, (right - left, BAR_HEIGHT));
         let edge = match (self.focus == Some(Focus::Request(bar.id)), is_wrong) {
             (true, _) => Stroke::new(Color::Ink, 3.0),
             (false, true) => Stroke::new(Color::Fault, 3.0),
+            (false, false) if bar.ended.is_none() => Stroke::new(Color::Faint, 1.5),
             (false, false) => Stroke::new(Color::Client, 1.5),
         };
         let is_dashed = !bar.is_judged || bar.is_unknown;
+
+        // Dashes that touched the fill would look like a ragged edge, so the fill keeps clear.
+        let has_inset_fill = is_unacknowledged_write(bar);
+        let background = if has_inset_fill { Color::Surface } else { fill(bar, is_wrong) };
         list.items.push(Item::Rect {
-            place: Rect::around(left.midpoint(right), middle, (right - left, BAR_HEIGHT)),
+            place: outline,
             radius: 5.0,
-            fill: fill(bar, is_wrong).into(),
+            fill: background.into(),
             edge: Some(if is_dashed { edge.dashed([4.0, 3.0]) } else { edge }),
-            opacity: if bar.ended.is_none() { 0.6 } else { 1.0 },
+            opacity: 1.0,
         });
+        if has_inset_fill {
+            let width = (outline.width - 2.0 * FILL_INSET).max(0.0);
+            list.items.push(patch((outline.x, middle), width, fill(bar, is_wrong)));
+        }
+
         if is_wrong {
             list.mark((right + 9.0, middle), signs::mark(MarkKind::Fault));
         }
@@ -93,12 +111,19 @@ impl OperationsPainter<'_> {
         }
     }
 
-    /// An operation's label, which goes on its bar or beside it. Crowded bars may get none.
-    fn label(&self, top: f64, history: &KeyHistory, bar: &Bar, is_wrong: bool) -> Option<Item> {
+    /// Adds an operation's label, on its bar or beside it. Crowded bars may get none.
+    fn label(
+        &self,
+        list: &mut DisplayList,
+        top: f64,
+        history: &KeyHistory,
+        bar: &Bar,
+        is_wrong: bool,
+    ) {
         let axis = self.chart.axis;
         let (left, right, middle) = self.chart.bar(top, bar);
         if right < axis.left {
-            return None;
+            return;
         }
 
         let client = (self.client_name)(bar.client);
@@ -108,14 +133,19 @@ impl OperationsPainter<'_> {
 
         let dot = bar.effect.map(|effect| axis.x(effect));
         let inside = (left.max(LEFT) + LABEL_PADDING, right - LABEL_PADDING);
-        let (x, color, halo) = match room_beside(dot, inside, width) {
-            Some(x) if bar.is_write => (x, Color::OnClient, fill(bar, is_wrong)),
-            Some(x) => (x, Color::Ink, Color::Surface),
-            None => (self.label_x_outside(history, bar, width)?, Color::Ink, Color::Surface),
+        let x_inside = room_beside(dot, inside, width);
+        let Some(x) = x_inside.or_else(|| self.label_x_outside(history, bar, width)) else {
+            return;
+        };
+        let (color, background) = if x_inside.is_some() && bar.is_write {
+            (Color::OnClient, fill(bar, is_wrong))
+        } else {
+            (Color::Ink, Color::Surface)
         };
 
-        let font = Font::Mono(Align::Left);
-        Some(Item::Text { at: (x, middle), text, font, color, halo: Some(halo) })
+        // The patch hides the line of the linearization, which would strike through the letters.
+        list.items.push(patch((x + width / 2.0, middle), width + 2.0 * PATCH_PADDING, background));
+        list.text((x, middle), text, Font::Mono(Align::Left), color);
     }
 
     /// Finds room for a label after its bar, or else before it.
@@ -138,10 +168,25 @@ impl OperationsPainter<'_> {
     }
 }
 
+/// Whether the bar is a write that's pending or has timed out.
+fn is_unacknowledged_write(bar: &Bar) -> bool {
+    bar.is_write && (bar.ended.is_none() || bar.is_unknown)
+}
+
 fn fill(bar: &Bar, is_wrong: bool) -> Color {
-    match (bar.is_write, is_wrong) {
-        (false, _) => Color::Surface,
-        (true, false) => Color::Client,
-        (true, true) => Color::Fault,
+    if !bar.is_write {
+        Color::Surface
+    } else if is_wrong {
+        Color::Fault
+    } else if is_unacknowledged_write(bar) {
+        Color::Faint
+    } else {
+        Color::Client
     }
+}
+
+/// A plain rectangle that's low enough to fit inside a bar's outline.
+fn patch((x, y): Point, width: f64, color: Color) -> Item {
+    let place = Rect::around(x, y, (width, BAR_HEIGHT - 2.0 * FILL_INSET));
+    Item::Rect { place, radius: 2.0, fill: color.into(), edge: None, opacity: 1.0 }
 }

@@ -4,7 +4,7 @@
 //! out of the file.
 
 use super::svg::{Svg, TextStyle};
-use crate::display::{Align, DisplayList, Font, HALO, Item, Stroke};
+use crate::display::{Align, DisplayList, Font, Item, Stroke};
 use crate::geometry::Point;
 use crate::geometry::layout::Rect;
 
@@ -30,16 +30,8 @@ pub(super) fn draw(svg: &mut Svg, list: &DisplayList) {
                 svg.rect(&place, radius, &format!("fill=\"{fill}\" opacity=\"{opacity}\" {edge}"));
             }
             Item::Text { at, .. } | Item::Sign { at, .. } if at.0 < left => {}
-            Item::Text { at: (x, y), ref text, font, color, halo } => {
-                let (baseline, style) = ((x, y + 4.0), text_style(font));
-                if let Some(halo) = halo.map(|halo| svg.colors.of(halo, "")) {
-                    svg.open(&format!(
-                        "stroke=\"{halo}\" stroke-width=\"{HALO}\" stroke-linejoin=\"round\""
-                    ));
-                    svg.text(baseline, style, halo, text);
-                    svg.close();
-                }
-                svg.text(baseline, style, svg.colors.of(color, ""), text);
+            Item::Text { at: (x, y), ref text, font, color } => {
+                svg.text((x, y + 4.0), text_style(font), svg.colors.of(color, ""), text);
             }
             Item::Sign { at, sign, scale, own } => {
                 svg.sign(sign, at, scale, (svg.colors.paint(own), ""));
