@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use kvorum_determinism::time::Time;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
 use kvorum_playground::view::{
     BranchDivergence, BranchView, DivergentStep, NodeView, RequestFacts, Subject, View,
@@ -24,7 +24,11 @@ use crate::cluster::placement::{Placement, use_placement};
 use crate::cluster::props::ClusterSnapshot;
 use crate::ui::frame_context::FrameContext;
 use crate::ui::session::Session;
+use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
+
+/// How far *Rewind and branch* goes back at most.
+const MAX_REWIND: Duration = Duration::from_secs(1);
 
 /// A snapshot of the branch in the second cluster view. Its nodes are in `nodes`, not in `view`.
 #[derive(Clone, Default, PartialEq)]
@@ -83,7 +87,7 @@ pub(crate) fn split_view(
     html! {
         <div class="split-view">
             if is_real {
-                <section class="split-view-bar" aria-label="Side by side">
+                <section class="row split-view-bar" aria-label="Side by side">
                     <p>
                         { "A simulated cluster runs beside the real one, and everything you do \
                            applies to both." }
@@ -112,19 +116,23 @@ fn divergence_bar(
 ) -> Html {
     let status = match divergence {
         None => "Looking for the first event that differs…".to_string(),
-        Some(BranchDivergence::Nowhere) => "The two branches are identical so far.".to_string(),
+        Some(BranchDivergence::Nowhere) => {
+            "The two branches are identical so far. Do something different on the left, such as \
+             killing a node."
+                .to_string()
+        }
         Some(BranchDivergence::At { .. }) => "The branches first differ at ".to_string(),
     };
     let diverged_at = divergence.and_then(BranchDivergence::at);
     let timestamp = diverged_at.map(|time| html! { <b>{ clock_text(time) }</b> });
 
     html! {
-        <section class="split-view-bar" aria-label="Where they differ">
+        <section class="row split-view-bar" aria-label="Where they differ">
             <p role="status">{ status }{ timestamp }</p>
             if let Some(time) = diverged_at {
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     title="Jump to the first event that differs"
                     onclick={session.on_click(Input::Seek(time))}
                 >
@@ -181,9 +189,9 @@ fn describe_step(step: Option<&DivergentStep>) -> String {
 fn branch_heading(name: &str, view: &View, now: Time) -> Html {
     let violation = view.summary.violation.as_ref();
     let (tone, verdict) = match violation {
-        Some(violation) => ("broken", format!("✗ {} violated", violation.what)),
+        Some(violation) => ("fault", format!("✗ {} violated", violation.what)),
         None if view.summary.is_unjudged => ("unjudged", "? Not checked".to_string()),
-        None => ("sound", "✓ No violations".to_string()),
+        None => ("good", "✓ No violations".to_string()),
     };
     let tooltip = violation.map(|violation| violation.sentence.clone());
     let has_ended = view.clock.now < now;
@@ -193,39 +201,72 @@ fn branch_heading(name: &str, view: &View, now: Time) -> Html {
             <h2>{ name.to_string() }</h2>
             <p class="split-view-verdict" data-tone={tone} title={tooltip}>{ verdict }</p>
             if has_ended {
-                <p class="split-view-end">{ format!("ended at {}", clock_text(view.clock.now)) }</p>
+                <p class="quiet">{ format!("ended at {}", clock_text(view.clock.now)) }</p>
             }
         </section>
     }
 }
 
-/// Lets the user choose a branch to compare with, or explains how to create one if there are none.
+/// Lets the user choose a branch to compare with, or start one if there are none.
 fn branch_picker(session: &Session, view: &View) -> Html {
-    let other_branches: Vec<_> = view
-        .branches
-        .iter()
-        .enumerate()
-        .filter(|(_, branch)| !branch.current && !branch.is_gone)
-        .collect();
-
-    let instructions = if other_branches.is_empty() {
-        "This view compares two branches of a run at the same moment, but you only have one branch \
-         so far. To start another, rewind or undo and then do something different. You can also \
-         open a counterexample from the list of rules (press x)."
-    } else {
-        "Choose a branch to compare with this one."
-    };
     let compare_button = |(index, branch): (usize, &BranchView)| {
         let onclick = session.on_click(Input::Compare(Some(index)));
         let label = format!("Compare with {}", branch.name);
         html! { <button key={index} type="button" class="button" {onclick}>{ label }</button> }
     };
+    let compare_buttons: Vec<Html> = view
+        .branches
+        .iter()
+        .enumerate()
+        .filter(|(_, branch)| !branch.current && !branch.is_gone)
+        .map(compare_button)
+        .collect();
 
     html! {
-        <section class="split-view-invitation" aria-label="No branch selected">
-            <p>{ instructions }</p>
-            <div>{ for other_branches.into_iter().map(compare_button) }</div>
+        <section class="empty-state split-view-invitation" aria-label="No branch selected">
+            if compare_buttons.is_empty() {
+                <p>
+                    { "This view compares two branches of a run, but you only have one branch so \
+                       far." }
+                </p>
+                if !session.playground().is_mirror() { { new_branch_button(session, view) } }
+            } else {
+                <p>{ "Choose a branch to compare with this one." }</p>
+                <div class="row">{ for compare_buttons }</div>
+            }
         </section>
+    }
+}
+
+/// The button that takes the next step toward a second branch.
+fn new_branch_button(session: &Session, view: &View) -> Html {
+    let on_branch = callback(session.clone(), |session, _| start_branch(session));
+    let (label, onclick) = if view.clock.past {
+        ("Branch from here", on_branch)
+    } else if view.clock.now > Time::ZERO {
+        ("Rewind and branch", on_branch)
+    } else {
+        // There's nothing to rewind yet.
+        ("Start the run", session.on_click(Input::Play))
+    };
+    html! { <button type="button" class="button" {onclick}>{ label }</button> }
+}
+
+/// Starts a branch in the past, and compares it with the branch that it leaves.
+fn start_branch(session: &Session) {
+    let View { clock, branches, .. } = session.view();
+    let original = branches.iter().position(|branch| branch.current);
+
+    // A branch can't start at the end of another, and there would be no future to compare with.
+    if !clock.past {
+        let rewind = (clock.now.since(Time::ZERO) / 2).min(MAX_REWIND);
+        session.send(Input::Seek(clock.now - rewind));
+    }
+    session.send(Input::Fork);
+
+    // The fork may have been rejected, or may be waiting for the user to confirm it.
+    if session.view().branches.len() > branches.len() {
+        session.send(Input::Compare(original));
     }
 }
 

@@ -37,7 +37,7 @@ impl Default for Choices {
 pub(crate) struct ComparedNodes {
     /// `None` for all.
     pub(crate) who: Option<NodeId>,
-    /// `None` for the instant that is pinned.
+    /// `None` for the pinned moment, or for the leader if nothing is pinned.
     pub(crate) with: Option<NodeId>,
 }
 

@@ -11,14 +11,13 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::focus;
 use crate::model::layout::main_view::CardPart;
-use crate::ui::widgets::dialog::close_button;
-use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys};
+use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys, popup_head};
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 // The popup's width and estimated height in pixels, for finding it a place beside the card.
 const WIDTH: f64 = 288.0;
 const SENTENCE_HEIGHT: f64 = 84.0;
-const BUTTONS_HEIGHT: f64 = 64.0;
+const TITLE_AND_BUTTON_HEIGHT: f64 = 100.0;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -46,7 +45,7 @@ pub(crate) fn Explanation(props: &Props) -> Html {
     };
     let sentences: Vec<_> = parts.into_iter().filter_map(|part| explain(props, part)).collect();
 
-    let height = BUTTONS_HEIGHT + SENTENCE_HEIGHT * sentences.len() as f64;
+    let height = TITLE_AND_BUTTON_HEIGHT + SENTENCE_HEIGHT * sentences.len() as f64;
     let (style, _) = beside(&props.layout, card, (WIDTH, height));
 
     let on_close = props.on_close.clone();
@@ -55,25 +54,26 @@ pub(crate) fn Explanation(props: &Props) -> Html {
         id
     });
 
+    let title = format!("About {id}");
     html! {
         <section
-            class="menu fault-card"
+            class="popup menu fault-card"
             role="dialog"
             tabindex="-1"
-            aria-label={format!("About {id}")}
+            aria-label={title.clone()}
             aria-describedby="explanation"
             {style}
             onkeydown={keys(&props.on_close)}
         >
-            <div id="explanation" class="explanation">
+            { popup_head(&title, &props.on_close) }
+            <div id="explanation" class="explanation group">
                 { for sentences.iter().map(|text| html! { <p>{ text_with_marks(text) }</p> }) }
                 if sentences.is_empty() { <p>{ "This is no longer on the card." }</p> }
             </div>
-            <div class="fault-buttons">
-                <button type="button" class="button" onclick={on_inspect}>
+            <div class="row fault-buttons">
+                <button type="button" class="button compact" onclick={on_inspect}>
                     { "All fields…" }
                 </button>
-                { close_button(&props.on_close) }
             </div>
         </section>
     }

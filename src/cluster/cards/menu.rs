@@ -38,12 +38,12 @@ pub(crate) struct Props {
 
 // Sizes in pixels, for finding the menu a place beside the card. They follow `menu.css`.
 const WIDTH: f64 = 216.0;
-const VERTICAL_PADDING: f64 = 12.0;
+const VERTICAL_PADDING: f64 = 14.0;
 const DIVIDER_HEIGHT: f64 = 9.0;
 const TOUCH_ITEM_HEIGHT: f64 = 44.0;
 const MOUSE_ITEM_HEIGHT: f64 = 32.0;
 
-const TOUCH_MEDIA_QUERY: &str = "(pointer: coarse), (max-width: 899px)";
+const TOUCH_MEDIA_QUERY: &str = "(pointer: coarse), (width < 900px)";
 
 /// A node's menu, over a backdrop that closes it when clicked.
 #[component]
@@ -62,7 +62,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
         <>
             <div class="menu-back" onclick={props.on_close.reform(|_| ())} />
             <div
-                class="menu node-menu"
+                class="popup menu-list menu node-menu"
                 role="group"
                 aria-label={format!("Menu for {id}")}
                 {style}

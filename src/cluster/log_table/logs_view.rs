@@ -16,12 +16,13 @@ use crate::browser::{focus, page};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
-const PHONE_MEDIA_QUERY: &str = "(max-width: 599px)";
+const PHONE_MEDIA_QUERY: &str = "(width < 600px)";
 
 // Sizes in pixels.
 const ROW_HEIGHT: usize = 48;
 const FONT_SIZE: usize = 14;
-const PHONE_FONT_SIZE: usize = 11;
+const PHONE_FONT_SIZE: usize = 12;
+const PROJECTOR_FONT_SIZE: usize = 16;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -37,18 +38,18 @@ pub(crate) struct Props {
     /// The node names and first index to show if the cluster was set up from a blackboard.
     #[prop_or_default]
     pub(crate) naming: Option<Naming>,
+    #[prop_or_default]
+    pub(crate) is_projector: bool,
 }
 
 /// The log table, followed by a description of the entry that the user last hovered over or
 /// focused.
 #[component]
 pub(crate) fn LogsView(props: &Props) -> Html {
-    let Props { nodes, subject, sides, failed_checks, initial_size, naming } = props;
+    let Props { nodes, subject, sides, failed_checks, initial_size, naming, is_projector } = props;
     let selected = use_state_eq(|| None::<EntryId>);
     if let Some(reason) = no_logs_message(nodes) {
-        return html! {
-            <div class="matrix"><p class="matrix-words">{ text_with_marks(reason) }</p></div>
-        };
+        return html! { <div class="matrix empty-state"><p>{ text_with_marks(reason) }</p></div> };
     }
 
     let on_select = callback(selected.setter(), move |selected, target: Option<Element>| {
@@ -59,8 +60,13 @@ pub(crate) fn LogsView(props: &Props) -> Html {
     let description = (*selected).and_then(|entry| describe_entry(nodes, entry));
     let hint = "To read an entry, point at it or select it with Tab and the arrow keys.";
 
-    let font_size =
-        if page::media_matches(PHONE_MEDIA_QUERY) { PHONE_FONT_SIZE } else { FONT_SIZE };
+    let font_size = if page::media_matches(PHONE_MEDIA_QUERY) {
+        PHONE_FONT_SIZE
+    } else if *is_projector {
+        PROJECTOR_FONT_SIZE
+    } else {
+        FONT_SIZE
+    };
     let logs = Logs {
         nodes: nodes.clone(),
         sides: sides.clone(),

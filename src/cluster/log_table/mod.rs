@@ -60,7 +60,7 @@ pub(crate) struct Props {
     pub(crate) on_click: Callback<EntryId>,
 }
 
-/// The row height and font size in pixels. The stylesheet reads them from CSS variables.
+/// The row height and font size in pixels. The widths of the columns follow from them.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Sizes {
     pub(crate) row_height: usize,
@@ -186,7 +186,7 @@ pub(crate) fn LogTable(props: &Props) -> Html {
     let visible = visible_rows(nodes.len(), scroll.top_row, height / sizes.row_height + 1);
     let narrow_width = space.narrow_width();
     let style = format!(
-        "--row:{}px;--font:{}px;--narrow:{narrow_width}px;--progress:{}px",
+        "--row:{}px;font-size:{}px;--narrow:{narrow_width}px;--progress:{}px",
         sizes.row_height,
         sizes.font_size,
         sizes.progress_column_width(width)

@@ -18,9 +18,8 @@ use yew::{Callback, Html, Properties, component, html, use_effect_with};
 use crate::browser::focus;
 use crate::cluster::props::ClusterSnapshot;
 use crate::model::layout::main_view::Popup;
-use crate::ui::widgets::dialog::close_button;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys};
+use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys, popup_head};
 use crate::ui::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span};
 
 #[derive(Properties, PartialEq)]
@@ -34,7 +33,8 @@ pub(crate) struct Props {
 }
 
 // Widths and heights, in pixels.
-const POPUP_SIZE: (f64, f64) = (268.0, 330.0);
+const CARD_SIZE: (f64, f64) = (296.0, 440.0);
+const LIST_SIZE: (f64, f64) = (216.0, 330.0);
 /// The area around a link's midpoint that its card shouldn't cover.
 const MIDPOINT_CLEARANCE: (f64, f64) = (28.0, 28.0);
 
@@ -63,11 +63,11 @@ impl Direction {
 #[component]
 pub(crate) fn LinkCard(props: &Props) -> Html {
     let LinkView { from: a, to: b, .. } = props.directions[0].link;
-    use_effect_with((a, b), |_| focus::set(&format!("{POPUP_SELECTOR} button")));
+    use_effect_with((a, b), |_| focus::set(".one-way button"));
 
     let ((x1, y1), (x2, y2)) = message_path::link(&props.layout, a, b).unwrap_or_default();
     let midpoint = Rect::around((x1 + x2) / 2.0, (y1 + y2) / 2.0, MIDPOINT_CLEARANCE);
-    let (style, _) = beside(&props.layout, &midpoint, POPUP_SIZE);
+    let (style, _) = beside(&props.layout, &midpoint, CARD_SIZE);
 
     let controls =
         props.directions.iter().map(|direction| direction_controls(direction, &props.on_action));
@@ -77,22 +77,21 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
 
     html! {
         <section
-            class="menu fault-card"
+            class="popup menu fault-card"
             role="dialog"
             aria-label={format!("Link between {a} and {b}")}
             {style}
             onkeydown={keys(&props.on_close)}
         >
-            <h3>{ format!("{a} ↔ {b}") }<small>{ "set each direction separately" }</small></h3>
+            { popup_head(&format!("Link {a} ↔ {b}"), &props.on_close) }
             { for controls }
-            <div class="fault-buttons">
+            <div class="row fault-buttons">
                 if is_cut {
                     { action_button("Restore both ways", restore_both, &props.on_action) }
                 } else {
                     { action_button("Cut both ways", cut_both, &props.on_action) }
                 }
                 { action_button("Back to normal", reset_actions(props), &props.on_action) }
-                { close_button(&props.on_close) }
             </div>
         </section>
     }
@@ -111,8 +110,9 @@ fn action_button(label: &'static str, actions: Vec<Action>, on_action: &Callback
         }
     });
 
-    let button =
-        html! { <button type="button" class="button" {disabled} {onclick}>{ label }</button> };
+    let button = html! {
+        <button type="button" class="button compact" {disabled} {onclick}>{ label }</button>
+    };
     match last_action {
         Some(action) => html! { <Permit {action}>{ button }</Permit> },
         None => button,
@@ -181,7 +181,7 @@ fn direction_controls(direction: &Direction, on_action: &Callback<Action>) -> Ht
         <fieldset key={name.clone()} class="one-way" data-cut={is_cut.to_string()}>
             <legend>{ &name }{ if is_cut { " is cut" } else { "" } }</legend>
             <Permit action={toggle_action}>
-                <button type="button" class="button" onclick={on_toggle}>
+                <button type="button" class="button compact" onclick={on_toggle}>
                     { format!("{verb} {name}") }
                 </button>
             </Permit>
@@ -213,7 +213,7 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
     let Some(card_rect) = layout.node(node) else {
         return html! { <div hidden=true /> };
     };
-    let (style, _) = beside(layout, card_rect, POPUP_SIZE);
+    let (style, _) = beside(layout, card_rect, LIST_SIZE);
 
     let peers = layout.nodes.keys().copied().filter(|peer| *peer != node);
     let menu_item = |peer: NodeId| {
@@ -233,7 +233,7 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
         <>
             <div class="menu-back" onclick={on_backdrop} />
             <div
-                class="menu link-list"
+                class="popup menu-list menu link-list"
                 role="group"
                 aria-label={format!("Network links for {node}")}
                 {style}

@@ -26,10 +26,9 @@ use crate::browser::preferences::wants_less_motion;
 use crate::model::layout::main_view::Popup;
 use crate::ui::frame_context::{FrameContext, Mark};
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::close_button;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::permit::Permit;
-use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys};
+use crate::ui::widgets::popup::{POPUP_SELECTOR, beside, keys, popup_head};
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
@@ -43,7 +42,7 @@ pub(crate) struct Props {
 }
 
 /// The card's width and height in pixels. It fits the four buttons and any message without entries.
-const CARD_SIZE: (f64, f64) = (288.0, 366.0);
+const CARD_SIZE: (f64, f64) = (312.0, 366.0);
 
 /// The width and height of the area around a message that its card shouldn't cover.
 const MESSAGE_CLEARANCE: (f64, f64) = (36.0, 36.0);
@@ -75,29 +74,35 @@ pub(crate) fn MessageCard(props: &Props) -> Html {
         }
     });
 
-    // Focus the first button. Do it again when the message ends, since that removes most buttons.
-    use_effect_with((id, props.message.has_ended()), |_| {
-        focus::set(&format!("{POPUP_SELECTOR} button"))
+    // Focus *Drop*. When the message ends, its actions disappear and only *Close* is left.
+    use_effect_with((id, props.message.has_ended()), |&(_, has_ended)| {
+        focus_first(if has_ended { "button" } else { ".fault-buttons button" })
     });
 
     html! {
         <section
-            class="menu fault-card"
+            class="popup menu fault-card"
             role="dialog"
             aria-label={format!("Message m{id}")}
             aria-describedby="explanation"
             {style}
             onkeydown={keys(&props.on_close)}
         >
-            <h3>{ props.message.title() }<small>{ format!("m{id}: {from} → {to}") }</small></h3>
+            { popup_head(&props.message.title(), &props.on_close) }
+            <small>{ format!("m{id}: {from} → {to}") }</small>
             <p id="explanation" class="explanation">
                 { explanation.as_deref().map(text_with_marks) }
             </p>
             { delivery_progress(&props.message) }
             { fields(&props.message) }
-            { action_buttons(props, &delay_input) }
+            if !props.message.has_ended() { { action_buttons(props, &delay_input) } }
         </section>
     }
+}
+
+/// Focuses the first element in the open popup that matches `selector`.
+fn focus_first(selector: &str) {
+    focus::set(&format!("{POPUP_SELECTOR} {selector}"));
 }
 
 /// Positions the card beside its message, or near the center of the view if the message isn't
@@ -128,9 +133,9 @@ fn fields(message: &MessageDetail) -> Html {
     html! {
         <details class="message-fields" open={is_from_program}>
             <summary>{ "Fields" }</summary>
-            <dl class="facts">{ for message.rows().iter().map(field_row) }</dl>
+            <dl>{ for message.rows().iter().map(field_row) }</dl>
             if let Some(text) = message.text.as_ref().filter(|text| !text.json.is_empty()) {
-                <code class="message-json" translate="no">{ &text.json }</code>
+                <code class="message-box message-json" translate="no">{ &text.json }</code>
             }
         </details>
     }
@@ -160,31 +165,25 @@ fn delivery_progress(message: &MessageDetail) -> Html {
     }
 }
 
-/// Renders the buttons that act on a message. Once it's no longer in flight, only *Close* remains.
+/// Renders the buttons that act on a message.
 fn action_buttons(props: &Props, delay_input: &NodeRef) -> Html {
-    let close = close_button(&props.on_close);
-    if props.message.has_ended() {
-        return html! { <div class="fault-buttons">{ close }</div> };
-    }
-
     let id = MessageId(props.message.id);
     let button = |label: &'static str, title: &'static str, handling| {
         let onclick = props.on_action.reform(move |_| message_action(id, handling));
         html! {
             <Permit action={message_action(id, handling)}>
-                <button type="button" class="button" {title} {onclick}>{ label }</button>
+                <button type="button" class="button compact" {title} {onclick}>{ label }</button>
             </Permit>
         }
     };
     let deliver_title = "Deliver this message immediately, even if it would have been lost";
 
     html! {
-        <div class="fault-buttons">
+        <div class="row fault-buttons">
             { button("Drop", "Discard this message so that it never arrives", MessageAction::Drop) }
             { button("Deliver now", deliver_title, MessageAction::Deliver) }
             { button("Duplicate", "Send a copy of this message now", MessageAction::Duplicate) }
             { delay_controls(id, delay_input, &props.on_action) }
-            { close }
         </div>
     }
 }
@@ -198,10 +197,10 @@ fn delay_controls(id: MessageId, input: &NodeRef, on_action: &Callback<Action>) 
 
     html! {
         <Permit action={message_action(id, MessageAction::Delay(DEFAULT_DELAY))}>
-            <span class="delay">
+            <span class="row delay">
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     title="Delay this message by the time you enter"
                     onclick={on_delay}
                 >
@@ -211,6 +210,7 @@ fn delay_controls(id: MessageId, input: &NodeRef, on_action: &Callback<Action>) 
                     <input
                         ref={input}
                         type="number"
+                        class="compact"
                         min="1"
                         max="600000"
                         value={DEFAULT_DELAY.as_millis().to_string()}
@@ -247,12 +247,13 @@ pub(crate) struct ListProps {
 #[component]
 pub(crate) fn MessageList(props: &ListProps) -> Html {
     let ListProps { session, on_open, .. } = props;
-    use_effect_with((), |()| focus::set(&format!("{POPUP_SELECTOR} button")));
-
     let playground = session.shown();
     let (messages, total) = playground.messages(MAX_LISTED_MESSAGES);
     let now = session.now();
     let items: Html = messages.iter().map(|message| list_item(message, now, on_open)).collect();
+
+    let first_button = if messages.is_empty() { "button" } else { ".menu-item" };
+    use_effect_with((), move |()| focus_first(first_button));
 
     let subtitle = if total == 0 {
         "No messages are in flight.".to_string()
@@ -263,23 +264,20 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
     };
 
     let on_close = on_open.reform(|()| None);
-    let on_close_click = on_close.reform(|_| ());
     html! {
         <>
-            <div class="menu-back" onclick={&on_close_click} />
+            <div class="menu-back" onclick={on_close.reform(|_| ())} />
             <section
-                class="menu message-list"
+                class="popup menu-list menu message-list"
                 role="dialog"
                 aria-label="Messages in flight"
                 onkeydown={keys(&on_close)}
             >
-                <h3>{ "Messages in flight" }<small>{ subtitle }</small></h3>
+                { popup_head("Messages in flight", &on_close) }
+                <small>{ subtitle }</small>
                 // The items need their own list. If they shared one with siblings that have no
                 // keys, Yew would replace the focused button.
                 { items }
-                <button type="button" class="menu-item" onclick={&on_close_click}>
-                    { "Close" }
-                </button>
             </section>
         </>
     }

@@ -33,6 +33,10 @@ use crate::ui::widgets::time_buttons::moment;
 /// The maximum number of intervals in the table.
 const MAX_ROWS: usize = 30;
 
+/// What a legend shows if its series has no value in the selected interval. Words such as "no
+/// commits" would seem to describe the whole chart.
+const NO_VALUE: &str = "–";
+
 /// Marks are grouped into this many columns, and equal ones in a column are drawn once.
 const COLUMNS: u64 = 120;
 
@@ -84,9 +88,9 @@ pub(crate) fn ChartsView(props: &Props) -> Html {
     let parts = playground.parts();
     let (has_commits, has_elections) = (charts.has_commits(parts), charts.has_elections(parts));
     html! {
-        <div class="charts">
+        <div class="diagram charts">
             <p class="charts-when">{ when(interval.as_ref(), pointed.is_some()) }</p>
-            <div class="charts-plots">
+            <div class="diagram-frame charts-plots">
                 { throughput(&plots, interval.as_ref(), has_commits) }
                 if has_commits { { latency(&plots, interval.as_ref()) } }
                 if has_elections { { elections(&plots, interval.as_ref(), at) } }
@@ -135,7 +139,8 @@ fn when(interval: Option<&Interval>, is_pointed: bool) -> Html {
             { what }
             { " " }
             <b>{ format!("{} to {}", clock_text(*from), clock_text(*to)) }</b>
-            <span class="charts-hint">{ hint }</span>
+            { ". " }
+            <span class="quiet">{ hint }</span>
         </>
     }
 }
@@ -157,7 +162,7 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
     };
     let (answers, commits) = (rate(|interval| interval.answers), rate(|interval| interval.commits));
     let label = |rate: Option<u64>| {
-        rate.map_or("interval too short".to_string(), |rate| format!("{}/s", decimal(rate)))
+        rate.map_or(NO_VALUE.to_string(), |rate| format!("{}/s", decimal(rate)))
     };
     let now = |value: &dyn Fn(&Interval) -> Option<u64>| label(interval.and_then(value));
     let legend =
@@ -183,7 +188,7 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
 
 fn latency(plots: &Plots, interval: Option<&Interval>) -> Html {
     let latency = interval.and_then(|interval| interval.latency);
-    let label = |span: Option<Duration>| span.map_or("no commits".to_string(), took);
+    let label = |span: Option<Duration>| span.map_or(NO_VALUE.to_string(), took);
     let legend = [
         ("solid", "median", label(latency.map(|latency| latency.median))),
         ("dashed", "worst", label(latency.map(|latency| latency.worst))),
@@ -375,7 +380,10 @@ fn plot(
     let summary = format!("{name}: {about}. In the selected interval: {}", values.join(", "));
     html! {
         <section class="chart" data-chart={kind}>
-            <header><h3>{ name }</h3><ul role="list">{ for legend.iter().map(series) }</ul></header>
+            <header>
+                <h3>{ name }</h3>
+                <ul class="diagram-legend" role="list">{ for legend.iter().map(series) }</ul>
+            </header>
             <ol class="chart-ticks" aria-hidden="true">{ for tick_labels }</ol>
             <svg
                 viewBox={format!("0 0 {WIDTH} {HEIGHT}")}
@@ -423,7 +431,7 @@ fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool
         .chain(["Committed/s", "Median", "Worst"].into_iter().filter(|_| has_commits))
         .chain(["Elections", "Leader"].into_iter().filter(|_| has_elections));
     html! {
-        <table aria-label="The latest intervals">
+        <table class="table" aria-label="The latest intervals">
             <thead>
                 <tr>
                     { for heads.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }

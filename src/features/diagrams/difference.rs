@@ -1,19 +1,19 @@
-//! The differences between node states: since a pinned instant, or between two nodes.
+//! The *Two states* view, which shows how nodes differ from another node or from a pinned moment.
 //!
 //! Equal values are left out. The chosen nodes are stored in the view choices, so that they survive
-//! a switch to the stage.
+//! a switch to another view.
 
 use kvorum_playground::view::{NodeDifference, PinView};
 use kvorum_playground::{DiffBase, Input};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
-use yew::{Callback, Html, Properties, component, html, use_force_update};
+use yew::{Callback, Event, Html, Properties, component, html, use_force_update};
 
 use crate::ui::session::Session;
 use crate::ui::view_choices::{ComparedNodes, ViewChoices};
 use crate::ui::widgets::difference_table::difference;
-use crate::ui::widgets::events::field_value;
+use crate::ui::widgets::events::{callback, field_value};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -28,77 +28,95 @@ pub(crate) struct Props {
 pub(crate) fn Differences(props: &Props) -> Html {
     let Props { session, choices, nodes, .. } = props;
     let update = use_force_update();
-    let on_choice = Callback::from(move |()| update.force_update());
-    let ComparedNodes { who, with } = choices.get().compared;
-    let known = |id: &NodeId| nodes.contains(id);
-    let (who, with) = (who.filter(known), with.filter(known));
+    let on_choose = callback(choices.clone(), move |choices, compared: ComparedNodes| {
+        choices.change(|choices| choices.compared = compared);
+        update.force_update();
+    });
+
+    let chosen = choices.get().compared;
+    let on_subject = on_choose.reform(move |who| ComparedNodes { who, ..chosen });
+    let on_base = on_choose.reform(move |with| ComparedNodes { with, ..chosen });
+
+    // A chosen node may have been removed since.
+    let subject = chosen.who.filter(|node| nodes.contains(node));
+    let mut base = chosen.with.filter(|node| nodes.contains(node));
     let pin = session.playground().pin();
-    let whats = ("Node to compare", "All nodes", who);
-    let withs = ("Compare with", "the pinned moment", with);
-    let who_chooser =
-        chooser(choices, nodes, whats, &on_choice, |compared, chosen| compared.who = chosen);
-    let with_chooser =
-        chooser(choices, nodes, withs, &on_choice, |compared, chosen| compared.with = chosen);
+    if base.is_none() && pin.is_none() {
+        base = default_base(props, subject);
+    }
+    let pin_option = pin.is_some().then_some("the pinned moment");
+
     html! {
-        <div class="differences">
-            <div class="differences-tools">
-                { who_chooser }
+        <div class="diagram differences">
+            <div class="row">
+                { node_select("Node to compare", Some("All nodes"), nodes, subject, &on_subject) }
                 <span>{ "compared with" }</span>
-                { with_chooser }
-                { pinning(session, pin.as_ref()) }
+                { node_select("Compare with", pin_option, nodes, base, &on_base) }
+                { pin_buttons(session, pin.as_ref(), &on_base) }
             </div>
-            { result(session, who, with, pin.as_ref()) }
+            { results(session, subject, base, pin.as_ref()) }
         </div>
     }
 }
 
-/// A select with the option `first`, followed by the nodes.
-fn chooser(
-    choices: &ViewChoices,
+/// The node to compare with until the user chooses one or pins a moment. It's the leader if
+/// possible, because that's the node that the others are catching up with.
+fn default_base(Props { session, nodes, .. }: &Props, subject: Option<NodeId>) -> Option<NodeId> {
+    let leader = session.view().summary.leader;
+    let mut candidates = leader.iter().chain(nodes).copied();
+    candidates.find(|node| Some(*node) != subject).or(subject)
+}
+
+/// A drop-down list of the nodes. If there's a `first_option`, choosing it emits `None`.
+fn node_select(
+    name: &'static str,
+    first_option: Option<&'static str>,
     nodes: &[NodeId],
-    (name, first, chosen): (&'static str, &'static str, Option<NodeId>),
-    on_choice: &Callback<()>,
-    set: fn(&mut ComparedNodes, Option<NodeId>),
+    selected: Option<NodeId>,
+    on_select: &Callback<Option<NodeId>>,
 ) -> Html {
-    let onchange = {
-        let (choices, on_choice) = (choices.clone(), on_choice.clone());
-        Callback::from(move |event: yew::Event| {
-            let chosen = field_value(event).parse().ok().map(NodeId);
-            choices.change(|choices| set(&mut choices.compared, chosen));
-            on_choice.emit(());
-        })
-    };
-    let option = |id: &NodeId| {
+    let onchange = on_select.reform(|event: Event| field_value(event).parse().ok().map(NodeId));
+
+    let first_option = first_option.map(|label| {
+        html! { <option key="first" value="" selected={selected.is_none()}>{ label }</option> }
+    });
+    let node_options = nodes.iter().map(|id| {
         html! {
             <option
                 translate="no"
                 key={id.0}
                 value={id.0.to_string()}
-                selected={chosen == Some(*id)}
+                selected={selected == Some(*id)}
             >
                 { id.to_string() }
             </option>
         }
-    };
-    html! {
-        <select aria-label={name} {onchange}>
-            <option key="first" value="" selected={chosen.is_none()}>{ first }</option>
-            { for nodes.iter().map(option) }
-        </select>
-    }
+    });
+    let options: Html = first_option.into_iter().chain(node_options).collect();
+
+    html! { <select aria-label={name} {onchange}>{ options }</select> }
 }
 
-/// The buttons that pin the current instant, go to the pin, and remove it.
-fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
-    let send = |input| session.on_click(input);
-    let is_shown = pin.is_some_and(|pin| pin.is_shown);
+/// The buttons that pin the current moment, go to the pin, and remove it.
+fn pin_buttons(
+    session: &Session,
+    pin: Option<&PinView>,
+    on_base: &Callback<Option<NodeId>>,
+) -> Html {
+    let is_at_pin = pin.is_some_and(|pin| pin.is_shown);
+    let on_pin = callback((session.clone(), on_base.clone()), |(session, on_base), _| {
+        session.send(Input::Pin(true));
+        // Compare with the new pin, even if the user had chosen a node.
+        on_base.emit(None);
+    });
+
     html! {
-        <div class="differences-pin">
+        <>
             <button
                 type="button"
                 class="button"
-                onclick={send(Input::Pin(true))}
-                disabled={is_shown}
+                onclick={on_pin}
+                disabled={is_at_pin}
                 title="Compare other moments with this one (Shift+p)"
             >
                 { "Pin this moment" }
@@ -107,70 +125,80 @@ fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
                 <button
                     type="button"
                     class="button"
-                    onclick={send(Input::Return(pin.spot))}
-                    disabled={is_shown}
+                    onclick={session.on_click(Input::Return(pin.spot))}
+                    disabled={is_at_pin}
                 >
                     { "Go to pin" }
                 </button>
-                <button type="button" class="button" onclick={send(Input::Pin(false))}>
+                <button type="button" class="button" onclick={session.on_click(Input::Pin(false))}>
                     { "Unpin" }
                 </button>
-                <span>{ format!("Pinned: {} in branch {}", clock_text(pin.at), pin.branch) }</span>
+                <span class="quiet">
+                    { format!("Pinned: {} in branch {}", clock_text(pin.at), pin.branch) }
+                </span>
             }
-        </div>
+        </>
     }
 }
 
-fn result(
+/// A table for each node that differs from the `base` node, or else from the `pin`. A `subject`
+/// limits the comparison to that node.
+fn results(
     session: &Session,
-    who: Option<NodeId>,
-    with: Option<NodeId>,
+    subject: Option<NodeId>,
+    base: Option<NodeId>,
     pin: Option<&PinView>,
 ) -> Html {
     let now = clock_text(session.now());
-    let (with, other) = match (with, pin) {
+    let (base, base_name) = match (base, pin) {
         (Some(node), _) => (DiffBase::Node(node), node.to_string()),
         (None, Some(pin)) => (DiffBase::Pin, format!("pinned ({})", clock_text(pin.at))),
-        (None, None) => {
-            return html! {
-                <p class="differences-words">
-                    { "To see what changes over time, pin this moment and then jump to another \
-                       one. You can also compare two nodes." }
-                </p>
-            };
-        }
+        // The cluster has no nodes.
+        (None, None) => return Html::default(),
     };
-    let nodes = session.playground().differences(who, with);
-    let whose = who.map_or("any node".to_string(), |who| who.to_string());
-    let words = match (nodes.len(), pin.filter(|_| with == DiffBase::Pin)) {
-        (0, Some(pin)) if pin.is_shown => {
-            format!("You're at the pinned moment ({now}). Jump to another one to see what changed.")
-        }
-        (0, Some(_)) => {
-            format!("Nothing changed on {whose} between the {other} and current ({now}) moments.")
-        }
-        (0, None) if who.is_some_and(|who| with == DiffBase::Node(who)) => {
-            format!("You're comparing {whose} with itself, so there are no differences.")
-        }
-        (0, None) => format!("There are no differences between {whose} and {other} at {now}."),
-        (count, _) => format!(
-            "{} at {now}. Only the differences are shown.",
-            counted(count as u64, "node differs", "nodes differ")
-        ),
+    let nodes = session.playground().differences(subject, base);
+
+    let subject_name = subject.map_or("any node".to_string(), |node| node.to_string());
+    let is_same_node = subject.map(DiffBase::Node) == Some(base);
+    let status = if !nodes.is_empty() {
+        let count = counted(nodes.len() as u64, "node differs", "nodes differ");
+        format!("{count} at {now}. Only the differences are shown.")
+    } else if is_same_node {
+        format!("You're comparing {subject_name} with itself, so there are no differences.")
+    } else if base != DiffBase::Pin {
+        format!("There are no differences between {subject_name} and {base_name} at {now}.")
+    } else if pin.is_some_and(|pin| pin.is_shown) {
+        format!("You're at the pinned moment ({now}). Move to another one to see what changed.")
+    } else {
+        format!(
+            "Nothing changed on {subject_name} between the {base_name} and current ({now}) moments."
+        )
     };
+    let offers_play = nodes.is_empty() && !is_same_node && !session.playground().is_playing();
+
     let table = |node: &NodeDifference| {
-        let shown = match with {
+        let own_name = match base {
             DiffBase::Pin => format!("current ({now})"),
             DiffBase::Node(_) => node.id.to_string(),
         };
-        difference(node, &other, &shown)
+        difference(node, &base_name, &own_name)
     };
+
     html! {
         <>
-            <p class="differences-words" role="status">{ words }</p>
-            <div class="differences-nodes" tabindex="0" role="group" aria-label="Differences">
-                { for nodes.iter().map(table) }
+            <div class={nodes.is_empty().then_some("empty-state")}>
+                <p role="status">{ status }</p>
+                if offers_play {
+                    <button type="button" class="button" onclick={session.on_click(Input::Play)}>
+                        { "Continue the run" }
+                    </button>
+                }
             </div>
+            if !nodes.is_empty() {
+                <div class="differences-nodes" tabindex="0" role="group" aria-label="Differences">
+                    { for nodes.iter().map(table) }
+                </div>
+            }
         </>
     }
 }

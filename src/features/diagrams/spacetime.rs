@@ -53,8 +53,8 @@ pub(crate) fn SpacetimeView(props: &FeedProps) -> Html {
     });
     let on_zoom = callback(handles.choices.clone(), zoom);
     html! {
-        <div class="spacetime">
-            <div class="spacetime-tools">{ zoom_buttons(&on_zoom) }</div>
+        <div class="diagram spacetime">
+            <div class="row spacetime-tools">{ zoom_buttons(&on_zoom) }</div>
             <canvas
                 id="spacetime-canvas"
                 class="spacetime-canvas"
@@ -110,7 +110,7 @@ fn table(session: &Session, diagram: &Spacetime) -> Html {
         html! { <th key={name} scope="col">{ name }</th> }
     });
     html! {
-        <table aria-label="The latest messages">
+        <table class="table" aria-label="The latest messages">
             <thead><tr>{ for heads }</tr></thead>
             <tbody>{ for diagram.traces.iter().rev().take(MAX_ROWS).map(row) }</tbody>
         </table>

@@ -13,7 +13,7 @@ pub(crate) fn difference(node: &NodeDifference, one: &str, other: &str) -> Html 
     // Put the time on its own line: some screens have no room for it beside the label.
     let head = |words: &str| words.replacen(", ", ",\n", 1);
     html! {
-        <table key={node.id.0} class="difference" data-node={node.id.0.to_string()}>
+        <table key={node.id.0} class="table difference" data-node={node.id.0.to_string()}>
             <caption>{ node.id.to_string() }</caption>
             <thead>
                 <tr>

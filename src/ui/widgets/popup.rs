@@ -1,11 +1,12 @@
-//! Popups on the stage: their placement and their keys.
+//! Popups on the stage: their placement, their heading, and their keys.
 
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use web_sys::{HtmlInputElement, KeyboardEvent};
-use yew::{Callback, TargetCast};
+use yew::{Callback, Html, TargetCast, html};
 
 use crate::browser::focus;
+use crate::ui::widgets::dialog::close_button;
 
 // Sizes in pixels.
 /// The minimum height of a popup that scrolls.
@@ -69,6 +70,11 @@ pub(crate) fn beside(
         bottom = bottom.min(layout.height - height - margin).max(margin);
     }
     (style(centered_left, "bottom", bottom), (facing_x, layout.height - bottom))
+}
+
+/// A popup's title and its *Close* button.
+pub(crate) fn popup_head(title: &str, on_close: &Callback<()>) -> Html {
+    html! { <div class="panel-head"><h3>{ title }</h3>{ close_button(on_close) }</div> }
 }
 
 /// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys

@@ -11,7 +11,12 @@ use crate::ui::session::Session;
 pub(crate) fn moment(session: &Session, at: Time) -> Html {
     let onclick = session.on_click(Input::Seek(at));
     html! {
-        <button type="button" class="moment" title="Jump to this moment" {onclick}>
+        <button
+            type="button"
+            class="button text compact underlined"
+            title="Jump to this moment"
+            {onclick}
+        >
             { clock_text(at) }
         </button>
     }
@@ -19,13 +24,12 @@ pub(crate) fn moment(session: &Session, at: Time) -> Html {
 
 /// The two zoom buttons. `on_zoom` gets `true` for zooming in.
 pub(crate) fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
-    let button = |(name, sign, closer): (&'static str, &str, bool)| {
-        let onclick = on_zoom.reform(move |_: yew::MouseEvent| closer);
+    let button = |name: &'static str, sign: &str, zooms_in: bool| {
+        let onclick = on_zoom.reform(move |_| zooms_in);
         html! {
             <button
-                key={name}
                 type="button"
-                class="button"
+                class="button compact square"
                 aria-label={name}
                 title={name}
                 {onclick}
@@ -34,8 +38,5 @@ pub(crate) fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
             </button>
         }
     };
-    [("Show less time", "+", true), ("Show more time", "−", false)]
-        .map(button)
-        .into_iter()
-        .collect()
+    html! { <>{ button("Show less time", "+", true) }{ button("Show more time", "−", false) }</> }
 }

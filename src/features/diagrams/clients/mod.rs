@@ -62,13 +62,13 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
     let on_zoom = callback(handles.clone(), zoom);
     let height = height(&operations);
     html! {
-        <div class="clients">
+        <div class="diagram clients">
             <div class="clients-head">
                 { verdict::verdict(handles, &operations) }
                 { zoom_buttons(&on_zoom) }
             </div>
             <div
-                class="clients-scroll"
+                class="diagram-frame clients-scroll"
                 tabindex="0"
                 role="group"
                 aria-label="Scrollable chart of operations"
@@ -83,7 +83,7 @@ pub(crate) fn Clients(props: &FeedProps) -> Html {
                 />
             </div>
             <p class="clients-words">{ text_with_marks(&words(handles, &operations, *pointed)) }</p>
-            <p class="clients-legend">
+            <p class="diagram-legend clients-legend">
                 <span data-mark="write">{ "write" }</span>
                 <span data-mark="pending">{ "pending write" }</span>
                 <span data-mark="unknown">{ "timed-out write" }</span>
@@ -227,7 +227,7 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
     };
     let names = ["Sent", "Client", "Operation", "Took", "Response", "Place in order"];
     html! {
-        <table aria-label="The latest operations">
+        <table class="table" aria-label="The latest operations">
             <thead>
                 <tr>
                     { for names.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }

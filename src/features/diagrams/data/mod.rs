@@ -14,7 +14,8 @@ use yew::{Html, Properties, UseStateHandle, component, html, use_memo, use_state
 
 use self::row::DataRow;
 use crate::ui::session::Session;
-use crate::ui::widgets::events::{callback, field_value, is_checked};
+use crate::ui::widgets::choices::checkbox;
+use crate::ui::widgets::events::{callback, field_value};
 
 /// A page has about this many cells, since drawing them takes longer than searching the store.
 const CELLS_PER_PAGE: usize = 250;
@@ -95,8 +96,8 @@ pub(crate) fn DataView(props: &Props) -> Html {
         }
     });
     html! {
-        <div class="data">
-            <div class="data-tools">
+        <div class="diagram data">
+            <div class="row data-tools">
                 { filters(&position) }
                 <p class="quiet">{ extent(props) }</p>
                 { pages(&position, table.next.clone()) }
@@ -104,7 +105,7 @@ pub(crate) fn DataView(props: &Props) -> Html {
             // Another page begins at its top.
             <div
                 key={position.query.first.as_str()}
-                class="data-scroll"
+                class="diagram-frame data-scroll"
                 role="group"
                 aria-label="Keys by node"
                 tabindex="0"
@@ -120,10 +121,10 @@ pub(crate) fn DataView(props: &Props) -> Html {
                     <tbody>{ for rows }</tbody>
                 </table>
                 if table.rows.is_empty() {
-                    <p class="quiet">{ why_empty(props, &position.query) }</p>
+                    <p class="empty-state">{ why_empty(props, &position.query) }</p>
                 }
             </div>
-            <p class="data-legend">
+            <p class="diagram-legend">
                 <span class="pair-value" data-state="applied">{ "applied" }</span>
                 <span class="pair-value" data-state="stale">{ "behind" }</span>
                 <span class="pair-value" data-state="waiting">{ "not committed here" }</span>
@@ -140,8 +141,8 @@ fn filters(position: &UseStateHandle<Position>) -> Html {
     let oninput = callback(position.clone(), |position, event: InputEvent| {
         restart(position, field_value(event), position.query.only_differences);
     });
-    let onchange = callback(position.clone(), |position, event| {
-        restart(position, position.query.filter.clone(), is_checked(event));
+    let on_toggle = callback(position.clone(), |position, is_on| {
+        restart(position, position.query.filter.clone(), is_on);
     });
     html! {
         <>
@@ -154,10 +155,7 @@ fn filters(position: &UseStateHandle<Position>) -> Html {
                 value={position.query.filter.clone()}
                 {oninput}
             />
-            <label>
-                <input type="checkbox" checked={position.query.only_differences} {onchange} />
-                { "Only differences" }
-            </label>
+            { checkbox(html! { "Only differences" }, position.query.only_differences, &on_toggle) }
         </>
     }
 }

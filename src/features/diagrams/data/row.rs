@@ -115,7 +115,7 @@ fn requests(
             <Permit {action}>
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     hidden={draft.is_some()}
                     aria-label={format!("{verb} {key}")}
                     {onclick}
@@ -159,6 +159,7 @@ fn requests(
             if let Some(text) = &**draft {
                 <input
                     type="text"
+                    class="compact"
                     aria-label={format!("New value for {key}")}
                     autocapitalize="off"
                     value={text.clone()}
@@ -170,7 +171,7 @@ fn requests(
             <Permit
                 action={set(&key, "").ok()}
             >
-                <button type="submit" class="button" aria-label={format!("Set {key}")}>
+                <button type="submit" class="button compact" aria-label={format!("Set {key}")}>
                     { "Set" }
                 </button>
             </Permit>
