@@ -19,7 +19,7 @@ pub(crate) enum Topic {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Item {
     pub(crate) title: &'static str,
-    /// A few words beside the title, such as a rule's name or a system and year.
+    /// A few words beside the title, such as a rule's title or a system and year.
     pub(crate) label: String,
     /// A description in a sentence or two.
     pub(crate) description: String,
@@ -124,14 +124,14 @@ fn counterexamples() -> Vec<Item> {
         .map(|counterexample| {
             let rule = counterexample.rule;
             let lesson_id = rule.about().name;
-            let with_or_without = if rule.on_by_default() { "without" } else { "with" };
+            let change = if rule.on_by_default() { "Missing rule" } else { "Added rule" };
 
             // Use the lesson's summary, because the counterexample's own description would give
             // away the outcome that the lesson asks the user to predict.
             let summary = Entry::named(lesson_id).map_or("", Entry::about);
             Item {
                 title: counterexample.title(),
-                label: format!("{with_or_without} {rule}"),
+                label: format!("{change}: {}", rule.about().title),
                 description: summary.to_string(),
                 source: None,
                 scene: Scene::Counterexample(rule),
@@ -163,7 +163,7 @@ fn protocols() -> Vec<Item> {
         let weakness = protocol.weakness.as_ref()?;
         Some(Item {
             title: protocol.title,
-            label: format!("weakness: {}", weakness.words),
+            label: format!("Weakness: {}", weakness.words),
             description: lesson.about().to_string(),
             source: None,
             scene: Scene::Course(lesson),
@@ -173,7 +173,7 @@ fn protocols() -> Vec<Item> {
 
     let comparison = Item {
         title: "Compare them with Raft",
-        label: "table".to_string(),
+        label: "Table".to_string(),
         description:
             "See what a write costs in each protocol and what happens when a node or link fails."
                 .to_string(),
@@ -189,7 +189,7 @@ fn exercises() -> Vec<Item> {
         .iter()
         .map(|exercise| Item {
             title: exercise.title,
-            label: format!("exercise {}", exercise.number),
+            label: format!("Exercise {}", exercise.number),
             description: exercise.missing.to_string(),
             source: None,
             scene: Scene::Exercise(exercise),

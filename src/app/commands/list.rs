@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_board::{FIGURES, Figure};
-use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS};
+use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS, Scene};
 use kvorum_playground::Landmark;
 use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
 use kvorum_practice::{Kind, Kinds};
@@ -328,8 +328,14 @@ fn explore_commands() -> Vec<Command> {
     ];
     for (topic, prefix) in item_prefixes {
         for item in topic.items() {
-            let label = format!("{prefix}: {} ({})", item.title, item.label);
-            commands.push(Command::shortcut(label, "", item.shortcut));
+            let label = format!("{prefix}: {}", item.title);
+
+            // A rule's title is too long for a hint, and people search by its name in scripts.
+            let hint = match item.scene {
+                Scene::Counterexample(rule) => rule.to_string(),
+                _ => item.label,
+            };
+            commands.push(Command::shortcut(label, hint, item.shortcut));
         }
     }
 

@@ -3,3 +3,4 @@
 pub(crate) mod list;
 pub(crate) mod palette;
 pub(crate) mod search;
+pub(crate) mod type_ahead;

@@ -18,7 +18,9 @@ use yew::{
 
 use crate::app::commands::list::{Command, CommandAction};
 use crate::app::commands::search::search;
+use crate::app::commands::type_ahead::{self, FIELD_LABEL, FIELD_PLACEHOLDER};
 use crate::browser::page;
+use crate::model::keys::KEYS;
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_now, close_then, closer};
@@ -72,8 +74,12 @@ impl PaletteHandle {
 #[component]
 pub(crate) fn CommandPalette(props: &Props) -> Html {
     let field = use_node_ref();
-    let palette =
-        PaletteHandle { state: use_mut_ref(PaletteState::default), renderer: use_force_update() };
+    let state = use_mut_ref(|| {
+        let text = type_ahead::take(props.session.state().panels.dialog_generation);
+        PaletteState { text, ..PaletteState::default() }
+    });
+    let palette = PaletteHandle { state, renderer: use_force_update() };
+    use_effect_with(field.clone(), move_caret_to_end);
 
     let PaletteState { text, selected, error } = palette.get();
     let (rows, error) = match find_rows(props, &text) {
@@ -95,13 +101,18 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
         .map(|(index, command)| list_item(index, command, index == selected, &execute));
 
     html! {
-        <Dialog class="dialog commands" title="Search" on_close={closer(&props.session)}>
+        <Dialog
+            class="dialog at-top commands"
+            id="commands-title"
+            title="Search"
+            on_close={closer(&props.session)}
+        >
             <form {onsubmit}>
                 <input
                     type="text"
                     role="combobox"
                     ref={field}
-                    aria-label="Question or command"
+                    aria-label={FIELD_LABEL}
                     aria-controls="command-list"
                     aria-expanded="true"
                     aria-autocomplete="list"
@@ -110,7 +121,8 @@ pub(crate) fn CommandPalette(props: &Props) -> Html {
                     value={text}
                     {oninput}
                     {onkeydown}
-                    placeholder="Ask about Raft or type a command"
+                    placeholder={FIELD_PLACEHOLDER}
+                    autofocus=true
                     autocomplete="off"
                     autocapitalize="off"
                     spellcheck="false"
@@ -153,12 +165,45 @@ fn list_item(
         >
             <span>{ &command.label }</span>
             if let Some(answer) = command.answer {
-                <small data-opens={opens_something.then_some("")}>{ &command.hint }</small>
+                <small class={opens_something.then_some("tag")}>{ &command.hint }</small>
                 <p>{ text_with_marks(answer) }</p>
             } else if !command.hint.is_empty() {
-                <kbd translate="no">{ &command.hint }</kbd>
+                { hint(command) }
             }
         </li>
+    }
+}
+
+/// Renders a command's hint as a key, a script line, or a plain word, depending on what it is.
+fn hint(Command { hint, action, .. }: &Command) -> Html {
+    let is_key = match action {
+        CommandAction::Shortcut(shortcut) => {
+            KEYS.iter().any(|binding| binding.shortcut == *shortcut)
+        }
+        CommandAction::JumpToNext(_) | CommandAction::JumpToPrevious(_) => true,
+        CommandAction::Line(_) | CommandAction::Complete(_) => false,
+    };
+    let is_script = matches!(action, CommandAction::Line(line) if line == hint);
+
+    html! {
+        <small>
+            if is_key {
+                <kbd translate="no">{ hint }</kbd>
+            } else if is_script {
+                <code translate="no">{ hint }</code>
+            } else {
+                { hint }
+            }
+        </small>
+    }
+}
+
+/// Lets the user carry on after any text that they typed while the palette was loading.
+fn move_caret_to_end(field: &NodeRef) {
+    if let Some(field) = field.cast::<HtmlInputElement>() {
+        // A position beyond the end means the end, and this can't fail on a text field.
+        let end = u32::try_from(field.value().len()).unwrap_or_default();
+        let _ = field.set_selection_range(end, end);
     }
 }
 

@@ -26,6 +26,14 @@ const MAX_COMMANDS_BEFORE_ANSWER: usize = 2;
 /// Text with this many words can count as a question even without a question mark.
 const MIN_QUESTION_WORDS: usize = 4;
 
+/// The questions that the palette suggests before the user has typed anything. Each one is taken
+/// word for word from `content/questions.txt`, so that it finds its answer.
+const EXAMPLE_QUESTIONS: [&str; 3] = [
+    "How is a leader elected?",
+    "Can there be two leaders at once?",
+    "Why does a cluster have an odd number of nodes?",
+];
+
 const NOT_FOUND: &str = "No results found. Try a question about Raft, such as “Why does Raft need \
     a majority?”, or a command such as `set city Rome`.";
 
@@ -65,10 +73,17 @@ pub(crate) fn search(
         }
 
         add_answers(&mut rows, answers);
+    } else {
+        rows.splice(0..0, EXAMPLE_QUESTIONS.map(example_row));
     }
 
     rows.truncate(MAX_ROWS);
     if rows.is_empty() { Err(NOT_FOUND.into()) } else { Ok(rows) }
+}
+
+/// Creates a row that types `question` into the palette.
+fn example_row(question: &str) -> Command {
+    Command::new(question, "example question", CommandAction::Complete(question.to_string()))
 }
 
 /// Inserts the best answer near the top of `rows`, and appends the other answers at the end.

@@ -94,7 +94,7 @@ fn lose_majority_text() -> DialogText {
 }
 
 /// Asks the user to confirm an action that would affect external clients. The safe choice is the
-/// primary button.
+/// primary button, and it starts with the focus.
 #[component]
 pub(crate) fn ConfirmationDialog(Props { session, question }: &Props) -> Html {
     let text = match *question {
@@ -107,26 +107,18 @@ pub(crate) fn ConfirmationDialog(Props { session, question }: &Props) -> Html {
     let DialogText { title, paragraphs, footnote, cancel_label, confirm_label } = text;
     let [first_paragraph, second_paragraph] = paragraphs;
 
+    let on_confirm = session.sender().reform(|_| Event::Confirmed);
+    let on_cancel = closer(session).reform(|_| ());
+
     html! {
-        <Dialog class="dialog small take-back" title={title.clone()} on_close={closer(session)}>
-            <div class="dialog-head"><h2>{ title }</h2></div>
+        <Dialog class="dialog small" id="confirmation-title" {title} on_close={closer(session)}>
             <p>{ first_paragraph }</p>
             <p>{ second_paragraph }</p>
             <p class="quiet">{ footnote }</p>
-            <div class="row dialog-foot">
-                <button
-                    type="button"
-                    class="button primary"
-                    onclick={closer(session).reform(|_| ())}
-                >
+            <div class="dialog-foot">
+                <button type="button" class="button" onclick={on_confirm}>{ confirm_label }</button>
+                <button type="button" class="button primary" autofocus=true onclick={on_cancel}>
                     { cancel_label }
-                </button>
-                <button
-                    type="button"
-                    class="button"
-                    onclick={session.sender().reform(|_| Event::Confirmed)}
-                >
-                    { confirm_label }
                 </button>
             </div>
         </Dialog>

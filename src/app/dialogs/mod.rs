@@ -1,15 +1,17 @@
 //! Renders the app's dialogs.
 
-pub(crate) mod basic;
 pub(crate) mod confirmation;
+mod help;
+mod new_cluster;
 pub(crate) mod settings;
 
 use yew::{Html, html};
 
 use crate::app::App;
 use crate::app::commands::palette::CommandPalette;
-use crate::app::dialogs::basic::{HelpDialog, NewClusterDialog};
 use crate::app::dialogs::confirmation::ConfirmationDialog;
+use crate::app::dialogs::help::HelpDialog;
+use crate::app::dialogs::new_cluster::NewClusterDialog;
 use crate::app::dialogs::settings::SettingsDialog;
 use crate::features::class::panel::{ClassButton, ClassPanel, Invitation};
 use crate::features::course::comparison::ProtocolComparison;
@@ -93,6 +95,7 @@ impl App {
         let session = self.session().clone();
         let handles = self.handles.clone();
         let keys = self.handles.keys.clone();
+        let term = self.view_cache.view.summary.term;
         let student = homework::StudentProps {
             session: session.clone(),
             progress: self.guide.progress.clone(),
@@ -114,7 +117,7 @@ impl App {
             Dialog::Explore => {
                 html! { <ExploreDialog {key} {session} topic={state.panels.topic} {has_engine} /> }
             }
-            Dialog::Help => html! { <HelpDialog {key} {session} {keys} /> },
+            Dialog::Help => html! { <HelpDialog {key} {session} {keys} {term} /> },
             Dialog::Settings => {
                 html! {
                     <SettingsDialog {key} {session} {keys} on_change={&self.on_settings_change} />

@@ -10,8 +10,13 @@ use crate::model::keys::keymap::{BindError, key_name};
 use crate::model::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::ui::handles::Keys;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, closer};
-use crate::ui::widgets::events::{callback, is_checked};
+use crate::ui::widgets::choices::{Segments, segment, switch};
+use crate::ui::widgets::dialog::{Dialog, closer, status_line};
+use crate::ui::widgets::events::callback;
+
+const ABOUT_SHORTCUTS: &str = "To set a shortcut, select its field and press a key, or press \
+    Backspace to clear it. If you turn off the defaults, only your own shortcuts will work, even \
+    though buttons still show the default ones. Ctrl+K always lists every command.";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -38,42 +43,48 @@ pub(crate) fn SettingsDialog(props: &Props) -> Html {
 
     html! {
         <Dialog
-            class="dialog settings"
+            class="dialog at-top settings"
             id="settings-title"
             title="Settings"
             on_close={closer(&props.session)}
         >
-            { for ALL.map(|preference| preference_field(preference, &report)) }
-            { shortcut_settings(&props.keys, &report) }
-            <p role="status" class="share-said">{ (*status).clone() }</p>
-            <p class="quiet">{ "Settings are saved in this browser, not in links." }</p>
+            <div class="lined-list">
+                { for ALL.map(|preference| preference_row(preference, &report)) }
+                { shortcut_settings(&props.keys, &report) }
+            </div>
+            <div class="dialog-foot">
+                { status_line(&status) }
+                <p class="quiet">{ "Settings are saved in this browser, not in links." }</p>
+            </div>
         </Dialog>
     }
 }
 
-/// Renders a group of radio buttons for a preference. Each change sends a status message to
-/// `report`.
-fn preference_field(preference: &'static Preference, report: &Callback<String>) -> Html {
-    let radio_button = |&(value, label): &(&'static str, &'static str)| {
-        let onchange = report.reform(move |_: yew::Event| change_preference(preference, value));
-        html! {
-            <label key={value} class="choice">
-                <input
-                    type="radio"
-                    name={preference.title}
-                    checked={preference.get() == value}
-                    {onchange}
-                />
-                <span>{ label }</span>
-            </label>
-        }
-    };
+/// Renders a preference's name and its control. Each change sends a status message to `report`.
+fn preference_row(preference: &'static Preference, report: &Callback<String>) -> Html {
+    let on_choose = report.reform(move |value| change_preference(preference, value));
 
+    if preference == &SOUNDS {
+        let on_switch = on_choose.reform(|is_on| if is_on { "on" } else { "off" });
+        let label = html! { { preference.title } };
+        return html! { <div>{ switch(label, preference.get() == "on", &on_switch) }</div> };
+    }
+
+    let choice = |&(value, label): &(&'static str, &'static str)| {
+        segment(
+            preference.title,
+            label,
+            preference.get() == value,
+            on_choose.reform(move |_| value),
+        )
+    };
     html! {
-        <fieldset key={preference.title} class="choices">
-            <legend>{ preference.title }</legend>
-            { for preference.choices.iter().map(radio_button) }
-        </fieldset>
+        <div class="preference">
+            <span aria-hidden="true">{ preference.title }</span>
+            <Segments legend={preference.title} hides_legend=true>
+                { for preference.choices.iter().map(choice) }
+            </Segments>
+        </div>
     }
 }
 
@@ -97,10 +108,10 @@ fn change_preference(preference: &'static Preference, value: &'static str) -> St
 /// Renders the list of keyboard shortcuts, each with a field for choosing a custom key. Each change
 /// sends a status message to `report`.
 fn shortcut_settings(keys: &Keys, report: &Callback<String>) -> Html {
-    let on_toggle_defaults =
-        callback((keys.clone(), report.clone()), move |(keys, report), event: yew::Event| {
-            report.emit(set_defaults_enabled(keys, is_checked(event)));
-        });
+    let on_defaults = callback((keys.clone(), report.clone()), |(keys, report), is_enabled| {
+        report.emit(set_defaults_enabled(keys, is_enabled));
+    });
+    let defaults_label = html! { "Use the default shortcuts" };
 
     // The digits that select a node can't be customized.
     let rows = KEYS
@@ -112,21 +123,11 @@ fn shortcut_settings(keys: &Keys, report: &Callback<String>) -> Html {
     html! {
         <details class="own-keys">
             <summary>{ "Keyboard shortcuts" }</summary>
-            <label class="choice">
-                <input
-                    type="checkbox"
-                    checked={keys.look().has_defaults()}
-                    onchange={on_toggle_defaults}
-                />
-                <span>{ "Use the default shortcuts" }</span>
-            </label>
-            <p class="quiet">
-                { "To set a shortcut, select its field and press a key, or press Backspace to \
-                   clear it. If you turn off the defaults, only your own shortcuts will work, \
-                   even though buttons still show the default ones. Ctrl+K always lists every \
-                   command." }
-            </p>
-            <ul role="list">{ for rows }</ul>
+            <div class="stack">
+                { switch(defaults_label, keys.look().has_defaults(), &on_defaults) }
+                <p class="quiet">{ ABOUT_SHORTCUTS }</p>
+                <ul role="list" class="lined-list">{ for rows }</ul>
+            </div>
         </details>
     }
 }
@@ -157,6 +158,7 @@ fn shortcut_row(
             <kbd translate="no">{ binding.label }</kbd>
             <input
                 type="text"
+                class="compact"
                 readonly=true
                 value={custom_key}
                 aria-label={format!("Custom shortcut: {}", binding.description)}

@@ -1,8 +1,9 @@
-//! The topic *Bring your own program*: command lines to copy.
+//! The *Bring your own program* topic, which lists command lines to copy.
 
 use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
 use crate::model::explore::TERMINAL_COMMANDS;
+use crate::ui::widgets::dialog::status_line;
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::link::{copy, select_all};
 
@@ -17,14 +18,16 @@ pub(super) fn TerminalCommands(props: &Props) -> Html {
     let command =
         |(title, about, line)| html! { <TerminalCommand key={title} {title} {about} {line} /> };
     html! {
-        <ul role="list" class="terminal-commands">
+        <ul role="list" class="lined-list terminal-commands">
             { for TERMINAL_COMMANDS.map(command) }
             <li>
-                <h3>{ "Or stay in your browser" }</h3>
-                <p>
-                    { "Write a protocol in JavaScript with nothing to install. Kvorum replays the \
+                <div>
+                    <h3>{ "Or stay in your browser" }</h3>
+                    <p>
+                        { "Write a protocol in JavaScript with nothing to install. Kvorum replays the \
                        run as you type." }
-                </p>
+                    </p>
+                </div>
                 <div class="row">
                     <button
                         type="button"
@@ -48,17 +51,19 @@ struct CommandProps {
 
 #[component]
 fn TerminalCommand(&CommandProps { title, about, line }: &CommandProps) -> Html {
-    let (field, status) = (use_node_ref(), use_state(String::new));
+    let field = use_node_ref();
+    let status = use_state(String::new);
     let onclick = callback((field.clone(), status.setter()), move |(field, status), _| {
         copy("command", line.to_string(), field.clone(), status.clone())
     });
+
     html! {
         <li>
-            <h3>{ title }</h3>
-            <p>{ about }</p>
+            <div><h3>{ title }</h3><p>{ about }</p></div>
             <div class="row">
                 <textarea
                     ref={field}
+                    class="copyable"
                     rows="1"
                     readonly=true
                     spellcheck="false"
@@ -75,8 +80,8 @@ fn TerminalCommand(&CommandProps { title, about, line }: &CommandProps) -> Html 
                 >
                     { "Copy" }
                 </button>
+                { status_line(&status) }
             </div>
-            <p role="status" class="quiet">{ (*status).clone() }</p>
         </li>
     }
 }

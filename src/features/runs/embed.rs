@@ -7,15 +7,16 @@ use kvorum_handout::Content;
 use kvorum_playground::{Bookmark, LinkStart};
 use kvorum_render::drawing::escaped;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{KeyboardEvent, MouseEvent};
-use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
+use web_sys::KeyboardEvent;
+use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref, use_state};
 
 use crate::browser::keyboard::is_composing;
 use crate::browser::{handout, page, public_address};
 use crate::model::layout::screen::PARTS;
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::Dialog;
-use crate::ui::widgets::events::{callback, field_value, is_checked};
+use crate::ui::widgets::choices::{Segments, segment, toggle_segment};
+use crate::ui::widgets::dialog::{Dialog, status_line};
+use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::hand_out::HandOut;
 use crate::ui::widgets::link::{copy, select_all, use_render_again};
 
@@ -59,14 +60,12 @@ impl Frame {
         (width, if has_lesson && width < 900 { height + 220 } else { height })
     }
 
-    /// Shows or hides a part. The last part stays, because a frame needs at least one.
-    fn set_part(&mut self, part: &str, is_on: bool) {
+    /// Returns a copy that shows or hides a part. The last part stays, because a frame needs one.
+    fn with_part(&self, part: &str, is_on: bool) -> Self {
         let is_wanted =
             |known: &&str| if *known == part { is_on } else { self.parts.contains(known) };
         let parts: Vec<_> = PARTS.into_iter().filter(is_wanted).collect();
-        if !parts.is_empty() {
-            self.parts = parts;
-        }
+        if parts.is_empty() { self.clone() } else { Self { parts, ..self.clone() } }
     }
 
     /// The frame's title: that of the lesson or challenge, or else `run`.
@@ -108,117 +107,115 @@ pub(super) fn Embed(props: &Props) -> Html {
     let field = use_node_ref();
     let status = use_state(String::new);
     let onload = use_escape_in_frame(&props.on_close);
+    let on_address = use_render_again();
+
     let has_talk = props.talk.is_some();
     let frame = use_state(|| Frame { course: None, has_talk, parts: PARTS[..2].to_vec(), size: 1 });
-    // The frame has the run as it was when this was opened.
-    let fragment = {
-        let (session, start, talk) = (props.session.clone(), props.start, props.talk.clone());
-        use_state(move || talk.map_or_else(|| fragment(&session, start), |(_, fragment)| fragment))
-    };
-    let change = {
-        let (frame, status) = (frame.clone(), status.setter());
-        move |change: &dyn Fn(&mut Frame)| {
-            let mut next = (*frame).clone();
-            change(&mut next);
-            frame.set(next);
-            status.set(String::new());
-        }
-    };
-    let on_content = callback(change.clone(), move |change, event: yew::Event| {
-        let course = Some(field_value(event)).filter(|course| !course.is_empty());
-        change(&|frame| frame.course.clone_from(&course));
+    let on_change = callback((frame.setter(), status.setter()), |(frame, status), changed| {
+        frame.set(changed);
+        status.set(String::new());
     });
-    let title = props
-        .talk
-        .as_ref()
-        .map_or_else(|| props.session.playground().title(), |talk| talk.0.clone());
-    let (markup, on_address) = (frame.markup(&fragment, &title), use_render_again());
-    let on_copy = {
-        let (field, markup, status) = (field.clone(), markup.clone(), status.setter());
-        Callback::from(move |_: MouseEvent| {
-            copy("embed code", markup.clone(), field.clone(), status.clone())
-        })
+
+    // The frame shows the run as it was when the dialog opened.
+    let fragment = use_memo((), |()| match &props.talk {
+        Some((_, fragment)) => fragment.clone(),
+        None => fragment(&props.session, props.start),
+    });
+    let title = match &props.talk {
+        Some((title, _)) => title.clone(),
+        None => props.session.playground().title(),
     };
+
+    let markup = frame.markup(&fragment, &title);
+    let on_copy = callback((markup.clone(), field.clone(), status.setter()), |handles, _| {
+        let (markup, field, status) = handles.clone();
+        copy("embed code", markup, field, status);
+    });
+
     html! {
         <Dialog
-            class="dialog embed"
+            class="dialog wide embed"
             id="embed-title"
             title="Embed in another page"
             on_close={&props.on_close}
         >
-            <label class="field"><span>{ "Content" }</span>{ contents(&frame, &on_content) }</label>
-            { part_choices(&frame, change.clone()) }
-            { size_choices(&frame, change) }
+            <div class="embed-options">
+                <label class="field">
+                    <span>{ "Content" }</span>
+                    { contents(&frame, &on_change) }
+                </label>
+                { part_choices(&frame, &on_change) }
+                { size_choices(&frame, &on_change) }
+            </div>
             <label class="field">
                 <span>{ "HTML to paste into your page" }</span>
                 <textarea
                     ref={field}
-                    rows="3"
+                    class="copyable one-line"
+                    rows="1"
                     readonly=true
                     spellcheck="false"
                     value={markup}
                     onfocus={select_all()}
                 />
             </label>
-            <p class="problem">{ public_address::blocks_frames().then_some(FRAME_BLOCKED) }</p>
+            if public_address::blocks_frames() { <p class="problem">{ FRAME_BLOCKED }</p> }
             <HandOut content={frame.content(&fragment, &title)} {on_address} />
-            <div class="row">
-                <button type="button" class="button primary" onclick={on_copy}>{ "Copy" }</button>
-                <p role="status" class="share-said">{ (*status).clone() }</p>
-            </div>
             { preview(&frame, &fragment, onload) }
+            <div class="dialog-foot">
+                { status_line(&status) }
+                <button type="button" class="button primary" onclick={on_copy}>
+                    { "Copy HTML" }
+                </button>
+            </div>
         </Dialog>
     }
 }
 
-fn part_choices(frame: &Frame, change: impl Fn(&dyn Fn(&mut Frame)) + Clone + 'static) -> Html {
-    let part = |part: &'static str| {
-        let change = change.clone();
-        let onchange = Callback::from(move |event: yew::Event| {
-            let is_on = is_checked(event);
-            change(&|frame| frame.set_part(part, is_on));
-        });
-        html! {
-            <label key={part} class="choice">
-                <input type="checkbox" checked={frame.parts.contains(&part)} {onchange} />
-                <span>{ part }</span>
-            </label>
-        }
+fn part_choices(frame: &Frame, on_change: &Callback<Frame>) -> Html {
+    let choice = |part: &'static str| {
+        let current = frame.clone();
+        let on_toggle = on_change.reform(move |is_on| current.with_part(part, is_on));
+        toggle_segment(part_label(part), frame.parts.contains(&part), &on_toggle)
     };
-    html! {
-        <fieldset class="choices">
-            <legend>{ "Parts" }</legend>
-            { for PARTS.into_iter().map(part) }
-        </fieldset>
+
+    html! { <Segments legend="Parts">{ for PARTS.map(choice) }</Segments> }
+}
+
+/// Translates a part's name in a URL into the name that the app uses for it.
+fn part_label(part: &str) -> &str {
+    match part {
+        "stage" => "Cluster",
+        "timeline" => "Timeline",
+        "request" => "Requests",
+        "events" => "Events",
+        "controls" => "Faults",
+        _ => part,
     }
 }
 
-fn size_choices(frame: &Frame, change: impl Fn(&dyn Fn(&mut Frame)) + Clone + 'static) -> Html {
-    let size = |(place, (name, width, height)): (usize, &(&'static str, u32, u32))| {
-        let change = change.clone();
-        let onchange = Callback::from(move |_: yew::Event| change(&|frame| frame.size = place));
-        html! {
-            <label key={*name} class="choice" title={format!("{width} by {height} pixels")}>
-                <input type="radio" name="frame-size" checked={frame.size == place} {onchange} />
-                <span>{ *name }</span>
-            </label>
-        }
+fn size_choices(frame: &Frame, on_change: &Callback<Frame>) -> Html {
+    let choice = |(size, (name, ..)): (usize, (&str, u32, u32))| {
+        let resized = Frame { size, ..frame.clone() };
+        segment("frame-size", name, frame.size == size, on_change.reform(move |_| resized.clone()))
     };
-    html! {
-        <fieldset class="choices">
-            <legend>{ "Size" }</legend>
-            { for SIZES.iter().enumerate().map(size) }
-        </fieldset>
-    }
+
+    html! { <Segments legend="Size">{ for SIZES.into_iter().enumerate().map(choice) }</Segments> }
 }
 
-/// A handout has none, because its content security policy allows no frame.
 fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html {
-    let (address, (width, height)) = (page::address() + &frame.target(fragment), frame.size());
+    // The standalone HTML file's content security policy doesn't allow frames.
+    if handout::link().is_some() {
+        return Html::default();
+    }
+
+    let address = page::address() + &frame.target(fragment);
+    let (width, height) = frame.size();
+
     html! {
-        if handout::link().is_none() {
-            <h3>{ "Preview" }</h3>
-            <div class="preview" tabindex="0" role="group" aria-label="Scrollable preview">
+        <section class="group preview">
+            <h3>{ format!("Preview ({width} × {height} pixels)") }</h3>
+            <div>
                 <iframe
                     key={address.clone()}
                     src={address}
@@ -229,7 +226,7 @@ fn preview(frame: &Frame, fragment: &str, onload: Callback<yew::Event>) -> Html 
                     height={height.to_string()}
                 />
             </div>
-        }
+        </section>
     }
 }
 
@@ -260,7 +257,13 @@ fn use_escape_in_frame(on_escape: &Callback<()>) -> Callback<yew::Event> {
 }
 
 /// The selector for this run, a lesson or a challenge.
-fn contents(frame: &Frame, on_content: &Callback<yew::Event>) -> Html {
+fn contents(frame: &Frame, on_change: &Callback<Frame>) -> Html {
+    let current = frame.clone();
+    let onchange = on_change.reform(move |event: yew::Event| {
+        let course = Some(field_value(event)).filter(|course| !course.is_empty());
+        Frame { course, ..current.clone() }
+    });
+
     let chosen = frame.course.as_deref();
     let option = |kind: &'static str, id: &'static str, title: &str| {
         let value = format!("{kind}={id}");
@@ -268,7 +271,7 @@ fn contents(frame: &Frame, on_content: &Callback<yew::Event>) -> Html {
         html! { <option key={id} selected={is_chosen} {value}>{ title }</option> }
     };
     html! {
-        <select onchange={on_content.clone()}>
+        <select {onchange}>
             <option key="run" value="" selected={chosen.is_none()}>
                 { if frame.has_talk { "This walkthrough" } else { "This run" } }
             </option>

@@ -72,7 +72,7 @@ pub(super) fn FilmRow(props: &Props) -> Html {
                 <small>
                     <label>
                         { "A GIF of the cluster view, lasting " }
-                        <select onchange={on_lasts}>
+                        <select class="compact" onchange={on_lasts}>
                             { for DURATIONS_SECS.iter().map(length) }
                         </select>
                     </label>
@@ -126,7 +126,9 @@ pub(super) fn use_film_button(
             is_making.set(false);
         });
     });
-    html! { <button type="button" class="button" {onclick} aria-label={name}>{ words }</button> }
+    html! {
+        <button type="button" class="button compact" {onclick} aria-label={name}>{ words }</button>
+    }
 }
 
 fn field(name: &'static str, text: &UseStateHandle<String>) -> Html {
@@ -134,6 +136,7 @@ fn field(name: &'static str, text: &UseStateHandle<String>) -> Html {
     html! {
         <input
             type="text"
+            class="compact"
             inputmode="decimal"
             autocomplete="off"
             aria-label={name}

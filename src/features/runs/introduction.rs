@@ -6,13 +6,14 @@ use web_sys::InputEvent;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
 use crate::ui::session::Session;
+use crate::ui::widgets::choices::{Segments, segment};
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 const STARTS: [(LinkStart, &str); 3] = [
     (LinkStart::Shared, "At this moment"),
     (LinkStart::Beginning, "At the beginning"),
-    (LinkStart::LastAction, "Just before your last action"),
+    (LinkStart::LastAction, "Before your last action"),
 ];
 
 #[derive(Properties, PartialEq)]
@@ -60,52 +61,47 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
     html! {
         <details class="introduction" open={*is_open}>
             <summary>{ "Title, note, and starting point" }</summary>
-            <label class="field">
-                <span>{ "Title" }</span>
-                <input
-                    type="text"
-                    maxlength={LIMITS.title.to_string()}
-                    value={(*title).clone()}
-                    oninput={on_title}
-                />
-            </label>
-            <label class="field">
-                <span>{ "Note (what to look for)" }</span>
-                <textarea
-                    class="note-field"
-                    rows="3"
-                    maxlength={LIMITS.note.to_string()}
-                    value={(*note).clone()}
-                    oninput={on_note}
-                />
-            </label>
-            { problem_alert(problem.as_deref()) }
-            { start_choices(props) }
+            <div class="stack">
+                <label class="field">
+                    <span>{ "Title" }</span>
+                    <input
+                        type="text"
+                        maxlength={LIMITS.title.to_string()}
+                        value={(*title).clone()}
+                        oninput={on_title}
+                    />
+                </label>
+                <label class="field">
+                    <span>{ "Note (what to look for)" }</span>
+                    <textarea
+                        rows="3"
+                        maxlength={LIMITS.note.to_string()}
+                        value={(*note).clone()}
+                        oninput={on_note}
+                    />
+                </label>
+                { problem_alert(problem.as_deref()) }
+                { start_choices(props) }
+            </div>
         </details>
     }
 }
 
 fn start_choices(Props { session, start, on_change }: &Props) -> Html {
-    let has_last = session.playground().before_last_action().is_some();
-    let choice = |(value, words): (LinkStart, &'static str)| {
-        let onchange = on_change.reform(move |_: yew::Event| value);
-        html! {
-            <label key={words} class="choice">
-                <input
-                    type="radio"
-                    name="link-start"
-                    checked={value == *start}
-                    disabled={value == LinkStart::LastAction && !has_last}
-                    {onchange}
-                />
-                <span>{ words }</span>
-            </label>
+    let has_last_action = session.playground().before_last_action().is_some();
+
+    let mut choices = Vec::new();
+    for (value, label) in STARTS {
+        // An earlier choice is remembered, so it has to be shown even if this run has no action.
+        if value != LinkStart::LastAction || has_last_action || value == *start {
+            choices.push(segment(
+                "link-start",
+                label,
+                value == *start,
+                on_change.reform(move |_| value),
+            ));
         }
-    };
-    html! {
-        <fieldset class="choices">
-            <legend>{ "Start playback" }</legend>
-            { for STARTS.into_iter().map(choice) }
-        </fieldset>
     }
+
+    html! { <Segments legend="Start playback">{ for choices }</Segments> }
 }

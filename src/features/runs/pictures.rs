@@ -58,7 +58,7 @@ pub(super) fn Pictures(props: &Props) -> Html {
         html! {
             <button
                 type="button"
-                class="button"
+                class="button compact"
                 {onclick}
                 aria-label={format!("Save {} as {kind}", picture.title())}
             >
@@ -72,7 +72,9 @@ pub(super) fn Pictures(props: &Props) -> Html {
                 <div>
                     <label>
                         <b>{ "Picture of " }</b>
-                        <select onchange={on_picture}>{ for offered.iter().map(option) }</select>
+                        <select class="compact" onchange={on_picture}>
+                            { for offered.iter().map(option) }
+                        </select>
                     </label>
                     <small>
                         { "An image of the current moment. Use PNG for slides and chat, or SVG for \

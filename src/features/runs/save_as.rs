@@ -6,7 +6,7 @@ use kvorum_render::drawing::storyboard::storyboard;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
-use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
+use yew::{Callback, Html, Properties, UseStateSetter, component, html};
 
 use crate::browser::download::{download, file_name, saved_status};
 use crate::features::runs::pictures::Pictures;
@@ -18,6 +18,8 @@ pub(crate) struct Props {
     pub(crate) handles: Handles,
     /// The name of the run; empty if it has none.
     pub(crate) name: String,
+    /// Sets the status message.
+    pub(crate) status: UseStateSetter<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,27 +45,36 @@ impl SaveFormat {
 /// The collapsible list of export formats.
 #[component]
 pub(crate) fn SaveAs(props: &Props) -> Html {
-    let status = use_state(String::new);
     let session = &props.handles.session;
     let title = if props.name.is_empty() { session.exported().title() } else { props.name.clone() };
+
     let row = |form: SaveFormat| {
         let (what, purpose, _) = form.about();
         let onclick = {
-            let (session, name, status) = (session.clone(), title.clone(), status.setter());
+            let session = session.clone();
+            let name = title.clone();
+            let status = props.status.clone();
             Callback::from(move |_: MouseEvent| save(&session, &name, form, status.clone()))
         };
         html! {
             <li key={what}>
                 <div><b>{ what }</b><small>{ purpose }</small></div>
-                <button type="button" class="button" {onclick} aria-label={format!("Save {what}")}>
+                <button
+                    type="button"
+                    class="button compact"
+                    {onclick}
+                    aria-label={format!("Save {what}")}
+                >
                     { "Save" }
                 </button>
             </li>
         }
     };
+
     let forms = Format::ALL.map(SaveFormat::Text).into_iter();
     let forms = forms.chain([SaveFormat::Storyboard]);
     let what = if session.observed().is_some() { "the recording" } else { "this branch" };
+
     html! {
         <details class="save-as">
             <summary>{ "Save as…" }</summary>
@@ -71,15 +82,14 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
                 { format!("Export {what} for use in other tools, from the start up to the moment \
                     shown.") }
             </p>
-            <ul role="list" class="run-list">
+            <ul role="list" class="lined-list run-list">
                 { for forms.map(row) }
                 <Pictures
                     handles={props.handles.clone()}
                     name={title.clone()}
-                    status={status.setter()}
+                    status={props.status.clone()}
                 />
             </ul>
-            <p role="status">{ (*status).clone() }</p>
         </details>
     }
 }

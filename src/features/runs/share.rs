@@ -1,6 +1,5 @@
-//! Sharing the run: its link, the link as a QR code for a class to scan, the run as a file, and a
-//! frame for another page. During a lesson, the link can lead to that instead (`share_lesson.rs`),
-//! and its steps can be saved as slides.
+//! The *Share* dialog, which offers the run as a link, a QR code, a file, or an embedded frame.
+//! During a lesson, the link can lead to the lesson instead, and its steps can be saved as slides.
 
 use std::rc::Rc;
 
@@ -11,8 +10,8 @@ use kvorum_script::recording::LIMITS;
 use kvorum_sim::counts::counted;
 use web_sys::MouseEvent;
 use yew::{
-    Callback, Html, NodeRef, Properties, UseStateSetter, component, html, use_memo, use_node_ref,
-    use_state,
+    Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_memo,
+    use_node_ref, use_state,
 };
 
 use crate::browser::download::saved_status;
@@ -24,11 +23,13 @@ use crate::features::runs::share_lesson::{LessonLink, SharedLesson};
 use crate::features::runs::slides::Slides;
 use crate::ui::session::Session;
 use crate::ui::view_choices::ViewChoices;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, closer, status_line};
 use crate::ui::widgets::events::{switch_off, toggle};
 use crate::ui::widgets::fields::file_button;
 use crate::ui::widgets::hand_out::HandOut;
-use crate::ui::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all, use_render_again};
+use crate::ui::widgets::link::{
+    MAX_LINK_BYTES, QrButton, copy_link_button, link_field, use_render_again,
+};
 
 const ABOUT_GO_CODE: &str = "The link doesn't include your Go code, so recipients also need the \
     module, which you can save under Code. If you save the run as a file, they can open it as a \
@@ -40,7 +41,7 @@ pub(crate) struct Props {
     pub(crate) choices: ViewChoices,
 }
 
-/// Where the link leads to.
+/// What the link opens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Target {
     /// `None` links to the run.
@@ -62,7 +63,8 @@ fn link_to(session: &Session, Target { lesson, start }: &Target) -> String {
     query + &fragment
 }
 
-/// What the page as one file opens with: the same as `link`, but a talk never has its notes.
+/// Returns what the standalone HTML file opens with. That's the same as `link`, except that a
+/// walkthrough never includes its private notes.
 fn content(session: &Session, target: &Target, link: &str) -> Callback<(), Content> {
     let (session, target, link) = (session.clone(), target.clone(), link.to_string());
     Callback::from(move |()| {
@@ -83,73 +85,58 @@ fn content(session: &Session, target: &Target, link: &str) -> Callback<(), Conte
 
 #[component]
 pub(crate) fn Share(props: &Props) -> Html {
-    let field = use_node_ref();
+    let session = &props.session;
     let status = use_state(String::new);
-    let (is_editor_open, shows_frame) = (use_state(|| false), use_state(|| false));
-    let lesson = use_memo((), |()| SharedLesson::of(&props.session));
+    let is_embed_open = use_state(|| false);
+    let on_address = use_render_again();
+
+    let lesson = use_memo((), |()| SharedLesson::of(session));
+    let lesson = lesson.as_ref().as_ref();
     let target = use_state(|| Target {
-        lesson: lesson.as_ref().as_ref().and_then(SharedLesson::talk_link),
+        lesson: lesson.and_then(SharedLesson::talk_link),
         start: props.choices.get().link_start,
     });
-    let link = use_state(|| link_to(&props.session, &target));
-    let on_target = on_target(props, link.setter(), status.setter(), target.setter());
-    let on_start = on_target.reform(|start| Target { lesson: None, start });
     let start = target.start;
+    let talk = if target.lesson.is_some() { lesson.filter(|it| it.is_talk()) } else { None };
+
+    // The link is kept in a state, so that it doesn't change while the cluster keeps running.
+    let relative_link = use_state(|| link_to(session, &target));
+    let link = public_address::link(&relative_link);
+    let has_base = session.playground().base().is_some();
+    let has_link = link.len() <= MAX_LINK_BYTES && !has_base;
+
+    let on_target = on_target(props, relative_link.setter(), status.setter(), target.setter());
+    let on_start = on_target.reform(|start| Target { lesson: None, start });
     let on_lesson = on_target.reform(move |lesson| Target { lesson, start });
-    let lesson = lesson.as_ref().as_ref();
-    let talk = lesson.filter(|shared| shared.is_talk() && target.lesson.is_some());
-    let has_base = props.session.playground().base().is_some();
-    let (content, on_address) = (content(&props.session, &target, &link), use_render_again());
-    let link = public_address::link(&link);
-    let is_short = link.len() <= MAX_LINK_BYTES && !has_base;
-    let on_copy = {
-        let (field, link, status) = (field.clone(), link.clone(), status.setter());
-        Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
-    };
-    let on_save = on_save(props.session.clone(), talk.cloned(), status.setter());
-    let actions = Actions {
-        on_copy,
-        on_save,
-        on_code: toggle(&is_editor_open),
-        on_embed: toggle(&shows_frame),
-    };
-    let destinations = lesson.map(|shared| shared.destinations(target.lesson.as_ref(), &on_lesson));
-    let slides = lesson.map(|shared| slides(shared, status.setter()));
+    let on_save = on_save(session.clone(), talk.cloned(), status.setter());
+
     html! {
         <Dialog
             class="dialog share"
             id="share-title"
             title={if talk.is_some() { "Share this walkthrough" } else { "Share this run" }}
-            on_close={closer(&props.session)}
+            on_close={closer(session)}
         >
-            <div class="share-about" hidden={talk.is_some() || has_base}>
-                { about_run(&props.session, start) }
-            </div>
-            <div hidden={lesson.is_none()}>{ destinations }</div>
-            if target.lesson.is_none() {
-                <IntroductionFields session={props.session.clone()} {start} on_change={on_start} />
-            } else {
-                <div hidden=true />
-            }
-            if is_short {
-                { link_field(field, &link) }
-                <p class="quiet">{ counted(link.len() as u64, "character", "characters") }</p>
+            { lesson.map(|shared| shared.destinations(target.lesson.as_ref(), &on_lesson)) }
+            if has_link {
+                <ShareLink link={link.clone()} />
             } else {
                 <p class="problem">{ why_no_link(&link, talk.is_some(), has_base) }</p>
             }
-            <HandOut {content} {on_address} has_link={is_short} />
-            { buttons(&props.session, actions, is_short, has_base) }
-            <div hidden={lesson.is_none()}>{ slides }</div>
-            <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *is_editor_open {
-                <QrDialog link={link.clone()} on_close={switch_off(&is_editor_open)} />
+            if target.lesson.is_none() {
+                if !has_base { { about_run(session, start) } }
+                <IntroductionFields session={session.clone()} {start} on_change={on_start} />
             }
-            if *shows_frame {
+            <HandOut content={content(session, &target, &relative_link)} {on_address} {has_link} />
+            { lesson.map(|shared| slides(shared, status.setter())) }
+            if !has_base { { small_print(session, &link, target.lesson.is_none()) } }
+            { footer(session, &status, on_save, (!has_base).then(|| toggle(&is_embed_open))) }
+            if *is_embed_open {
                 <Embed
-                    session={props.session.clone()}
+                    session={session.clone()}
                     {start}
                     talk={talk.and_then(SharedLesson::to_embed)}
-                    on_close={switch_off(&shows_frame)}
+                    on_close={switch_off(&is_embed_open)}
                 />
             }
         </Dialog>
@@ -163,7 +150,8 @@ fn on_target(
     status: UseStateSetter<String>,
     chosen: UseStateSetter<Target>,
 ) -> Callback<Target> {
-    let (session, choices) = (props.session.clone(), props.choices.clone());
+    let session = props.session.clone();
+    let choices = props.choices.clone();
     Callback::from(move |target: Target| {
         link.set(link_to(&session, &target));
         status.set(String::new());
@@ -172,58 +160,68 @@ fn on_target(
     })
 }
 
-fn link_field(field: NodeRef, link: &str) -> Html {
+#[derive(Properties, PartialEq)]
+struct ShareLinkProps {
+    link: String,
+}
+
+/// The link, with the buttons that copy it and show its QR code.
+#[component]
+fn ShareLink(ShareLinkProps { link }: &ShareLinkProps) -> Html {
+    let field = use_node_ref();
+
+    // "Copied the link" is no longer true once the link changes.
+    let status = use_state(String::new);
+    let set_status = status.setter();
+    use_effect_with(link.clone(), move |_| set_status.set(String::new()));
+
+    let is_primary = true;
     html! {
-        <label class="field">
-            <span>{ "Link" }</span>
-            <textarea
-                ref={field}
-                id="link"
-                rows="3"
-                readonly=true
-                spellcheck="false"
-                value={link.to_string()}
-                onfocus={select_all()}
-            />
-        </label>
+        <div class="stack">
+            { link_field("link", "Link", link, &field) }
+            <div class="row">
+                { copy_link_button(link, &field, status.setter(), is_primary) }
+                <QrButton link={link.clone()} />
+                { status_line(&status) }
+            </div>
+        </div>
     }
 }
 
-/// The callbacks of the buttons below the link.
-struct Actions {
-    on_copy: Callback<MouseEvent>,
-    on_save: Callback<MouseEvent>,
-    on_code: Callback<MouseEvent>,
-    on_embed: Callback<MouseEvent>,
+/// Renders the link's length and, if it leads to the run, the digest that identifies the run's state.
+fn small_print(session: &Session, link: &str, links_to_run: bool) -> Html {
+    html! {
+        <small>
+            { format!("Link length: {}", counted(link.len() as u64, "character", "characters")) }
+            if links_to_run {
+                { " · Cluster digest: " }
+                <code translate="no">{ session.playground().digest().to_string() }</code>
+            }
+        </small>
+    }
 }
 
-fn buttons(session: &Session, actions: Actions, is_short: bool, has_base: bool) -> Html {
-    let Actions { on_copy, on_save, on_code, on_embed } = actions;
+/// Renders the dialog's actions. `on_embed` is `None` if the run can't be embedded.
+fn footer(
+    session: &Session,
+    status: &str,
+    on_save: Callback<MouseEvent>,
+    on_embed: Option<Callback<MouseEvent>>,
+) -> Html {
     html! {
-        <div class="row">
-            if is_short {
-                <button type="button" class="button primary" onclick={on_copy}>
-                    { "Copy link" }
-                </button>
-                <button type="button" class="button" onclick={on_code}>{ "Show QR code" }</button>
-            }
+        <div class="dialog-foot">
+            { status_line(status) }
+            { open_button(session, closer(session)) }
             <button
                 type="button"
                 class="button"
-                onclick={on_save}
-            >
-                { "Save as file" }
-            </button>
-            <button
-                type="button"
-                class="button"
-                disabled={has_base}
+                disabled={on_embed.is_none()}
                 onclick={on_embed}
                 title="Embed this run or a lesson in a course page or blog"
             >
                 { "Embed…" }
             </button>
-            { open_button(session, closer(session)) }
+            <button type="button" class="button" onclick={on_save}>{ "Save as file" }</button>
         </div>
     }
 }
@@ -288,28 +286,25 @@ fn about_changed_rules(session: &Session) -> Html {
 
     let warning =
         format!("{changes}. Anyone who opens the link will see that this run deviates from Raft.");
-    html! { <p class="modified"><b>{ "Modified: " }</b>{ warning }</p> }
+    html! { <p class="message-box" data-tone="fault"><b>{ "Modified: " }</b>{ warning }</p> }
 }
 
 fn about_run(session: &Session, start: LinkStart) -> Html {
-    let (now, events) = (session.now(), session.playground().instant().events);
+    let events = session.playground().instant().events;
     let contents = format!(
         "The link contains every action in this branch and your current position ({} of cluster \
          time, after {}). {}",
-        clock_text(now),
+        clock_text(session.now()),
         counted(events, "event", "events"),
         first_seen(start)
     );
     let has_module =
         session.playground().program().is_some_and(|program| program.source.module().is_some());
+
     html! {
         <>
             <p>{ contents }</p>
             if has_module { <p>{ ABOUT_GO_CODE }</p> } else { { about_changed_rules(session) } }
-            <p class="quiet">
-                { "Cluster digest: " }
-                <code translate="no">{ session.playground().digest().to_string() }</code>
-            </p>
         </>
     }
 }

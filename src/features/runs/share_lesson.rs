@@ -90,7 +90,8 @@ impl SharedLesson {
         }
     }
 
-    /// The choice between a link to the run and the links to the lesson.
+    /// Renders the choice between a link to the run and the links to the lesson. The labels are too
+    /// long for a segmented control.
     pub(super) fn destinations(
         &self,
         chosen: Option<&LessonLink>,
@@ -100,7 +101,7 @@ impl SharedLesson {
             let checked = chosen == of.as_ref();
             let onchange = on_choice.reform(move |_: yew::Event| of.clone());
             html! {
-                <label key={label} class="choice">
+                <label key={label} class="toggle">
                     <input type="radio" name="destination" {checked} {onchange} />
                     <span>{ label }</span>
                 </label>

@@ -1,15 +1,16 @@
-//! Sharing a recording or a live cluster: its link, the trace as a file, and exports for other
-//! tools.
+//! The *Share* dialog for a recording or a live cluster. It offers a link, the trace as a file, and
+//! exports for other tools.
 
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;
-use yew::{Html, Properties, classes, component, html, use_memo};
+use yew::{Html, Properties, classes, component, html, use_memo, use_state};
 
 use crate::browser::download::file_name;
 use crate::features::runs::save_as::SaveAs;
 use crate::features::runs::share::open_button;
 use crate::ui::handles::Handles;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::session::Session;
+use crate::ui::widgets::dialog::{Dialog, closer, status_line};
 use crate::ui::widgets::events::callback;
 use crate::ui::widgets::link::{Audience, Link, MAX_LINK_BYTES};
 
@@ -18,22 +19,17 @@ pub(crate) struct Props {
     pub(crate) handles: Handles,
 }
 
-/// The link is made only once, when the dialog opens, since a live cluster keeps changing.
 #[component]
 pub(crate) fn ShareTrace(props: &Props) -> Html {
     let session = &props.handles.session;
-    let made = use_memo((), |()| {
-        let link = session
-            .state()
-            .observation()
-            .and_then(|trace| trace.to_fragment())
-            .map(|fragment| format!("#{fragment}"));
-        (link.filter(|link| link.len() <= MAX_LINK_BYTES), session.now())
-    });
-    let (link, now) = &*made;
+    let status = use_state(String::new);
     let name = session.exported().title();
-    let save = callback(session.clone(), move |session, _| session.save_recording());
-    let is_live = session.state().is_live();
+    let on_save = callback(session.clone(), |session, _| session.save_recording());
+
+    // A live cluster keeps changing, so the link is only made once, when the dialog opens.
+    let link = use_memo((), |()| link_to_recording(session));
+    let opened_at = use_memo((), |()| session.now());
+
     html! {
         <Dialog
             class="dialog share"
@@ -41,12 +37,7 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
             title="Share this recording"
             on_close={closer(session)}
         >
-            if let Some(link) = link {
-                <p>
-                    { format!("The link contains everything recorded from {name}, including all \
-                        keys, values, and printed output. It opens at the current moment ({}) and \
-                        works without the cluster.", clock_text(*now)) }
-                </p>
+            if let Some(link) = &*link {
                 <Link
                     id="link"
                     label="Link"
@@ -54,6 +45,11 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
                     audience={Audience::Anybody { title: name.clone() }}
                     file={file_name(&name, "txt")}
                 />
+                <p>
+                    { format!("The link contains everything recorded from {name}, including all \
+                        keys, values, and printed output. It opens at the current moment ({}) and \
+                        works without the cluster.", clock_text(*opened_at)) }
+                </p>
             } else {
                 <p class="problem">
                     { format!("A link to this recording would be more than {} characters long, and \
@@ -61,17 +57,24 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
                         instead.", grouped(MAX_LINK_BYTES as u64)) }
                 </p>
             }
-            <div class="row">
+            <SaveAs handles={props.handles.clone()} {name} status={status.setter()} />
+            <div class="dialog-foot">
+                { status_line(&status) }
+                if !session.state().is_live() { { open_button(session, closer(session)) } }
                 <button
                     type="button"
                     class={classes!("button", link.is_none().then_some("primary"))}
-                    onclick={save}
+                    onclick={on_save}
                 >
                     { "Save recording" }
                 </button>
-                if !is_live { { open_button(session, closer(session)) } }
             </div>
-            <SaveAs handles={props.handles.clone()} {name} />
         </Dialog>
     }
+}
+
+/// Returns the fragment of a link to the recording, or `None` if it would be too long.
+fn link_to_recording(session: &Session) -> Option<String> {
+    let link = format!("#{}", session.state().observation()?.to_fragment()?);
+    (link.len() <= MAX_LINK_BYTES).then_some(link)
 }

@@ -53,7 +53,7 @@ pub(super) fn Slides(props: &Props) -> Html {
     let count = lesson.steps.len();
     let about_film = format!("An animated GIF with captions, {STEP_SECS} seconds per step.");
     html! {
-        <ul role="list" class="run-list" aria-label="With captions">
+        <ul role="list" class="lined-list run-list" aria-label="With captions">
             { deck_row(props) }
             <li>
                 <div>
@@ -105,7 +105,12 @@ fn deck_row(props: &Props) -> Html {
     html! {
         <li>
             <div><b>{ "Slide deck" }</b><small>{ ABOUT_DECK }</small></div>
-            <button type="button" class="button" onclick={on_deck} aria-label="Save the deck">
+            <button
+                type="button"
+                class="button compact"
+                onclick={on_deck}
+                aria-label="Save the deck"
+            >
                 { "Save" }
             </button>
         </li>
@@ -128,7 +133,7 @@ fn picture_button(props: &Props, place: usize, kind: &'static str) -> Html {
     html! {
         <button
             type="button"
-            class="button"
+            class="button compact"
             {onclick}
             aria-label={format!("Save the step as {kind}")}
         >
@@ -152,5 +157,7 @@ fn step_choice(name: &'static str, count: usize, chosen: &UseStateHandle<usize>)
     let option = |place: usize| {
         html! { <option key={place} selected={place == **chosen}>{ place + 1 }</option> }
     };
-    html! { <select aria-label={name} {onchange}>{ for (0..count).map(option) }</select> }
+    html! {
+        <select class="compact" aria-label={name} {onchange}>{ for (0..count).map(option) }</select>
+    }
 }

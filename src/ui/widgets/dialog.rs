@@ -1,7 +1,9 @@
 //! Modal dialogs.
 //!
-//! The page renders only its open dialog, with a new key for each opening. A dialog with unsaved
-//! work stays rendered, and gets [`Props::opening`] instead.
+//! The app normally renders only the dialog that's open, with a new key each time it opens. A dialog
+//! that holds unsaved work stays rendered instead, and uses [`Props::opening`] to open and close.
+//!
+//! A dialog gives the focus to its *Close* button, unless another control has `autofocus`.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -20,10 +22,11 @@ use crate::ui::session::Session;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
+    /// `dialog`, plus any of the variants in `styles/ui/dialogs.css`, such as `small` or `wide`.
     pub(crate) class: &'static str,
     /// The accessible name.
     pub(crate) title: AttrValue,
-    /// With an id, the title is shown too, beside a button that closes the dialog.
+    /// The ID for the title's element. If it's set, the dialog shows its title and a *Close* button.
     #[prop_or_default]
     pub(crate) id: Option<&'static str>,
     /// `None` while it is closed. The browser closes the element at once, but Yew may skip that
@@ -45,13 +48,20 @@ pub(crate) struct StayingProps {
 #[component]
 pub(crate) fn Dialog(props: &Props) -> Html {
     let Props { class, title, id, opening, on_close, children } = props;
-    let (dialog, latest) = (use_node_ref(), use_mut_ref(Callback::noop));
-    latest.replace(on_close.clone());
+    let dialog = use_node_ref();
+
+    // The listeners last as long as the dialog is open, but `on_close` can change with any render.
+    let latest_on_close = use_mut_ref(Callback::noop);
+    latest_on_close.replace(on_close.clone());
+
     use_effect_with((*opening, dialog.clone()), move |(opening, dialog)| {
-        let modal =
-            opening.and_then(|_| dialog.cast()).map(|element| Modal::show(element, &latest));
+        let modal = match (opening, dialog.cast()) {
+            (Some(_), Some(element)) => Some(Modal::show(element, &latest_on_close)),
+            _ => None,
+        };
         || drop(modal)
     });
+
     html! {
         <dialog
             class={*class}
@@ -134,4 +144,10 @@ pub(crate) fn close_button(on_close: &Callback<()>) -> Html {
             { "Close" }
         </button>
     }
+}
+
+/// Renders the line that reports the result of an action. Render it even while `status` is empty,
+/// because screen readers only announce changes to an element that already exists.
+pub(crate) fn status_line(status: &str) -> Html {
+    html! { <p role="status" class="status-line">{ status }</p> }
 }

@@ -1,4 +1,5 @@
-//! The ways to reach people beyond a link: the page as one file, and a public address.
+//! Helps the user reach people who can't open a local link, by saving the app as a standalone HTML
+//! file or by entering the URL of a public copy.
 
 use kvorum_handout::Content;
 use wasm_bindgen_futures::spawn_local;
@@ -7,7 +8,7 @@ use yew::{Callback, Html, Properties, component, html, use_state};
 use crate::browser::download::{download, file_name, saved_status};
 use crate::browser::{handout, public_address};
 use crate::model::link_scope::LinkBase;
-use crate::ui::widgets::events::field_value;
+use crate::ui::widgets::events::{callback, field_value};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -30,20 +31,21 @@ enum Packing {
     Failed,
 }
 
-/// Warns of a link that others can't open, and offers the file.
+/// Offers the standalone HTML file, with a warning if other people can't open the link.
 #[component]
 pub(crate) fn HandOut(props: &Props) -> Html {
     let packing = use_state(|| Packing::NotRequested);
-    let on_save = {
-        let (content, packing) = (props.content.clone(), packing.clone());
-        Callback::from(move |_| {
-            if *packing != Packing::UnderWay {
-                packing.set(Packing::UnderWay);
-                let (content, packing) = (content.emit(()), packing.setter());
-                spawn_local(async move { packing.set(save(&content).await) });
-            }
-        })
-    };
+    let on_save = callback((props.content.clone(), packing.clone()), |(content, packing), _| {
+        if **packing == Packing::UnderWay {
+            return;
+        }
+
+        packing.set(Packing::UnderWay);
+        let content = content.emit(());
+        let packing = packing.setter();
+        spawn_local(async move { packing.set(save(&content).await) });
+    });
+
     let status = match &*packing {
         Packing::NotRequested => {
             "This saves all of Kvorum as a single file that anyone can double-click to open, even \
@@ -58,20 +60,22 @@ pub(crate) fn HandOut(props: &Props) -> Html {
             "Part of Kvorum failed to load. Check your connection and try again.".into()
         }
     };
-    let warning = props.base.scope.warning().filter(|_| props.has_link);
+    let warning = if props.has_link { props.base.scope.warning() } else { None };
+
     html! {
-        <div class="hand-out" data-warns={warning.map(|_| "")}>
-            <p hidden={warning.is_none()}>
-                <b>{ warning }</b>
-                { " To share with others, save it as a web page instead." }
-            </p>
-            <div class="hand-out-file">
+        <div class="message-box hand-out" data-tone={warning.map(|_| "warning")}>
+            if let Some(warning) = warning {
+                <p><b>{ warning }</b>{ " To share with others, save it as a web page instead." }</p>
+            }
+            <div
+                class="row"
+            >
                 <button type="button" class="button" onclick={on_save}>
                     { "Save as a web page" }
                 </button>
                 <p aria-live="polite">{ status }</p>
             </div>
-            if let Some(typed) = props.base.typed_address.as_ref().filter(|_| props.has_link) {
+            if let (true, Some(typed)) = (props.has_link, &props.base.typed_address) {
                 { address_field(typed, props) }
             }
         </div>

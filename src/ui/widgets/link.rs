@@ -8,15 +8,15 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::HtmlTextAreaElement;
 use yew::{
-    Callback, Html, NodeRef, Properties, TargetCast, UseStateSetter, component, html,
+    Callback, Html, NodeRef, Properties, TargetCast, UseStateSetter, classes, component, html,
     use_effect_with, use_node_ref, use_state,
 };
 
 use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::{page, public_address};
 use crate::model::link_scope::LinkScope;
-use crate::ui::widgets::dialog::{Dialog, close_button};
-use crate::ui::widgets::events::{switch_off, toggle};
+use crate::ui::widgets::dialog::{Dialog, status_line};
+use crate::ui::widgets::events::{callback, switch_off, toggle};
 use crate::ui::widgets::hand_out::HandOut;
 
 /// Too many applications truncate longer links.
@@ -55,79 +55,110 @@ pub(crate) fn Link(props: &Props) -> Html {
     let field = use_node_ref();
     let on_address = use_render_again();
     let link = public_address::link(&props.target);
-    let (status, is_editor_open) = (use_state(String::new), use_state(|| false));
-    {
-        let status = status.setter();
-        use_effect_with(link.clone(), move |_| status.set(String::new()));
-    }
+
+    // A message such as "Copied the link" is no longer true once the link changes.
+    let status = use_state(String::new);
+    let set_status = status.setter();
+    use_effect_with(link.clone(), move |_| set_status.set(String::new()));
+
     let is_short = link.len() <= MAX_LINK_BYTES;
-    // In a sandbox, copying may be the only way out for a link of any length.
+    let is_too_long_for_form =
+        props.audience == Audience::Teacher && link.len() > MAX_FORM_FIELD_CHARS;
+    let prefers_file = !is_short || is_too_long_for_form;
+    // A sandbox can block downloads, so copying may be the only way to get even a long link out.
     let has_field = is_short || is_sandboxed();
-    let fits_field =
-        is_short && (props.audience != Audience::Teacher || link.len() <= MAX_FORM_FIELD_CHARS);
-    let button = |is_primary| if is_primary { "button primary" } else { "button" };
-    let onclick = {
-        let (field, link, status) = (field.clone(), link.clone(), status.setter());
-        Callback::from(move |_| copy("link", link.clone(), field.clone(), status.clone()))
-    };
-    let save = {
-        let (link, file, status) = (link.clone(), props.file.clone(), status.setter());
-        Callback::from(move |_| {
-            download(&file, format!("{link}\n"));
-            status.set(saved_status(format!(
-                "Saved the link as {file}. You can open this file in Kvorum."
-            )));
-        })
-    };
+    let has_qr_code = link.len() <= MAX_QR_BYTES && LinkScope::of(&link) != LinkScope::Nobody;
+
+    let file = props.file.clone();
+    let on_save = callback((link.clone(), status.setter()), move |(link, status), _| {
+        download(&file, format!("{link}\n"));
+        status.set(saved_status(format!(
+            "Saved the link as {file}. You can open this file in Kvorum."
+        )));
+    });
+
     html! {
-        <div class="link">
-            { props.has_inline_code.then(|| inline_code(&link)) }
-            if has_field {
-                <label class="field">
-                    <span>{ props.label }</span>
-                    <textarea
-                        ref={field}
-                        id={props.id}
-                        rows="3"
-                        readonly=true
-                        spellcheck="false"
-                        value={link.clone()}
-                        onfocus={select_all()}
-                    />
-                </label>
-            }
+        <div class="stack">
+            if props.has_inline_code { { inline_code(&link) } }
+            if has_field { { link_field(props.id, props.label, &link, &field) } }
             if !is_short {
                 { too_long_warning(&link) }
+            } else if is_too_long_for_form {
+                { form_field_warning(&link) }
             }
-            if is_short && !fits_field { { form_field_warning(&link) } }
-            { advice(props, on_address) }
-            <div class="row">
-                if has_field {
-                    <button type="button" class={button(fits_field)} {onclick}>
-                        { "Copy link" }
-                    </button>
-                }
-                if link.len() <= MAX_QR_BYTES && LinkScope::of(&link) != LinkScope::Nobody {
-                    <button type="button" class="button" onclick={toggle(&is_editor_open)}>
-                        { "Show QR code" }
-                    </button>
-                }
-                <button type="button" class={button(!fits_field)} onclick={save}>
+            <div
+                class="row"
+            >
+                if has_field { { copy_link_button(&link, &field, status.setter(), !prefers_file) } }
+                if has_qr_code { <QrButton link={link.clone()} /> }
+                <button
+                    type="button"
+                    class={classes!("button", prefers_file.then_some("primary"))}
+                    onclick={on_save}
+                >
                     { "Save as file" }
                 </button>
+                { status_line(&status) }
             </div>
-            <p role="status" class="share-said">{ (*status).clone() }</p>
-            if *is_editor_open {
-                <QrDialog link={link.clone()} on_close={switch_off(&is_editor_open)} />
-            }
+            { advice(props, on_address) }
         </div>
     }
 }
 
+/// Renders a read-only field that shows the start of a link.
+pub(crate) fn link_field(
+    id: &'static str,
+    label: &'static str,
+    link: &str,
+    field: &NodeRef,
+) -> Html {
+    html! {
+        <label class="field">
+            <span>{ label }</span>
+            <textarea
+                ref={field}
+                {id}
+                class="copyable one-line"
+                rows="1"
+                readonly=true
+                spellcheck="false"
+                value={link.to_string()}
+                onfocus={select_all()}
+            />
+        </label>
+    }
+}
+
+/// Renders the button that copies the link in a [`link_field`].
+pub(crate) fn copy_link_button(
+    link: &str,
+    field: &NodeRef,
+    status: UseStateSetter<String>,
+    is_primary: bool,
+) -> Html {
+    let onclick = callback((link.to_string(), field.clone()), move |(link, field), _| {
+        copy("link", link.clone(), field.clone(), status.clone());
+    });
+
+    html! {
+        <button
+            type="button"
+            class={classes!("button", is_primary.then_some("primary"))}
+            {onclick}
+        >
+            { "Copy link" }
+        </button>
+    }
+}
+
+/// Renders the link's QR code, provided that a phone could open the link.
 fn inline_code(link: &str) -> Html {
-    let is_reachable = matches!(LinkScope::of(link), LinkScope::ThisNetwork | LinkScope::Everybody);
-    let code = QrCode::encode_text(link, QrCodeEcc::Low).ok().filter(|_| is_reachable);
-    html! { <div class="link-code" hidden={code.is_none()}>{ code.as_ref().map(squares) }</div> }
+    if !matches!(LinkScope::of(link), LinkScope::ThisNetwork | LinkScope::Everybody) {
+        return Html::default();
+    }
+    let Ok(code) = QrCode::encode_text(link, QrCodeEcc::Low) else { return Html::default() };
+
+    html! { <div class="link-code">{ squares(&code) }</div> }
 }
 
 fn too_long_warning(link: &str) -> Html {
@@ -225,6 +256,26 @@ fn copy_selected(field: &NodeRef) -> bool {
 const MAX_TYPED_LINK_BYTES: usize = 60;
 
 #[derive(Properties, PartialEq)]
+pub(crate) struct QrButtonProps {
+    pub(crate) link: String,
+}
+
+/// The button that opens a [`QrDialog`].
+#[component]
+pub(crate) fn QrButton(props: &QrButtonProps) -> Html {
+    let is_open = use_state(|| false);
+
+    html! {
+        <>
+            <button type="button" class="button" onclick={toggle(&is_open)}>
+                { "Show QR code" }
+            </button>
+            if *is_open { <QrDialog link={props.link.clone()} on_close={switch_off(&is_open)} /> }
+        </>
+    }
+}
+
+#[derive(Properties, PartialEq)]
 pub(crate) struct QrDialogProps {
     pub(crate) link: String,
     pub(crate) on_close: Callback<()>,
@@ -234,14 +285,24 @@ pub(crate) struct QrDialogProps {
 #[component]
 pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
     let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();
+    let scope = LinkScope::of(&props.link);
+    let is_local = matches!(scope, LinkScope::Nobody | LinkScope::ThisComputer);
+
     html! {
-        <Dialog class="code" title="QR code for this link" on_close={&props.on_close}>
-            { close_button(&props.on_close) }
+        <Dialog
+            class="dialog code"
+            id="qr-title"
+            title="QR code for this link"
+            on_close={&props.on_close}
+        >
             if let Some(code) = code {
-                { squares(&code) }
-                if let scope @ (LinkScope::Nobody | LinkScope::ThisComputer) = LinkScope::of(&props.link) {
-                    <p class="code-warning">{ scope.warning() }{ " It won't work on a phone." }</p>
+                if is_local {
+                    <p class="message-box" data-tone="warning">
+                        { scope.warning() }
+                        { " It won't work on a phone." }
+                    </p>
                 }
+                { squares(&code) }
                 if props.link.len() < MAX_TYPED_LINK_BYTES {
                     <p class="code-address">{ props.link.clone() }</p>
                 }

@@ -5,6 +5,7 @@ pub(crate) mod bar;
 pub(crate) mod choices;
 pub(crate) mod confirm;
 pub(crate) mod dialog;
+pub(crate) mod dialog_tabs;
 pub(crate) mod difference_table;
 pub(crate) mod events;
 pub(crate) mod fields;
