@@ -72,7 +72,8 @@ async fn a_refused_number_of_nodes_stays_in_the_field() {
     app.click("New cluster (Faults drawer)").await;
     let field: HtmlInputElement = app.find("dialog[open] #new-nodes").await.unchecked_into();
     app.until("as many as there are", || (field.value() == "7").then_some(())).await;
-    app.click("3 nodes").await;
+    app.find("dialog[open] [name=cluster-size]").await.click();
+    app.until("the first common size", || (field.value() == "3").then_some(())).await;
     app.fill("#new-nodes", "99").await;
     app.submit("dialog[open] form").await;
     app.sees("The number of nodes must be between 1 and 51.").await;

@@ -50,6 +50,17 @@ fn each_common_question_is_found_and_opens_its_step() {
 }
 
 #[test]
+fn the_palette_opens_with_example_questions_that_have_answers() {
+    for example in find("").unwrap().into_iter().take(3) {
+        assert_eq!(example.action, CommandAction::Complete(example.label.clone()));
+
+        let best_match = find(&example.label).unwrap().remove(0);
+        assert_eq!(best_match.label, example.label);
+        assert!(best_match.answer.is_some(), "{}", example.label);
+    }
+}
+
+#[test]
 fn one_of_the_first_three_rows_answers() {
     for (text, title) in [
         ("odd number of nodes", "an odd number"),

@@ -47,6 +47,7 @@ fn every_item_of_explore_is_found_by_its_name_and_opens() {
             Scene::Counterexample(rule) => {
                 let archive = COUNTEREXAMPLES[rule as usize].archive().expect("a run");
                 assert!(play(archive).view().summary.violation.is_some(), "{}", item.title);
+                assert!(finds(rule.about().name, item.shortcut), "{}", item.title);
             }
             Scene::Incident(incident) => {
                 let mut playground = Playground::new(1, 1);

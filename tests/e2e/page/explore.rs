@@ -11,6 +11,7 @@ async fn an_incident_opens_from_explore_and_from_the_palette() -> Outcome {
             page.click("button", "Explore more…").await?;
             page.wait_for_focus("tab", "Counterexamples").await?;
             page.find("button", "A vote that is forgotten").await?;
+            page.sees("Missing rule: Every election starts a new term").await?;
 
             page.press(Key::Right + "").await?;
             page.wait_for_focus("tab", "Incidents").await?;

@@ -2,6 +2,7 @@
 
 mod browsers;
 mod clicks;
+mod dialogs;
 mod explore;
 mod first_screen;
 mod frame;

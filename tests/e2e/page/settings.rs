@@ -50,8 +50,8 @@ async fn what_is_chosen_holds_and_is_there_at_the_next_visit() -> Outcome {
             page.find("dialog", "Settings").await?;
             let theme = page
                 .script(
-                    "return document.querySelector('.settings input[name=Colors]:checked + \
-                     span').textContent",
+                    "return document.querySelector('.settings input[name=Colors]:checked')\
+                     .labels[0].textContent",
                 )
                 .await?;
             assert_eq!(theme, "Same as system");
@@ -97,7 +97,7 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
             page.press("S").await?;
             page.find("dialog", "Settings").await?;
             page.script("document.querySelector('.own-keys').open = true").await?;
-            page.click("checkbox", "Use the default shortcuts").await?;
+            page.click("switch", "Use the default shortcuts").await?;
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Settings").await?;
             page.reload().await?;
@@ -129,7 +129,10 @@ async fn heartbeats_and_a_new_leader_can_be_heard() -> Outcome {
             page.click("button", "Play").await?;
             page.leader(&[]).await?;
             assert_eq!(page.script("return window.heard.size").await?, 0, "off at first");
-            choose(page, "On").await?;
+            page.press("S").await?;
+            page.click("switch", "Sounds for heartbeats and new leaders").await?;
+            page.press(Key::Escape + "").await?;
+            page.wait_until_gone("dialog", "Settings").await?;
             page.until("ticks, and the tone of another leader", async || {
                 page.press("R").await?;
                 let heard = page

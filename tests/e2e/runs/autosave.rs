@@ -355,7 +355,7 @@ async fn open_and_hold(page: &Page, name: &str) -> WebDriverResult<()> {
 /// Starts a cluster of three nodes in the dialog.
 async fn new_cluster(page: &Page, seed: &str) -> WebDriverResult<()> {
     page.click("button", "New cluster (Faults drawer)").await?;
-    page.click("button", "3 nodes").await?;
+    page.click("radio", "3 nodes").await?;
     page.fill("Seed", seed).await?;
     page.click("button", "Create").await?;
     page.wait_until_gone("dialog", "New cluster").await

@@ -90,7 +90,7 @@ async fn a_frame_for_another_page_is_written_and_shown() -> Outcome {
             assert!(run[1].as_str().is_some_and(|src| src.contains("#run=1.")), "{run}");
             assert_eq!(run[2], json!([920, 560]));
             page.click("radio", "Small").await?;
-            page.click("checkbox", "request").await?;
+            page.click("checkbox", "Requests").await?;
             shows("a smaller frame with a form", &|frame| {
                 frame[2] == json!([640, 540]) && frame[4] == "stage timeline request"
             })

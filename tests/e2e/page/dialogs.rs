@@ -1,0 +1,85 @@
+//! The help dialog, the examples in *Search*, and typing into *Search* before it has loaded.
+
+use driver::{HoldMode, Outcome, Site, Window};
+use thirtyfour::Key;
+
+#[tokio::test]
+async fn the_legend_has_the_color_of_the_current_term() -> Outcome {
+    const COLORS: &str = "const color = query => getComputedStyle(document.querySelector(query)).color;
+        return [color('.legend dt > svg:not([class])'), color('.card[data-role=leader] .card-term')]";
+
+    Window::LAPTOP
+        .open("?seed=42&speed=1000", async |page| {
+            // Start a later term, whose color differs from the first one's.
+            let first_leader = page.leader(&[]).await?;
+            page.press_on(first_leader, "Kill").await?;
+            page.leader(&[first_leader]).await?;
+
+            page.press("?").await?;
+            page.sees("The reply to a heartbeat").await?;
+            let colors = page.script(COLORS).await?;
+            assert_eq!(colors[0], colors[1]);
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_arrow_keys_reach_every_page_of_help() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.press("?").await?;
+            page.wait_for_focus("tab", "Legend").await?;
+
+            for (tab, text) in [
+                ("Shortcuts", "Kill or restart the node"),
+                ("URLs", "Start in projector mode"),
+                ("About", "Kvorum is a playground for Raft"),
+            ] {
+                page.press(Key::Right + "").await?;
+                page.wait_for_focus("tab", tab).await?;
+                page.shows("tabpanel", tab, text).await?;
+            }
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn an_example_question_in_search_shows_its_answer() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.press(":").await?;
+            page.wait_for_focus("combobox", "Question or command").await?;
+            page.shows("listbox", "Results", "Why does a cluster have an odd number").await?;
+
+            page.press(Key::Down + (Key::Down + (Key::Enter + ""))).await?;
+            page.shows("listbox", "Results", "Three nodes can tolerate one failure").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn text_typed_before_search_has_loaded_goes_into_its_field() -> Outcome {
+    let site = Site::open_holding("kvorum-later", HoldMode::Back).await;
+    Window::LAPTOP
+        .visit(&site.url(), async |page| {
+            page.find("group", "n1").await?;
+
+            // As shortcuts, these keys would press *Close* and then add a node.
+            page.press(":").await?;
+            page.wait_for_focus("textbox", "Question or command").await?;
+            page.press("what is a").await?;
+
+            site.hold(HoldMode::Not);
+            page.wait_for_focus("combobox", "Question or command").await?;
+            page.press(" term").await?;
+
+            let field = page.find("combobox", "Question or command").await?;
+            assert_eq!(field.prop("value").await?.as_deref(), Some("what is a term"));
+            assert_eq!(page.script("return document.querySelectorAll('.card').length").await?, 5);
+            Ok(())
+        })
+        .await
+}
