@@ -1,9 +1,10 @@
 //! The default main view, which shows the node cards and, if there's room, the log table.
+//! Beside a guide, the table is in `guide_column.rs` instead.
 
-use kvorum_raft::NodeId;
-use kvorum_render::geometry::log_panel::{LogPanel, PanelSide};
-use yew::{Callback, Html, Properties, component, html, use_callback, use_node_ref, use_state_eq};
+use kvorum_render::geometry::log_panel::{LogPanel, MAX_NODES_ON_THE_RIGHT, PanelSide};
+use yew::{Html, Properties, component, html, use_callback, use_node_ref, use_state_eq};
 
+use crate::browser::page;
 use crate::cluster::area::{self, ClusterArea};
 use crate::cluster::log_table::{LogTable, Logs, Sizes, legend, no_logs_message, use_throttled};
 use crate::features::course::guide::TableNeeds;
@@ -24,6 +25,9 @@ pub(super) struct Props {
     pub(super) allows_table_below: bool,
     /// What the current lesson needs from the table.
     pub(super) table_needs: TableNeeds,
+    /// Whether a guide is to the right of this view in a wide window.
+    #[prop_or_default]
+    pub(super) has_guide_beside: bool,
 }
 
 /// Shows the node cards, with the log table beside or below them if it fits.
@@ -34,34 +38,48 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     use_size(&container, size.setter());
 
     let view = &props.area.view;
-    let rows = view.nodes.len().max(props.table_needs.rows);
-    let panel = fit_log_panel(props, *size, rows);
+    let is_collapsed = props.is_table_collapsed;
+    let max_rows = view.nodes.len().max(props.table_needs.rows);
+    let is_beside_guide = props.has_guide_beside && !page::has_sheets();
+    let panel = if is_beside_guide { None } else { fit_log_panel(props, *size, max_rows) };
     let placement = panel.map(|panel| match panel.side {
-        _ if props.is_table_collapsed => "collapsed",
+        _ if is_collapsed => "collapsed",
         PanelSide::Right => "right",
         PanelSide::Below => "below",
     });
-    let shows_table = panel.is_some() && !props.is_table_collapsed;
 
-    // Update the table less often under a workload, unless the captions are following one of the
-    // user's requests. In that case, the table has to keep up with them.
-    let is_busy =
-        view.settings.workload_clients > 0 && !view.is_paused && !view.has_pending_request;
-    let latest_logs = if shows_table { table_data(&props.area) } else { Logs::default() };
-    let logs = use_throttled(latest_logs, shows_table && is_busy);
+    // A long question may crowd out the table below a guide. The cards ignore that, because they
+    // would otherwise change their layout from step to step.
+    let has_table = if is_beside_guide {
+        has_table_below_guide(&props.area, props.table_needs)
+    } else {
+        panel.is_some()
+    };
 
-    // Reuse the callback, because a new one would make the table render again.
-    let on_entry_click =
-        use_callback(props.area.callbacks.on_card_click.clone(), |(node, index), on_click| {
-            on_click.emit(MainViewMessage::Open(Some(Popup::Part(node, CardPart::Entry(index)))));
-        });
+    // Below the cards, the table keeps room for nodes that a lesson adds, so that no card moves.
+    let is_below = panel.is_some_and(|panel| panel.side == PanelSide::Below);
+    let rows = if is_below { max_rows } else { view.nodes.len() };
+    let has_requests = view.last_requests.iter().any(Option::is_some);
 
     html! {
-        <div class="cluster" ref={container} data-logs={placement}>
-            <ClusterArea has_log_table={shows_table} ..props.area.clone() />
-            { panel.map(|panel| log_panel(props, panel, rows, &logs, on_entry_click)) }
+        <div
+            class="cluster"
+            ref={container}
+            data-logs={placement}
+            data-requests={has_requests.then_some("")}
+        >
+            <ClusterArea has_log_table={has_table && !is_collapsed} ..props.area.clone() />
+            if let Some(LogPanel { row_height, .. }) = panel {
+                <LogTablePanel area={props.area.clone()} {is_collapsed} {row_height} {rows} />
+            }
         </div>
     }
+}
+
+/// Whether the cluster has logs, and few enough nodes for a table below a guide.
+pub(super) fn has_table_below_guide(area: &area::Props, needs: TableNeeds) -> bool {
+    let nodes = &area.view.nodes;
+    nodes.len().max(needs.rows) <= MAX_NODES_ON_THE_RIGHT && no_logs_message(nodes).is_none()
 }
 
 /// Finds a place for the log table in a view of the given size. Returns `None` if the table doesn't
@@ -87,21 +105,34 @@ fn table_data(area::Props { view, session, .. }: &area::Props) -> Logs {
     }
 }
 
-/// Renders the log table with its legend and the button that shows or hides it.
-fn log_panel(
-    props: &Props,
-    panel: LogPanel,
-    rows: usize,
-    logs: &Logs,
-    on_click: Callback<(NodeId, u64)>,
-) -> Html {
-    let area = &props.area;
-    let is_collapsed = props.is_table_collapsed;
-    let font_size = if area.is_projector { PROJECTOR_FONT_SIZE } else { FONT_SIZE };
-    let sizes = Sizes { row_height: panel.row_height, font_size };
+#[derive(Properties, PartialEq)]
+pub(super) struct PanelProps {
+    pub(super) area: area::Props,
+    pub(super) is_collapsed: bool,
+    pub(super) row_height: usize,
+    /// How many rows to leave room for.
+    pub(super) rows: usize,
+}
 
-    // Below the cards, the table keeps room for nodes that a lesson adds, so that no card moves.
-    let rows = if panel.side == PanelSide::Below { rows } else { area.view.nodes.len() };
+/// The log table with its legend and the button that shows or hides it.
+#[component]
+pub(super) fn LogTablePanel(props: &PanelProps) -> Html {
+    let &PanelProps { ref area, is_collapsed, row_height, rows } = props;
+    let view = &area.view;
+    let font_size = if area.is_projector { PROJECTOR_FONT_SIZE } else { FONT_SIZE };
+    let sizes = Sizes { row_height, font_size };
+
+    // Update the table less often under a workload, unless the captions are following one of the
+    // user's requests. In that case, the table has to keep up with them.
+    let is_busy =
+        view.settings.workload_clients > 0 && !view.is_paused && !view.has_pending_request;
+    let latest_logs = if is_collapsed { Logs::default() } else { table_data(area) };
+    let logs = use_throttled(latest_logs, is_busy && !is_collapsed);
+
+    // Reuse the callback, because a new one would make the table render again.
+    let on_click = use_callback(area.callbacks.on_card_click.clone(), |(node, index), on_click| {
+        on_click.emit(MainViewMessage::Open(Some(Popup::Part(node, CardPart::Entry(index)))));
+    });
 
     // The button is the same element in both states, so that it keeps the focus when clicked.
     html! {
@@ -116,13 +147,8 @@ fn log_panel(
                 { if is_collapsed { "Show logs" } else { "Hide" } }
             </button>
             if !is_collapsed {
-                <LogTable
-                    logs={logs.clone()}
-                    subject={area.view.subject.clone()}
-                    {sizes}
-                    {on_click}
-                />
-                { legend(logs, &area.view.subject) }
+                <LogTable logs={logs.clone()} subject={view.subject.clone()} {sizes} {on_click} />
+                { legend(&logs, &view.subject) }
             }
         </section>
     }

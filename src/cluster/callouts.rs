@@ -6,7 +6,7 @@
 //! knows where the messages are in each frame.
 
 use kvorum_playground::view::Shape;
-use kvorum_render::display::callouts::{MAX_CALLOUTS, TIMER_LABEL, TimerCallout};
+use kvorum_render::display::callouts::{TIMER_LABEL, TimerCallout};
 use kvorum_render::display::messages::FlyingMessage;
 use kvorum_render::drawing::colors::hue;
 use kvorum_render::format::decimals::Fixed;
@@ -16,15 +16,14 @@ use yew::{Html, html};
 
 use crate::ui::widgets::bar::PANEL_CALLOUT_ID;
 
-const MESSAGE_IDS: [&str; MAX_CALLOUTS] = ["first-callout", "second-callout"];
+const MESSAGE_ID: &str = "message-callout";
 const TIMER_ID: &str = "timer-callout";
 
 /// Renders the empty elements that [`Callouts`] fills in.
 pub(super) fn callouts() -> Html {
     html! {
         <>
-            <div id={MESSAGE_IDS[0]} class="message-callout" translate="no" />
-            <div id={MESSAGE_IDS[1]} class="message-callout" translate="no" />
+            <div id={MESSAGE_ID} class="message-callout" translate="no" />
             <div id={TIMER_ID} class="timer-callout" />
         </>
     }
@@ -33,7 +32,7 @@ pub(super) fn callouts() -> Html {
 /// Updates the callouts, remembering their content so that it only writes changes to the DOM.
 #[derive(Default)]
 pub(super) struct Callouts {
-    messages: [Slot; MAX_CALLOUTS],
+    message: Slot,
     panel: Slot,
     timer: Slot,
 }
@@ -52,12 +51,9 @@ struct Content {
 }
 
 impl Callouts {
-    /// Shows the callouts of the messages that have one, and clears any slots that are left over.
+    /// Shows the callout of the message that has one, or clears it if none does.
     pub(super) fn show_messages(&mut self, document: &Document, messages: &[FlyingMessage<'_>]) {
-        let mut contents = messages.iter().filter_map(floating_content);
-        for (slot, id) in self.messages.iter_mut().zip(MESSAGE_IDS) {
-            slot.show(document, id, contents.next());
-        }
+        self.message.show(document, MESSAGE_ID, messages.iter().find_map(floating_content));
         self.panel.show(document, PANEL_CALLOUT_ID, messages.iter().find_map(panel_content));
     }
 

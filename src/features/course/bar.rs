@@ -1,4 +1,4 @@
-//! The bar of the guide: below the stage in the mode for lessons, above it in the others.
+//! Fills the guide's panel with the current lesson, challenge, recording, or step of the tour.
 
 use kvorum_course::{ACTS, QuizScore, Tour};
 use kvorum_hub_protocol::ClassQuestion;
@@ -6,11 +6,11 @@ use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::browser::page;
-use crate::features::course::buttons::{back_button, button, next_button};
+use crate::features::course::buttons::{exit_button, next_button};
 use crate::features::course::challenge::ChallengeBar;
 use crate::features::course::guide::GuideContent;
-use crate::features::course::lesson;
 use crate::features::course::walkthrough::recording::recording_bar;
+use crate::features::course::{lesson, summary};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
 use crate::ui::widgets::bar::{Parts, bar};
@@ -23,7 +23,7 @@ pub(crate) struct Props {
     pub(crate) shown: Option<GuideContent>,
     pub(crate) session: Session,
     pub(crate) is_paused: bool,
-    /// Whether another window shows the stage, so that only the teacher sees this one.
+    /// Whether another window shows the cluster, so that only the teacher sees this one.
     pub(crate) has_second_window: bool,
     /// The class's answers, once the host has revealed them.
     pub(crate) tally: Option<ClassQuestion>,
@@ -35,64 +35,68 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn GuideBar(props: &Props) -> Html {
     let Props { shown, session, .. } = props;
-    let on_ask = &session.sender();
-    if let Some(GuideContent::Challenge(view, best, onward)) = shown {
-        return html! {
-            <ChallengeBar
-                view={view.clone()}
-                best={*best}
-                onward={*onward}
-                is_paused={props.is_paused}
-                session={session.clone()}
-            />
-        };
-    }
-    let parts = match shown {
-        Some(GuideContent::Recording(status)) => return recording_bar(status, on_ask),
-        None | Some(GuideContent::Challenge(..)) => Parts::default(),
-        Some(GuideContent::Tour(tour)) => of_tour(*tour, session.state().has_deferred, on_ask),
-        Some(GuideContent::Lesson(caption, _)) => {
-            lesson::step(caption, props.feedback.as_deref(), session, on_ask)
+    let on_request = &session.sender();
+
+    let mut parts = match shown {
+        None => Parts::default(),
+        Some(GuideContent::Tour(tour)) => {
+            tour_step(*tour, session.state().has_deferred, on_request)
         }
-        Some(GuideContent::AfterLesson(caption, onward)) => {
-            lesson::after(caption, *onward, props.score, session, on_ask)
+        Some(GuideContent::Lesson(caption, _)) => {
+            lesson::step(caption, props.feedback.as_deref(), session)
+        }
+        Some(GuideContent::AfterLesson(caption, links)) => {
+            summary::lesson_summary(caption, *links, props.score, session)
+        }
+        Some(GuideContent::Recording(status)) => return recording_bar(status, on_request),
+        Some(GuideContent::Challenge(view, best, links)) => {
+            return html! {
+                <ChallengeBar
+                    view={view.clone()}
+                    best={*best}
+                    links={*links}
+                    is_paused={props.is_paused}
+                    session={session.clone()}
+                />
+            };
         }
     };
-    let state = match shown {
-        Some(GuideContent::Lesson(caption, _))
-            if caption.is_waiting && caption.trouble.is_none() =>
-        {
+
+    // The tally waits for the end of the step, so that the class watches the cluster first.
+    let state = panel_state(shown.as_ref());
+    let tally = match &props.tally {
+        Some(asked) if state != "waiting" => Some(question::answers(asked, None, None)),
+        _ => None,
+    };
+    parts.outcome = html! { <>{ parts.outcome }{ tally }</> };
+
+    if let Some(GuideContent::Lesson(caption, _)) = shown
+        && props.has_second_window
+    {
+        parts.aside = lesson::aside(caption);
+    }
+
+    bar("Guide", (shown.as_ref().map(GuideContent::kind), state), parts, on_keydown(on_request))
+}
+
+/// The value of the panel's `data-state` attribute.
+fn panel_state(shown: Option<&GuideContent>) -> &'static str {
+    match shown {
+        Some(GuideContent::Lesson(step, _)) if step.is_waiting && step.trouble.is_none() => {
             "waiting"
         }
-        Some(GuideContent::Lesson(caption, _)) if caption.asks() => "asking",
-        Some(GuideContent::Lesson(caption, _)) if caption.question.is_some() => "answered",
+        Some(GuideContent::Lesson(step, _)) if step.asks() => "asking",
+        Some(GuideContent::Lesson(step, _)) if step.question.is_some() => "answered",
         Some(GuideContent::Tour(tour)) if !tour.is_done() => "waiting",
         _ => "ready",
-    };
-    // While the class watches, the stage needs the room.
-    let tally = props
-        .tally
-        .as_ref()
-        .filter(|_| state != "waiting")
-        .map(|put| question::answers(put, None, None));
-    let outcome = html! { <>{ parts.outcome }{ tally }</> };
-    let parts = Parts { aside: aside(props), outcome, ..parts };
-    bar("Guide", (shown.as_ref().map(GuideContent::kind), state), parts, keys(on_ask))
-}
-
-/// The teacher's notes, while the class looks at another window.
-fn aside(props: &Props) -> Html {
-    match &props.shown {
-        Some(GuideContent::Lesson(caption, _)) if props.has_second_window => lesson::aside(caption),
-        _ => html! { <div hidden=true /> },
     }
 }
 
-/// The keys of the bar while the focus is in it.
-fn keys(on_ask: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
-    let on_ask = on_ask.clone();
+/// Handles the keys that work only while the focus is in the panel.
+fn on_keydown(on_request: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
+    let on_request = on_request.clone();
     Callback::from(move |event: KeyboardEvent| {
-        let ask = match event.key().as_str() {
+        let request = match event.key().as_str() {
             "ArrowRight" | "PageDown" => GuideRequest::Next,
             "ArrowLeft" | "PageUp" => GuideRequest::Back,
             "Escape" if !page::has(":popover-open") => GuideRequest::Leave,
@@ -100,21 +104,29 @@ fn keys(on_ask: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
         };
         event.prevent_default();
         event.stop_propagation();
-        on_ask.emit(ask);
+        on_request.emit(request);
     })
 }
 
-fn of_tour(tour: Tour, has_glossary: bool, on_ask: &Callback<GuideRequest>) -> Parts {
+fn tour_step(tour: Tour, has_glossary: bool, on_request: &Callback<GuideRequest>) -> Parts {
     let (act, number) = tour.act();
-    let next = match tour {
-        _ if tour.is_last() => "First lesson",
-        _ if !tour.is_done() => "Skip",
-        _ => "Next",
+    let next_label = if tour.is_last() {
+        "First lesson"
+    } else if tour.is_done() {
+        "Next"
+    } else {
+        "Skip"
     };
+
     Parts {
         title: act.title.to_string(),
         beside_title: html! {
-            <span class="guide-step">{ format!("Step {number} of {}", ACTS.len()) }</span>
+            <>
+                <span class="guide-step">{ format!("Step {number} of {}", ACTS.len()) }</span>
+                <div class="guide-small">
+                    { exit_button(on_request, "Exit and keep the cluster (Esc)") }
+                </div>
+            </>
         },
         text: if has_glossary {
             text_with_words(tour.text())
@@ -123,9 +135,16 @@ fn of_tour(tour: Tour, has_glossary: bool, on_ask: &Callback<GuideRequest>) -> P
         },
         buttons: html! {
             <div class="guide-buttons">
-                { back_button(on_ask, number == 1) }
-                { next_button(on_ask, next) }
-                { button(on_ask, GuideRequest::Leave, "Exit", "Exit and keep the cluster (Esc)") }
+                <button
+                    type="button"
+                    class="button"
+                    title="Back to the previous step (PgUp)"
+                    disabled={number == 1}
+                    onclick={on_request.reform(|_| GuideRequest::Back)}
+                >
+                    { "Back" }
+                </button>
+                { next_button(on_request, next_label) }
             </div>
         },
         ..Parts::default()

@@ -1,49 +1,102 @@
-//! The buttons that lessons and challenges share.
+//! The buttons and popovers that lessons, challenges, and the tour share.
 
+use web_sys::MouseEvent;
 use yew::{Callback, Html, html};
 
 use crate::model::guide::request::GuideRequest;
+use crate::ui::widgets::text::glossary_term::GLOSSARY_ID;
+use crate::ui::widgets::text::marked_text::text_with_marks;
 
-/// A button that emits `ask`.
-pub(super) fn button(
-    on_ask: &Callback<GuideRequest>,
-    ask: GuideRequest,
-    words: impl Into<String>,
-    title: &'static str,
-) -> Html {
-    let onclick = on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
-    html! { <button type="button" class="button" {title} {onclick}>{ words.into() }</button> }
+const NOTES_ID: &str = "teachers-notes";
+
+/// The classes of a button in the panel's head.
+pub(super) const SMALL: &str = "button text compact";
+
+/// Returns a click handler that emits `request`.
+pub(super) fn on_click(
+    on_request: &Callback<GuideRequest>,
+    request: GuideRequest,
+) -> Callback<MouseEvent> {
+    on_request.reform(move |_| request.clone())
 }
 
-/// The “Next” button. It stays the same element from step to step, so that it keeps the focus.
-pub(super) fn next_button(on_ask: &Callback<GuideRequest>, words: &'static str) -> Html {
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Next);
+/// Renders a button with a tooltip.
+pub(super) fn button(
+    class: &'static str,
+    label: &'static str,
+    title: &'static str,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! { <button key={label} type="button" {class} {title} {onclick}>{ label }</button> }
+}
+
+/// Renders the *Next* button. It stays the same element from step to step, so it keeps the focus.
+pub(super) fn next_button(on_request: &Callback<GuideRequest>, label: &'static str) -> Html {
     html! {
         <button
             key="next"
             type="button"
             id="guide-next"
-            class="button primary"
+            class="button primary end"
             title="Enter or PgDn"
-            {onclick}
+            onclick={on_click(on_request, GuideRequest::Next)}
         >
-            { words }
+            { label }
         </button>
     }
 }
 
-pub(super) fn back_button(on_ask: &Callback<GuideRequest>, disabled: bool) -> Html {
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Back);
+pub(super) fn back_button(on_request: &Callback<GuideRequest>, class: &'static str) -> Html {
+    let onclick = on_click(on_request, GuideRequest::Back);
+    button(class, "Back", "Back to the previous step (PgUp)", onclick)
+}
+
+pub(super) fn exit_button(on_request: &Callback<GuideRequest>, title: &'static str) -> Html {
+    button(SMALL, "Exit", title, on_click(on_request, GuideRequest::Leave))
+}
+
+pub(super) fn glossary_button() -> Html {
+    popover_button(SMALL, "Glossary", GLOSSARY_ID)
+}
+
+pub(super) fn popover_button(class: &'static str, label: &'static str, id: &'static str) -> Html {
+    html! { <button key={label} type="button" {class} popovertarget={id}>{ label }</button> }
+}
+
+/// Renders the *Teacher's notes* button with its popover, unless there are no notes.
+pub(super) fn notes_button(notes: &[String]) -> Html {
+    const TITLE: &str = "Teacher's notes";
+
     html! {
-        <button
-            key="back"
-            type="button"
-            class="button"
-            title="Back to the previous step (PgUp)"
-            {disabled}
-            {onclick}
-        >
-            { "Back" }
-        </button>
+        <div key="notes" hidden={notes.is_empty()}>
+            { popover_button("button text", TITLE, NOTES_ID) }
+            <div
+                id={NOTES_ID}
+                class="popup guide-popover"
+                popover="auto"
+                role="note"
+                aria-label={TITLE}
+            >
+                <h2>{ TITLE }</h2>
+                { paragraphs(notes) }
+            </div>
+        </div>
+    }
+}
+
+pub(super) fn paragraphs(texts: &[String]) -> Html {
+    texts.iter().map(|text| html! { <p dir="auto">{ text_with_marks(text) }</p> }).collect()
+}
+
+/// Renders a button that leads on from a finished lesson or challenge. `kind` is the small line
+/// above its label.
+pub(super) fn onward_button(
+    class: &'static str,
+    kind: &str,
+    label: &str,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <button type="button" {class} {onclick}><small>{ kind }{ " " }</small>{ label }</button>
     }
 }

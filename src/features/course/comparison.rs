@@ -47,7 +47,7 @@ pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
     let head = |experiment: Experiment| html! { <th scope="col">{ experiment.title() }</th> };
     html! {
         <Dialog
-            class="dialog protocols"
+            class="dialog wide protocols"
             id="protocols-title"
             title="Raft and other protocols"
             opening={props.opening}
@@ -60,7 +60,7 @@ pub(crate) fn ProtocolComparison(props: &StayingProps) -> Html {
                     { "One second after a fault, a client at each node sends a write and then a \
                        read." }
                 </p>
-                <table>
+                <table class="table">
                     <thead>
                         <tr>
                             <th scope="col">{ "protocol" }</th>
@@ -151,7 +151,7 @@ fn result(measured: &Rc<ExperimentResult>, title: &str, session: &Session) -> Ht
         }
     };
     html! {
-        <button type="button" class="result" data-tone={tone} {onclick}>
+        <button type="button" class="result menu-item" data-tone={tone} {onclick}>
             { measured.words.replace(" ms", "\u{a0}ms") }
         </button>
     }

@@ -14,4 +14,5 @@ pub(crate) mod plan_homework;
 mod plans;
 mod practice_links;
 pub(crate) mod storage;
+mod summary;
 pub(crate) mod walkthrough;

@@ -1,10 +1,11 @@
-//! The outcome of a lesson's question: whether the answer was right, why, and what happened.
+//! The outcome of a lesson's question: the student's answer, whether it was right, and why.
 
 use kvorum_course::{Caption, Outcome, Prediction, Question};
 use kvorum_playground::view::Sentence;
 use kvorum_render::format::sentences::abridged;
 use yew::{Html, html};
 
+use crate::features::course::lesson::unexplained_terms;
 use crate::ui::session::Session;
 use crate::ui::widgets::text::glossary_term::text_with_new_words;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -12,40 +13,98 @@ use crate::ui::widgets::time_buttons::moment;
 
 const EVENTS_ID: &str = "since-the-question";
 
-/// Says whether the answer was right, and why. The `feedback` for a wrong answer replaces the
-/// question's explanation, which then moves into the [`popover`].
+/// Shows the chosen answer and, once the step has played, the verdict. The `feedback` for a wrong
+/// answer replaces the question's explanation, which then moves into the [`events_popover`].
 pub(super) fn outcome(
-    (question, prediction): (&Question, &Prediction),
+    question: &Question,
+    prediction: &Prediction,
     feedback: Option<&str>,
-    unexplained: &[&'static str],
     session: &Session,
 ) -> Html {
-    let Some(outcome) = &prediction.outcome else {
-        return html! { <p>{ "Watch what happens, or click “Next” to skip to the result." }</p> };
+    let verdict = match &prediction.outcome {
+        None => html! { { "Watch what happens, or click “Next” to skip to the result." } },
+        Some(outcome) => {
+            let has_moved_explanation = feedback.is_some() && question.because.is_some();
+            let has_popover = has_moved_explanation || !outcome.events.is_empty();
+            let reason = outcome.right.and(feedback.or(question.because.as_deref()));
+            html! {
+                <>
+                    <b>{ verdict(question, prediction.chosen, outcome.right) }</b>
+                    { explanation(reason, outcome, session) }
+                    <button
+                        type="button"
+                        class="word"
+                        popovertarget={EVENTS_ID}
+                        hidden={!has_popover}
+                    >
+                        { "What happened" }
+                    </button>
+                </>
+            }
+        }
     };
-    let is_right = prediction.chosen.is_some() && prediction.chosen == outcome.right;
-    let reason = feedback.or(question.because.as_deref()).filter(|_| outcome.right.is_some());
-    let has_popover =
-        !outcome.events.is_empty() || feedback.is_some() && question.because.is_some();
-    html! {
-        <p data-is={if is_right { "right" } else { "other" }}>
-            <b>{ verdict(question, prediction.chosen, outcome.right) }</b>
-            { explanation(reason, outcome, unexplained, session) }
-            <button type="button" class="word" popovertarget={EVENTS_ID} hidden={!has_popover}>
-                { "What happened" }
-            </button>
+    html! { <>{ chosen_answer(question, prediction) }<p>{ verdict }</p></> }
+}
+
+/// Renders the answer that the student chose. Its number turns into a mark when the result is in.
+fn chosen_answer(question: &Question, prediction: &Prediction) -> Option<Html> {
+    let chosen = prediction.chosen?;
+    let label = question.choices.get(chosen)?;
+    let (result, mark) = match prediction.outcome.as_ref().and_then(|outcome| outcome.right) {
+        None => ("pending", (chosen + 1).to_string()),
+        Some(right) if right == chosen => ("right", "✓".to_string()),
+        Some(_) => ("wrong", "✕".to_string()),
+    };
+
+    Some(html! {
+        <p class="answer" dir="auto" data-is={result}>
+            <span role="img" aria-label="Your answer:">{ mark }</span>
+            { label }
         </p>
+    })
+}
+
+fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> String {
+    let Some(right) = right else {
+        return "The run was changed, so none of the answers apply.".to_string();
+    };
+
+    let label = question.choices.get(right).map_or("", String::as_str);
+    match chosen {
+        Some(chosen) if chosen == right => "Correct.".to_string(),
+        Some(_) => format!("Not quite. The answer is “{label}”."),
+        None => format!("The answer is “{label}”."),
+    }
+}
+
+/// Shows the reason that the lesson gives, or else the event that decided the outcome.
+fn explanation(reason: Option<&str>, outcome: &Outcome, session: &Session) -> Html {
+    if let Some(reason) = reason {
+        let text = text_with_new_words(reason, &mut unexplained_terms(session));
+        return html! { <span>{ " " }{ text }{ " " }</span> };
+    }
+
+    let Some(event) = &outcome.because else { return html! { <span>{ " " }</span> } };
+    html! {
+        <span class="guide-because">
+            { " Decided at " }
+            { moment(session, event.at) }
+            { ": " }
+            { text_with_marks(&abridged(&event.plain)) }
+            { " " }
+        </span>
     }
 }
 
 /// Lists the events since the question, each with a button that seeks to its time.
-pub(super) fn popover(caption: &Caption, has_feedback: bool, session: &Session) -> Html {
+pub(super) fn events_popover(caption: &Caption, has_feedback: bool, session: &Session) -> Html {
     let question = caption.question.as_ref();
     let outcome = question.and_then(|question| question.prediction.as_ref()?.outcome.as_ref());
     let events = outcome.map_or(&[][..], |outcome| &outcome.events);
-    let because = question.and_then(|question| question.because.as_deref());
-    let because = because.filter(|_| has_feedback);
-    let happened = |event: &Sentence| {
+    let explanation =
+        if has_feedback { question.and_then(|it| it.because.as_deref()) } else { None };
+
+    let event_row = |event: &Sentence| {
         html! {
             <li key={event.id}>
                 { moment(session, event.at) }
@@ -53,53 +112,18 @@ pub(super) fn popover(caption: &Caption, has_feedback: bool, session: &Session) 
             </li>
         }
     };
+
     html! {
         <div
             id={EVENTS_ID}
-            class="guide-popover"
+            class="popup guide-popover"
             popover="auto"
             role="group"
             aria-label="What happened since the question"
         >
-            <p dir="auto" hidden={because.is_none()}>{ because.map(text_with_marks) }</p>
-            <p hidden={events.is_empty()}><b>{ "Since the question" }</b></p>
-            <ul role="list" class="guide-events">{ for events.iter().map(happened) }</ul>
+            <p dir="auto" hidden={explanation.is_none()}>{ explanation.map(text_with_marks) }</p>
+            <h2 hidden={events.is_empty()}>{ "Since the question" }</h2>
+            <ul role="list" class="guide-events">{ for events.iter().map(event_row) }</ul>
         </div>
-    }
-}
-
-fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> String {
-    let label = |place: usize| question.choices.get(place).map_or("", String::as_str);
-    match (chosen, right) {
-        (_, None) => "The run was changed, so none of the answers apply.".to_string(),
-        (Some(chosen), Some(right)) if chosen == right => format!("Correct: “{}”.", label(right)),
-        (Some(_), Some(right)) => format!("Not quite. The answer is “{}”.", label(right)),
-        (None, Some(right)) => format!("The answer is “{}”.", label(right)),
-    }
-}
-
-/// Shows the reason that the lesson gives, or else the event that decided the outcome.
-fn explanation(
-    reason: Option<&str>,
-    outcome: &Outcome,
-    unexplained: &[&'static str],
-    session: &Session,
-) -> Html {
-    if let Some(reason) = reason {
-        return html! {
-            <span>{ " " }{ text_with_new_words(reason, &mut unexplained.to_vec()) }{ " " }</span>
-        };
-    }
-    match &outcome.because {
-        Some(event) => html! {
-            <span class="guide-because">
-                { " Decided at " }
-                { moment(session, event.at) }
-                { ": " }
-                { text_with_marks(&abridged(&event.plain)) }
-                { " " }
-            </span>
-        },
-        None => html! { <span>{ " " }</span> },
     }
 }

@@ -1,10 +1,13 @@
-//! The plans of lectures: their lists among the lessons, and the way on from a finished part.
+//! The lecture plans in the *Lessons* dialog, and the button that starts a plan's next part.
 
 use kvorum_course::{LECTURE_PLANS, LecturePlan};
 use yew::{Callback, Html, html};
 
+use crate::features::course::buttons::onward_button;
+use crate::features::course::summary::PRIMARY;
 use crate::model::guide::lecture::PlanPosition;
 use crate::model::guide::request::GuideRequest;
+use crate::ui::session::Session;
 
 pub(super) fn plans(on_ask: &Callback<GuideRequest>) -> Html {
     let list = |(plan, LecturePlan { minutes, parts, .. }): (usize, &LecturePlan)| {
@@ -34,15 +37,7 @@ pub(super) fn plans(on_ask: &Callback<GuideRequest>) -> Html {
     }
 }
 
-pub(super) fn next_part_button(next: PlanPosition, on_ask: &Callback<GuideRequest>) -> Html {
-    let onclick = on_ask.reform(move |_| GuideRequest::BeginPart(next));
-    let when = next.get().map_or("Lecture ".to_string(), |part| format!("Minute {} ", part.minute));
-    html! {
-        <div class="guide-buttons guide-onward">
-            <button type="button" class="button onward primary" title="PgDn" {onclick}>
-                <small>{ when }</small>
-                { next.title() }
-            </button>
-        </div>
-    }
+pub(super) fn next_part_button(next: PlanPosition, session: &Session) -> Html {
+    let start = next.get().map_or("Lecture".to_string(), |part| format!("Minute {}", part.minute));
+    onward_button(PRIMARY, &start, next.title(), session.on_click(GuideRequest::BeginPart(next)))
 }

@@ -3,6 +3,8 @@
 use kvorum_practice::{Lesson, Link};
 use yew::{Html, html};
 
+use crate::features::course::buttons::onward_button;
+use crate::features::course::summary::SECONDARY;
 use crate::features::practice::state::PracticeEvent;
 use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
@@ -13,7 +15,7 @@ pub(super) fn menu_button(session: &Session) -> Html {
     html! {
         <button
             type="button"
-            class="button"
+            class="button text"
             aria-description="Solve problems as a Raft node and get feedback"
             onclick={close_then(session).reform(|_| Shortcut::Practice(None))}
         >
@@ -26,10 +28,5 @@ pub(super) fn menu_button(session: &Session) -> Html {
 pub(super) fn lesson_button(lesson_id: &str, session: &Session) -> Option<Html> {
     let lesson = Lesson::from_id(lesson_id)?;
     let onclick = session.on_click(PracticeEvent::Open(Link::Lesson(lesson)));
-    Some(html! {
-        <button key="practice" type="button" class="button onward" {onclick}>
-            <small>{ "Practice " }</small>
-            { "Solve problems" }
-        </button>
-    })
+    Some(onward_button(SECONDARY, "Practice", "Solve problems", onclick))
 }

@@ -1,13 +1,12 @@
-//! A question that was put to a class: its answers, and how often each was chosen once that is
-//! revealed.
+//! The answers to a question of a lesson or a class, and how often a class chose each of them.
 
 use kvorum_hub_protocol::ClassQuestion;
 use yew::{Callback, Html, html};
 
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
-/// Renders the answers: as bars once the host has revealed them, else as buttons if the user may
-/// answer, else as a list.
+/// Renders the answers to a class's question. They're bars once the host has revealed the tally.
+/// Until then, they're buttons if the user may answer, and a plain list otherwise.
 #[inline(never)]
 pub(crate) fn answers(
     question: &ClassQuestion,
@@ -15,70 +14,79 @@ pub(crate) fn answers(
     on_answer: Option<&Callback<u8>>,
 ) -> Html {
     match (&question.tally, on_answer) {
-        (Some(tally), _) => bars(question, tally, chosen),
-        (None, Some(on_answer)) => buttons(question, chosen, on_answer),
+        (Some(tally), _) => tally_bars(question, tally, chosen),
+        (None, Some(on_answer)) => {
+            let on_answer = on_answer.reform(|index: usize| index as u8);
+            let is_pressed = |index| Some(chosen.map(usize::from) == Some(index));
+            answer_buttons(&question.choices, &is_pressed, &on_answer)
+        }
         (None, None) => {
-            let choices = question.choices.iter().map(|label| {
-                html! { <li key={label.clone()}>{ label.clone() }</li> }
+            let rows = question.choices.iter().enumerate().map(|(index, label)| {
+                html! { <li class="answer" dir="auto">{ numbered(index, label) }</li> }
             });
-            html! { <ol class="choices-read" aria-label="Answers">{ for choices }</ol> }
+            html! { <ol role="list" class="choices-read" aria-label="Answers">{ for rows }</ol> }
         }
     }
 }
 
-fn bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Html {
-    let max = tally.iter().copied().max().unwrap_or_default().max(1);
-    let choices = (0_u8..).zip(&question.choices).zip(tally);
-    let bar = |((place, label), count): ((u8, &String), &u32)| {
-        let part = format!("--part:{}%", 100 * count / max);
-        let is_right = question.right == Some(place);
-        html! {
-            <li
-                key={place}
-                data-is={is_right.then_some("right")}
-                data-chosen={(chosen == Some(place)).then_some("")}
-            >
-                <span class="tally-label">
-                    { if is_right { "✓ " } else { "" } }
-                    { label.clone() }
-                </span>
-                <span class="tally-bar" aria-hidden="true" style={part} />
-                <b>{ count }</b>
-            </li>
-        }
-    };
-    let because = question.because.as_ref().map(|why| text_with_marks(why));
-    html! {
-        <>
-            <ol role="list" class="tally" aria-label="How the class answered">
-                { for choices.map(bar) }
-            </ol>
-            <p class="tally-because" hidden={because.is_none()}>{ because }</p>
-        </>
-    }
-}
-
-fn buttons(question: &ClassQuestion, chosen: Option<u8>, on_answer: &Callback<u8>) -> Html {
-    let button = |(place, label): (u8, &String)| {
-        let onclick = on_answer.reform(move |_: web_sys::MouseEvent| place);
-        let is_chosen = (chosen == Some(place)).to_string();
+/// Renders one full-width button for each answer. `is_pressed` returns `None` if the buttons
+/// disappear as soon as the user has chosen one.
+pub(crate) fn answer_buttons(
+    labels: &[String],
+    is_pressed: &dyn Fn(usize) -> Option<bool>,
+    on_answer: &Callback<usize>,
+) -> Html {
+    let buttons = labels.iter().enumerate().map(|(index, label)| {
         html! {
             <button
-                key={place}
+                key={index}
                 type="button"
                 class="answer"
                 dir="auto"
-                aria-pressed={is_chosen}
-                {onclick}
+                aria-pressed={is_pressed(index).map(|is_pressed| is_pressed.to_string())}
+                onclick={on_answer.reform(move |_| index)}
             >
-                <span aria-hidden="true">{ place + 1 }</span>
-                { label.clone() }
+                { numbered(index, label) }
             </button>
         }
-    };
+    });
     html! {
-        <div class="guide-buttons answers" role="group" aria-label="Answers" tabindex="-1">
-            { for (0_u8..).zip(&question.choices).map(button) }
-        </div>
+        <div class="answers" role="group" aria-label="Answers" tabindex="-1">{ for buttons }</div>
+    }
+}
+
+/// Renders an answer's label after its number, which is also its keyboard shortcut.
+fn numbered(index: usize, label: &str) -> Html {
+    html! { <><span aria-hidden="true">{ index + 1 }</span>{ label }</> }
+}
+
+fn tally_bars(question: &ClassQuestion, tally: &[u32], chosen: Option<u8>) -> Html {
+    let max_count = tally.iter().copied().max().unwrap_or_default().max(1);
+    let choices = (0_u8..).zip(&question.choices).zip(tally);
+    let bars = choices.map(|((index, label), count)| {
+        let is_right = question.right == Some(index);
+        html! {
+            <li
+                key={index}
+                data-is={is_right.then_some("right")}
+                data-chosen={(chosen == Some(index)).then_some("")}
+            >
+                <span class="tally-label">{ if is_right { "✓ " } else { "" } }{ label }</span>
+                <span
+                    class="tally-bar"
+                    aria-hidden="true"
+                    style={format!("--part:{}%", 100 * count / max_count)}
+                />
+                <b>{ count }</b>
+            </li>
+        }
+    });
+
+    let explanation = question.because.as_deref().map(text_with_marks);
+    html! {
+        <>
+            <ol role="list" class="tally" aria-label="How the class answered">{ for bars }</ol>
+            <p class="tally-because" hidden={explanation.is_none()}>{ explanation }</p>
+        </>
     }
 }

@@ -1,4 +1,4 @@
-//! Places the callouts, which are the boxes that spell out a message's fields and the label of the
+//! Places the callouts, which are the box that spells out a message's fields and the label of the
 //! first election timer. A callout never covers a card or a control.
 //!
 //! A message's callout stays near the middle of its link instead of moving along with the message,
@@ -14,9 +14,6 @@ use crate::data::field_lines;
 use crate::format::columns::columns;
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::{self, FULL_SIGN_SCALE, sign_scale};
-
-/// The most messages that spell out their fields at the same time.
-pub const MAX_CALLOUTS: usize = 2;
 
 pub const TIMER_LABEL: &str = "election timer";
 
@@ -44,8 +41,7 @@ pub struct Callout {
     pub font_size: f64,
 }
 
-/// Gives a callout to the first message that matches `filter`. A second message gets one too if its
-/// fields are different and there's room. The callouts are added to `obstacles`.
+/// Gives a callout to the first message that matches `filter`, and adds it to `obstacles`.
 #[inline(never)]
 pub(super) fn place_callouts(
     messages: &mut [FlyingMessage],
@@ -57,31 +53,20 @@ pub(super) fn place_callouts(
     let is_match = |flying: &FlyingMessage| flying.facts().matches(filter);
     let only_routine = messages.iter().filter(|it| is_match(it)).all(|it| it.facts().is_routine);
 
-    let mut shown: Vec<Callout> = Vec::new();
     for flying in messages {
         if !is_match(flying) || (flying.facts().is_routine && !only_routine) {
             continue;
         }
         let Some(lines) = field_lines(flying.facts()) else { continue };
 
-        // The copies of a broadcast differ only in their headings, which name the receiver.
-        let is_copy = shown.iter().any(|callout| callout.lines[1..] == lines[1..]);
-        if is_copy || shown.len() == MAX_CALLOUTS {
-            continue;
-        }
-
         let callout = Callout::near(flying, lines, layout, obstacles);
-        if callout.place.is_none() && !shown.is_empty() {
-            continue;
-        }
-
         if let Some(place) = callout.place {
             obstacles.add(place);
             flying.wants_label = false;
         }
         flying.layer = Layer::Plain;
-        flying.callout = Some(callout.clone());
-        shown.push(callout);
+        flying.callout = Some(callout);
+        return;
     }
 }
 

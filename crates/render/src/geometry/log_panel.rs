@@ -20,21 +20,23 @@ const MIN_ROW_HEIGHT: usize = 26;
 const MAX_ROW_HEIGHT: usize = 48;
 
 /// With more nodes, the cards need the whole area.
-const MAX_NODES_ON_THE_RIGHT: usize = 9;
+pub const MAX_NODES_ON_THE_RIGHT: usize = 9;
 const MAX_NODES_BELOW: usize = 6;
 
 /// The height of everything but the rows: margins, title, indexes, and legend.
 const FRAME_HEIGHT_ON_THE_RIGHT: usize = 156;
 const FRAME_HEIGHT_BELOW: usize = 66;
 
+/// The same below a lesson's panel, with and without the title and the legend. `lesson-layout.css`
+/// repeats these two.
+const FRAME_HEIGHT_BELOW_GUIDE: usize = 128;
+const FRAMELESS_HEIGHT_BELOW_GUIDE: usize = 44;
+
 impl LogPanel {
     /// The panel for an area of this size, or `None` if it would leave the cards too little room.
     /// If the table `is_essential`, the cards make do with less.
     pub fn new((width, height): (usize, usize), nodes: usize, is_essential: bool) -> Option<Self> {
-        let panel = |side, taken: usize| {
-            let row_height = (height.saturating_sub(taken) / nodes.max(1)).min(MAX_ROW_HEIGHT);
-            (row_height >= MIN_ROW_HEIGHT).then_some(Self { side, row_height })
-        };
+        let panel = |side, taken: usize| Self::fit(side, height.saturating_sub(taken), nodes);
         if width >= 1_000 && nodes <= MAX_NODES_ON_THE_RIGHT {
             panel(PanelSide::Right, FRAME_HEIGHT_ON_THE_RIGHT)
         } else if width >= 640 && nodes <= MAX_NODES_BELOW {
@@ -51,6 +53,27 @@ impl LogPanel {
             None
         }
     }
+
+    /// The panel for the `height` that's left below a lesson's panel, or `None` if it doesn't fit.
+    pub fn below_guide(height: usize, nodes: usize) -> Option<Self> {
+        let taken = if is_too_small_for_frame(height, nodes) {
+            FRAMELESS_HEIGHT_BELOW_GUIDE
+        } else {
+            FRAME_HEIGHT_BELOW_GUIDE
+        };
+        Self::fit(PanelSide::Right, height.saturating_sub(taken), nodes)
+    }
+
+    /// Divides `rows_height` among the rows. Returns `None` if they'd be too short to read.
+    fn fit(side: PanelSide, rows_height: usize, nodes: usize) -> Option<Self> {
+        let row_height = (rows_height / nodes.max(1)).min(MAX_ROW_HEIGHT);
+        (row_height >= MIN_ROW_HEIGHT).then_some(Self { side, row_height })
+    }
+}
+
+/// Whether a table below a lesson's panel has to give up its title and legend to fit in `height`.
+pub fn is_too_small_for_frame(height: usize, nodes: usize) -> bool {
+    height < FRAME_HEIGHT_BELOW_GUIDE + nodes * MIN_ROW_HEIGHT
 }
 
 #[cfg(test)]
@@ -66,12 +89,25 @@ mod tests {
             }
             assert_eq!(side((390, 443), nodes), None);
         }
-        // A lesson's text takes the right side of a projector.
+        // On a tablet, a lesson's text is below the cluster view.
         assert_eq!([3, 5].map(|nodes| side((773, 524), nodes)), [Some(PanelSide::Below), None]);
         assert!(LogPanel::new((773, 524), 5, true).is_some());
         // A lesson that adds a sixth node keeps its table if the window is high enough.
         let has_six_rows = |height| LogPanel::new((940, height), 6, true).is_some();
         assert_eq!([524, 600].map(has_six_rows), [false, true]);
         assert_eq!(side((1_440, 740), 51), None);
+    }
+
+    #[test]
+    fn below_a_lesson_the_table_gives_up_its_frame_before_it_disappears() {
+        let row_height = |height| LogPanel::below_guide(height, 5).map(|panel| panel.row_height);
+
+        assert!(!is_too_small_for_frame(400, 5));
+        assert_eq!(row_height(400), Some(MAX_ROW_HEIGHT));
+
+        assert!(is_too_small_for_frame(174, 5));
+        assert_eq!(row_height(174), Some(MIN_ROW_HEIGHT));
+
+        assert_eq!(row_height(173), None);
     }
 }

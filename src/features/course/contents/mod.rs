@@ -39,40 +39,38 @@ pub(crate) fn CourseContents(props: &Props) -> Html {
 
     html! {
         <Dialog
-            class="dialog contents"
+            class="dialog wide contents"
             id="contents-title"
             title="Lessons and challenges"
             on_close={closer(session)}
         >
             { next_lesson::banner(&props.progress, &on_ask) }
-            <div class="contents-foot">
-                <p class="quiet">{ done_words(&props.progress) }</p>
-                { other_activities(session) }
-            </div>
-            <div class="contents-columns">
-                <div>
-                    <TalkChapter session={session.clone()} on_ask={&on_ask} />
-                    <>{ for chapters().into_iter().map(|name| chapter(name, list)) }</>
-                    { exercises(list) }
-                </div>
-                <div class="contents-tools">
-                    <HomeworkMenu session={session.clone()} />
-                    { figures(&close_then(session)) }
-                </div>
-            </div>
+            <p class="quiet">{ progress_summary(&props.progress) }</p>
+            <TalkChapter session={session.clone()} on_ask={&on_ask} />
+            <>{ for chapters().into_iter().map(|name| chapter(name, list)) }</>
+            { exercises(list) }
+            { student_tools(session) }
             { teacher_tools(props, &on_ask) }
+            <div class="dialog-foot">{ footer_buttons(session) }</div>
         </Dialog>
     }
 }
 
-fn other_activities(session: &Session) -> Html {
+/// Renders the buttons that scroll to the sections after the course or open another activity.
+fn footer_buttons(session: &Session) -> Html {
     let about_explore = "Counterexamples, incidents, other protocols, and your own programs";
     html! {
         <>
+            <button type="button" class="button text" onclick={|_| focus::set("#student-tools")}>
+                { "Homework" }
+            </button>
+            <button type="button" class="button text" onclick={|_| focus::set("#teacher-tools")}>
+                { "For teachers" }
+            </button>
             { practice_links::menu_button(session) }
             <button
                 type="button"
-                class="button"
+                class="button text"
                 aria-description="A four-step introduction to Kvorum"
                 onclick={close_then(session).reform(|_| GuideRequest::Tour)}
             >
@@ -80,24 +78,31 @@ fn other_activities(session: &Session) -> Html {
             </button>
             <button
                 type="button"
-                class="button"
+                class="button text"
                 aria-description={about_explore}
                 onclick={close_then(session).reform(|_| Shortcut::Explore)}
             >
                 { "Explore more…" }
             </button>
-            <button type="button" class="button" onclick={|_| focus::set("#teacher-tools")}>
-                { "For teachers" }
-            </button>
         </>
     }
 }
 
-/// These come after the course, where they don't distract students.
+fn student_tools(session: &Session) -> Html {
+    html! {
+        <section class="contents-tools" aria-labelledby="student-tools">
+            <h2 id="student-tools" tabindex="-1">{ "For students" }</h2>
+            <HomeworkMenu session={session.clone()} />
+            { figures(&close_then(session)) }
+        </section>
+    }
+}
+
+/// These come last, where they don't distract students.
 fn teacher_tools(props: &Props, on_ask: &Callback<GuideRequest>) -> Html {
     let Props { session, children, .. } = props;
     html! {
-        <section class="contents-tools teacher-tools" aria-labelledby="teacher-tools">
+        <section class="contents-tools" aria-labelledby="teacher-tools">
             <h2 id="teacher-tools" tabindex="-1">{ "For teachers" }</h2>
             { plans(on_ask) }
             <HomeworkMenu session={session.clone()} is_for_teachers=true>
@@ -138,7 +143,7 @@ pub(super) fn finished_lessons(progress: &Progress) -> usize {
     progress.lessons.iter().filter(|(id, lesson)| lesson.done && !is_story(id)).count()
 }
 
-fn done_words(progress: &Progress) -> String {
+fn progress_summary(progress: &Progress) -> String {
     let lessons = finished_lessons(progress);
     let (challenges, exercises) = progress.solved_and_built();
     format!(
@@ -223,7 +228,9 @@ fn lesson(
         let onclick = list.on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Begin(entry.id));
         let label = format!("Restart “{}”", entry.title());
         html! {
-            <button type="button" class="button" aria-label={label} {onclick}>{ "Restart" }</button>
+            <button type="button" class="button compact" aria-label={label} {onclick}>
+                { "Restart" }
+            </button>
         }
     });
     let ask = left
@@ -284,10 +291,12 @@ pub(super) fn item(
             aria-description={format!("{kind}{about} {state}")}
             {onclick}
         >
-            <i aria-hidden="true">{ sign }</i>
-            <span>{ title }<small aria-hidden="true">{ about }</small></span>
-            <em aria-hidden="true">{ state }</em>
             { picture }
+            <span>
+                <b><span class="quiet" aria-hidden="true">{ sign }{ " " }</span>{ title }</b>
+                <small aria-hidden="true">{ about }</small>
+                <small class="chapter-state" aria-hidden="true">{ state }</small>
+            </span>
         </button>
     }
 }

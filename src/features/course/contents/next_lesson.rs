@@ -26,11 +26,11 @@ pub(super) fn banner(progress: &Progress, on_ask: &Callback<GuideRequest>) -> Op
     let onclick = on_ask.reform(move |_| request.clone());
 
     Some(html! {
-        <div class="next-lesson">
+        <div class="next-lesson message-box">
+            <p id="next-lesson"><b>{ lesson.title() }</b>{ " " }<span>{ lesson.about() }</span></p>
             <button type="button" class="button primary" aria-describedby="next-lesson" {onclick}>
                 { label }
             </button>
-            <p id="next-lesson"><b>{ lesson.title() }</b>{ " " }{ lesson.about() }</p>
         </div>
     })
 }

@@ -172,7 +172,7 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
     let talk = editor.talk.as_ref().filter(|_| props.opening.is_some());
     html! {
         <Dialog
-            class="dialog talk"
+            class="dialog wide talk"
             id="talk-title"
             title="Edit walkthrough"
             opening={props.opening}
@@ -180,7 +180,7 @@ pub(crate) fn WalkthroughEditor(props: &Props) -> Html {
         >
             if let Some(talk) = talk {
                 { form(&editor, talk, &on_edit, &on_record) }
-                <div class="talk-foot">
+                <div class="dialog-foot">
                     { problem_alert(editor.problem().as_deref()) }
                     { delete_button(props.session.clone(), talk.id.clone()) }
                     <button
@@ -226,9 +226,9 @@ fn form(
     let on_title = into(|talk| &mut talk.title);
     let on_after = into(|talk| &mut talk.after);
     html! {
-        <div class="talk-form">
+        <div class="stack">
             { text_area("Walkthrough title".into(), &talk.title, on_title) }
-            <ol role="list" class="talk-steps">{ for steps }</ol>
+            <ol role="list" class="talk-steps lined-list">{ for steps }</ol>
             <div class="row">
                 <button
                     type="button"

@@ -37,7 +37,7 @@ pub(crate) fn TalkChapter(props: &Props) -> Html {
                 { item(("", picture.clone()), &talk.title, ("", ""), &steps, on_begin) }
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     aria-label={format!("Edit “{}”", talk.title)}
                     onclick={on_edit}
                 >

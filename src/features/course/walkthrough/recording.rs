@@ -1,14 +1,14 @@
-//! The guide's bar while a talk is recorded.
+//! The guide's panel while a walkthrough is being recorded.
 
 use kvorum_course::RecordingStatus;
 use kvorum_sim::counts::counted;
 use yew::{Callback, Html, html};
 
-use crate::features::course::buttons::button;
+use crate::features::course::buttons::{button, on_click};
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::ui::widgets::bar::{Parts, bar};
 
-/// The bar has no keys, so that a stray one can't end the recording.
+/// The panel handles no keys, so that a stray one can't end the recording.
 #[inline(never)]
 pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideRequest>) -> Html {
     let on_finish = on_ask
@@ -36,8 +36,8 @@ pub(crate) fn recording_bar(status: &RecordingStatus, on_ask: &Callback<GuideReq
         text,
         buttons: html! {
             <div class="guide-buttons">
-                { button(on_ask, GuideRequest::Leave, "Cancel", cancel_title) }
-                <button type="button" class="button primary" onclick={on_finish}>
+                { button("button", "Cancel", cancel_title, on_click(on_ask, GuideRequest::Leave)) }
+                <button type="button" class="button primary end" onclick={on_finish}>
                     { "Done: write captions" }
                 </button>
             </div>

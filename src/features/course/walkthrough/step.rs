@@ -92,7 +92,7 @@ pub(super) fn StepEditor(props: &Props) -> Html {
     html! {
         <li id={format!("talk-step-{place}")}>
             <span class="thumbnail" aria-hidden="true" translate="no">{ picture }</span>
-            <div class="talk-texts">
+            <div class="talk-texts stack">
                 { text_area(props.name(kind), &step.caption, on_caption) }
                 <div>{ step.question.as_ref().map(|asked| question(props, asked)) }</div>
                 <div>{ outcome }</div>
@@ -113,7 +113,7 @@ fn buttons(props: &Props) -> Html {
         html! {
             <button
                 type="button"
-                class={format!("button {class}")}
+                class={format!("button compact {class}")}
                 aria-label={label}
                 {disabled}
                 {onclick}
@@ -164,13 +164,15 @@ fn question(props: &Props, question: &TalkQuestion) -> Html {
     };
     let on_explanation = props.on_question(|question, text| question.because = text);
     html! {
-        <fieldset class="talk-question">
+        <fieldset class="talk-question message-box stack">
             <legend>{ legend }</legend>
             <p class="quiet">
                 { "Feedback is optional. Students who pick a wrong answer see its feedback instead \
                    of the explanation." }
             </p>
-            <ol role="list">{ for question.choices.iter().enumerate().map(choice) }</ol>
+            <ol role="list" class="stack">
+                { for question.choices.iter().enumerate().map(choice) }
+            </ol>
             <button
                 type="button"
                 class="button"
@@ -216,7 +218,7 @@ fn choice_row(props: &Props, choice: &TalkChoice, (place, count): (usize, usize)
             />
             <button
                 type="button"
-                class="button"
+                class="button text square"
                 aria-label={format!("Remove: {name}")}
                 disabled={count <= 2 || is_right}
                 onclick={on_remove}

@@ -135,14 +135,14 @@ pub(crate) fn GlossaryPopovers() -> Html {
             { for all_entries().map(line) }
             <div
                 id={GLOSSARY_ID}
-                class="guide-popover"
+                class="popup guide-popover"
                 popover="auto"
                 role="region"
                 aria-label="Glossary"
                 tabindex="0"
             >
-                <p><b>{ "Glossary" }</b></p>
-                <dl class="glossary">{ for all_entries().map(row) }</dl>
+                <h2>{ "Glossary" }</h2>
+                <dl class="glossary lined-list">{ for all_entries().map(row) }</dl>
             </div>
         </div>
     }

@@ -1,0 +1,98 @@
+//! The column to the right of the main view, which holds the guide's panel and the log table.
+//!
+//! The column's width depends only on the window, so the cards stay put however long a step's text
+//! is. The panel takes the height that it needs, and the table makes do with the rest. The
+//! stylesheet (`lesson-layout.css`) reverses that priority during a step about the logs.
+
+use kvorum_render::geometry::log_panel::{LogPanel, is_too_small_for_frame};
+use yew::{Html, Properties, component, html, use_node_ref, use_state_eq};
+
+use crate::app::App;
+use crate::app::cluster_view::{LogTablePanel, has_table_below_guide};
+use crate::browser::deferred;
+use crate::cluster::area;
+use crate::features::course::guide;
+use crate::model::AppState;
+use crate::model::class::participant::Connection;
+use crate::model::layout::main_view::ViewMode;
+use crate::ui::widgets::size::use_size;
+
+impl App {
+    /// Whether there's a guide that belongs beside the main view, if the window is wide enough.
+    pub(super) fn has_guide_beside(&self, state: &AppState) -> bool {
+        let is_in_class = state.participant().is_some_and(|it| it.status != Connection::Dismissed);
+        let is_asking_class = state.server.class().is_some_and(|it| it.class.question.is_some());
+        let has_guide = self.guide.shown().is_some() || is_in_class || is_asking_class;
+
+        let is_width_taken = state.appearance.screen.embed.is_some()
+            || state.is_editor_open()
+            || state.shows_blackboard()
+            || state.played_board().is_some()
+            || state.practice.is_open();
+        has_guide && !is_width_taken && state.observation().is_none()
+    }
+
+    pub(super) fn guide_column(&self, state: &AppState) -> Html {
+        let shows_cards = state.main_view.view_mode == ViewMode::Cluster;
+        let has_table = shows_cards && self.has_guide_beside(state) && deferred::is_loaded();
+
+        html! {
+            <div class="guide-column" style={format!("--rows:{}", self.view_cache.nodes.len())}>
+                { self.guide_bar(state) }
+                if has_table { { self.guide_logs(state) } }
+            </div>
+        }
+    }
+
+    #[inline(never)]
+    fn guide_logs(&self, state: &AppState) -> Html {
+        let area = self.cluster_area_props(state);
+        if !has_table_below_guide(&area, self.guide.table_needs()) {
+            return Html::default();
+        }
+
+        let subject = guide::subject(self.guide.shown());
+        let is_discussed = subject.progress || !subject.entries.is_empty();
+        html! { <GuideLogs {area} is_collapsed={state.appearance.hides_log_table} {is_discussed} /> }
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct Props {
+    area: area::Props,
+    is_collapsed: bool,
+    /// Whether the lesson's current step is about the logs.
+    is_discussed: bool,
+}
+
+/// Fits the log table into the room that the guide leaves, or omits it if there isn't enough.
+#[component]
+fn GuideLogs(props: &Props) -> Html {
+    let container = use_node_ref();
+    let size = use_state_eq(|| (0, 0));
+    use_size(&container, size.setter());
+
+    let height = size.1.max(0) as usize;
+    let rows = props.area.view.nodes.len();
+    let panel = LogPanel::below_guide(height, rows);
+    let is_frameless = is_too_small_for_frame(height, rows) && !props.is_collapsed;
+
+    html! {
+        <div
+            class="guide-logs"
+            ref={container}
+            data-logs="right"
+            data-frameless={is_frameless.then_some("")}
+            data-priority={(props.is_discussed && !props.is_collapsed).then_some("")}
+        >
+            if let Some(panel) = panel {
+                <LogTablePanel
+                    area={props.area.clone()}
+                    is_collapsed={props.is_collapsed}
+                    row_height={panel.row_height}
+                    {rows}
+                />
+            }
+        </div>
+    }
+}

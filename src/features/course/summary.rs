@@ -1,0 +1,174 @@
+//! The end of a lesson or a challenge: its takeaways, the score, and the buttons that lead on.
+
+use kvorum_course::{
+    COUNTEREXAMPLES, Caption, Entry, INCIDENTS, Protocol, QuizScore, Slug, is_story, remedy_of,
+};
+use yew::{Html, html};
+
+use crate::features::blackboard::state::BoardEvent;
+use crate::features::course::buttons::{
+    SMALL, back_button, exit_button, glossary_button, onward_button,
+};
+use crate::features::course::guide::NextLinks;
+use crate::features::course::homework::assignment::NextPart;
+use crate::features::course::homework::terms_of;
+use crate::features::course::lesson::{EXIT_TITLE, unexplained_terms};
+use crate::features::course::plans::next_part_button;
+use crate::features::course::practice_links;
+use crate::model::guide::request::GuideRequest;
+use crate::model::keys::Shortcut;
+use crate::ui::session::Session;
+use crate::ui::widgets::bar::Parts;
+use crate::ui::widgets::text::glossary_term::text_with_new_words;
+
+pub(super) const SECONDARY: &str = "button onward";
+pub(super) const PRIMARY: &str = "button onward primary";
+
+/// The panel's content after a lesson's last step.
+#[inline(never)]
+pub(super) fn lesson_summary(
+    caption: &Caption,
+    links: NextLinks,
+    score: Option<QuizScore>,
+    session: &Session,
+) -> Parts {
+    let on_request = &session.sender();
+    let id = caption.id.as_str();
+    let related_button = side_by_side_button(id, session)
+        .or_else(|| report_link(id))
+        .or_else(|| practice_links::lesson_button(id, session))
+        .or_else(|| failure_button(id, session));
+
+    // In a lecture, the plan's discussion prompt replaces the score.
+    let outcome = match session.state().plan_prompt() {
+        Some(prompt) => html! { <p><b>{ prompt }</b></p> },
+        None => score.map(|score| score_line(score, session)).unwrap_or_default(),
+    };
+
+    Parts {
+        title: caption.title.clone(),
+        beside_title: html! {
+            <>
+                <span class="guide-step">
+                    { if caption.after.is_empty() { "The end" } else { "What to remember" } }
+                </span>
+                <div class="guide-small">
+                    { back_button(on_request, SMALL) }
+                    { glossary_button() }
+                    { exit_button(on_request, EXIT_TITLE) }
+                </div>
+            </>
+        },
+        text: takeaways(&caption.after, &unexplained_terms(session)),
+        outcome,
+        buttons: onward_buttons(related_button, &caption.id, links, session),
+        ..Parts::default()
+    }
+}
+
+pub(super) fn takeaways(points: &[String], unexplained: &[&'static str]) -> Html {
+    let items = points.iter().map(|point| {
+        html! {
+            <li key={point.clone()} dir="auto">
+                { text_with_new_words(point, &mut unexplained.to_vec()) }
+            </li>
+        }
+    });
+    html! { <ul role="list" class="guide-remember">{ for items }</ul> }
+}
+
+fn score_line(score: QuizScore, session: &Session) -> Html {
+    let missed = score.missed();
+    html! {
+        <p class="guide-score">
+            <b>{ score.to_string() }</b>
+            <button
+                type="button"
+                class="button text compact underlined"
+                hidden={missed == 0}
+                onclick={session.on_click(GuideRequest::RetryQuestions)}
+            >
+                { if missed == 1 { "Retry missed question" } else { "Retry missed questions" } }
+            </button>
+        </p>
+    }
+}
+
+/// In a counterexample's story, the button that plays its shortest run with and without the rule.
+fn side_by_side_button(id: &str, session: &Session) -> Option<Html> {
+    let index = COUNTEREXAMPLES.iter().position(|run| run.rule.about().name == id)?;
+    let onclick = session.on_click(Shortcut::Counterexample(index));
+    Some(onward_button(SECONDARY, "With the rule", "Side by side", onclick))
+}
+
+/// In an incident's story, the link to its report.
+fn report_link(id: &str) -> Option<Html> {
+    let incident = INCIDENTS.iter().find(|incident| incident.id == id)?;
+    Some(html! {
+        <a class={SECONDARY} href={incident.source()} target="_blank" rel="noopener noreferrer">
+            <small>{ "Source " }</small>
+            { "The report\u{a0}↗" }
+        </a>
+    })
+}
+
+/// In a protocol's lesson, the button that opens its program and searches for its classic failure.
+fn failure_button(id: &str, session: &Session) -> Option<Html> {
+    let weakness = Protocol::named(id)?.weakness.as_ref()?;
+    let onclick = session.on_click(GuideRequest::FindCounterexample(weakness));
+    Some(onward_button(SECONDARY, "In the code", &format!("Find {}", weakness.words), onclick))
+}
+
+/// Renders the buttons that lead on from the lesson or challenge `id`, starting with
+/// `related_button`. In a lecture, the only button is the one for the plan's next part.
+pub(super) fn onward_buttons(
+    related_button: Option<Html>,
+    id: &Slug,
+    links: NextLinks,
+    session: &Session,
+) -> Html {
+    if let Some(position) = session.state().plan {
+        let button = next_part_button(position.next(), session);
+        return html! { <div class="guide-buttons guide-onward">{ button }</div> };
+    }
+
+    let is_assigned = terms_of(id).is_assigned;
+    let on_play_freely = session.on_click(GuideRequest::PlayFreely);
+
+    html! {
+        <div class="guide-buttons guide-onward">
+            { related_button }
+            { onward_button("button onward play-freely", "This cluster", "Play freely", on_play_freely) }
+            if is_assigned {
+                <NextPart after={id.clone()} session={session.clone()} on_ask={session.sender()} />
+            } else {
+                { links.challenge.map(|entry| begin_button(SECONDARY, "Challenge", entry, session)) }
+                { primary_button(id, links, session) }
+            }
+        </div>
+    }
+}
+
+/// Renders the button for what naturally comes next, if anything does.
+fn primary_button(id: &Slug, links: NextLinks, session: &Session) -> Option<Html> {
+    let button = |kind, label, onclick| Some(onward_button(PRIMARY, kind, label, onclick));
+
+    if id.as_str() == kvorum_board::TALK_ID {
+        button("These logs", "The blackboard", session.on_click(BoardEvent::Open))
+    } else if is_story(id) {
+        match remedy_of(id.as_str()) {
+            Some(fix) => {
+                button("Replay", "With the fix", session.on_click(GuideRequest::Begin(fix.id)))
+            }
+            None => button("Explore", "Another story", session.on_click(Shortcut::Explore)),
+        }
+    } else if links.compares {
+        button("Protocols", "Compare", session.on_click(GuideRequest::CompareProtocols))
+    } else {
+        links.lesson.map(|entry| begin_button(PRIMARY, "Next lesson", entry, session))
+    }
+}
+
+fn begin_button(class: &'static str, kind: &str, entry: &Entry, session: &Session) -> Html {
+    onward_button(class, kind, entry.title(), session.on_click(GuideRequest::Begin(entry.id)))
+}
