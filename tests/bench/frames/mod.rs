@@ -144,8 +144,9 @@ async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
     }
     page.leader(&[]).await?;
     page.view("Rules").await?;
+    page.click("button", "Search options").await?;
     page.choose("Maximum runs", "1,000,000").await?;
-    page.click("button", "Find").await?;
+    page.click("button", "Find a failure").await?;
     sleep(SETTLE).await;
     page.view("Cluster").await?;
     let frames = Frames::during(page, sleep(MEASURE_DURATION)).await?;

@@ -21,6 +21,85 @@ fn size_without(rule: Rule, seed: u64) -> Option<Size> {
     shrink(&recording, search.wanted?, Effort(0), |_| {}).map(|small| small.before)
 }
 
+async fn tab_back_to(page: &Page, role: &str, name: &str) -> WebDriverResult<()> {
+    page.driver().action_chain().key_down(Key::Shift).perform().await?;
+    page.tab_to(role, name).await?;
+    page.driver().action_chain().key_up(Key::Shift).perform().await
+}
+
+/// Whether the first element that matches `selector` is on screen, with nothing covering its center.
+async fn is_in_view(page: &Page, selector: &str) -> WebDriverResult<bool> {
+    let script = format!(
+        "const element = document.querySelector('{selector}');
+        const {{ x, y, width, height }} = element.getBoundingClientRect();
+        return element.contains(document.elementFromPoint(x + width / 2, y + height / 2))"
+    );
+    Ok(page.script(&script).await? == true)
+}
+
+#[tokio::test]
+async fn a_short_window_shows_the_rules_without_scrolling() -> Outcome {
+    let story = async |page: &Page| {
+        page.resize(1366, 650).await?;
+        page.view("Rules").await?;
+        page.find("switch", "step-down").await?;
+
+        assert!(is_in_view(page, ".rule:nth-child(4) .switch").await?);
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}
+
+#[tokio::test]
+async fn a_rule_expands_to_its_script_name_and_its_own_search() -> Outcome {
+    let story = async |page: &Page| {
+        page.view("Rules").await?;
+        page.sees("Protects Election Safety · §5.1").await?;
+        page.wait_until_text_gone("Scripts call this rule").await?;
+
+        page.tab_to("switch", "step-down").await?;
+        page.press(Key::Tab).await?;
+        page.press(Key::Enter).await?;
+        page.sees("Scripts call this rule step-down.").await?;
+
+        page.click("button", "Find another counterexample: step-down").await?;
+        page.shows("list", "The cluster now", "step-down off").await?;
+        page.find("main", "Cluster view").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}
+
+#[tokio::test]
+async fn see_it_break_plays_the_rules_counterexample() -> Outcome {
+    let story = async |page: &Page| {
+        page.view("Rules").await?;
+        page.click("button", "See it break: vote-on-disk").await?;
+
+        page.find("region", "Branch without vote-on-disk").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}
+
+#[tokio::test]
+async fn an_invalid_seed_opens_the_search_options_again() -> Outcome {
+    let story = async |page: &Page| {
+        page.view("Rules").await?;
+        page.click("button", "Search options").await?;
+        page.fill("From seed", "x").await?;
+        page.click("button", "Search options").await?;
+        page.wait_until_gone("textbox", "From seed").await?;
+
+        page.click("button", "Find a failure").await?;
+
+        page.sees("The seed must be a whole number").await?;
+        page.find("textbox", "From seed").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}
+
 #[tokio::test]
 async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links_to_it() -> Outcome
 {
@@ -30,6 +109,7 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
     Window::LAPTOP
         .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
             page.without(Rule::ElectionRestriction).await?;
+            page.click("button", "Search options").await?;
             page.sees("Without election-restriction, Kvorum injects random faults").await?;
             page.fill("From seed", "1410").await?;
             let found = page.finds(SEARCH_TIMEOUT).await?.expect("a find");
@@ -75,10 +155,11 @@ async fn a_search_without_a_find_ends_at_its_last_seed_and_claims_no_proof() -> 
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.view("Rules").await?;
+            page.click("button", "Search options").await?;
             page.sees("With all of Raft's rules on").await?;
             page.choose("Maximum runs", "100").await?;
             page.choose("Maximum nodes", "3").await?;
-            page.click("button", "Find").await?;
+            page.click("button", "Find a failure").await?;
             let said = page.searched(&["No violations found in 100 runs."], SEARCH_TIMEOUT).await?;
             assert!(said.contains("That doesn't prove the rules are safe"), "{said}");
             Ok(())
@@ -93,8 +174,9 @@ async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome
             // A key before the page is mounted would be lost.
             page.find("button", "Pause").await?;
             page.press("x").await?;
+            page.click("button", "Search options").await?;
             page.choose("Maximum runs", "1,000,000").await?;
-            page.click("button", "Find").await?;
+            page.click("button", "Find a failure").await?;
             page.find("button", "Stop").await?;
             page.searched(&["runs per second"], SEARCH_TIMEOUT).await?;
             let before = page.text("timer", "Cluster time").await?;
@@ -105,7 +187,7 @@ async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome
             .await?;
             page.click("button", "Stop").await?;
             page.searched(&["Stopped after"], SEARCH_TIMEOUT).await?;
-            page.find("button", "Find").await?;
+            page.find("button", "Find a failure").await?;
             Ok(())
         })
         .await
@@ -127,6 +209,8 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             // Back to the form, and through all of it.
             page.press("x").await?;
             page.wait_for_focus("group", "Laboratory").await?;
+            page.tab_to("button", "Search options").await?;
+            page.press(Key::Enter + "").await?;
             page.tab_to("combobox", "Property to break").await?;
             page.press("election").await?;
             page.tab_to("combobox", "Maximum nodes").await?;
@@ -152,20 +236,18 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
                 page.press(" ").await?;
             }
             page.sees("Faults: 15 of 16 kinds").await?;
-            page.tab_to("button", "Find").await?;
+            tab_back_to(page, "button", "Find a failure").await?;
             page.press(Key::Enter + "").await?;
             page.sees("The seed must be a whole number, such as 0.").await?;
-            page.wait_for_focus("button", "Find").await?;
-            page.driver().action_chain().key_down(Key::Shift).perform().await?;
+            page.wait_for_focus("button", "Find a failure").await?;
             page.tab_to("textbox", "From seed").await?;
-            page.driver().action_chain().key_up(Key::Shift).perform().await?;
             page.press("0").await?;
-            page.tab_to("button", "Find").await?;
+            tab_back_to(page, "button", "Find a failure").await?;
             page.press(Key::Enter + "").await?;
 
             let found = page.found(SEARCH_TIMEOUT).await?.expect("a find");
             assert_eq!((found.property.as_str(), found.before.nodes), ("election-safety", 3));
-            page.wait_for_focus("button", "Find").await?;
+            page.wait_for_focus("button", "Find a failure").await?;
             page.tab_to("button", "Watch it").await?;
             page.press(Key::Enter + "").await?;
             page.wait_for_focus("main", "Cluster view").await?;
