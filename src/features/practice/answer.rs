@@ -7,7 +7,7 @@ use kvorum_practice::{
 };
 use yew::{Callback, Html, html};
 
-use super::fields::{Editor, checkbox, number, radios};
+use super::fields::{Editor, checkbox, number, radio_list, segments};
 use super::logs::{self, Cell, Checkbox};
 
 /// A callback that changes the response if it's of the given variant.
@@ -19,6 +19,20 @@ macro_rules! edit {
             }
         })
     };
+}
+
+/// The part of the student's state that the problem shows but the answer can't change.
+pub(super) fn given_state(question: &Question) -> Html {
+    match question {
+        Question::Vote(question) => own_log(&question.node),
+        Question::Leader(question) => {
+            html! { <>{ own_log(&question.node) }{ followers(&question.followers) }</> }
+        }
+        // In these problems, the logs are among the inputs.
+        Question::Append(_) | Question::Winners(_) | Question::Safe(_) | Question::Possible(_) => {
+            Html::default()
+        }
+    }
 }
 
 pub(super) fn inputs(question: &Question, response: &Response, editor: &Editor) -> Html {
@@ -42,7 +56,7 @@ pub(super) fn inputs(question: &Question, response: &Response, editor: &Editor) 
 
 fn own_log(node: &NodeState) -> Html {
     let cell = |index| Some(Cell::of(node.entry(index)?, index <= node.commit_index));
-    let row = logs::row(node.id.to_string().into(), node.last_index(), cell);
+    let row = logs::row("Your log".into(), node.last_index(), cell);
     logs::table("Your log", node.last_index(), row)
 }
 
@@ -63,19 +77,23 @@ fn vote(
     let on_term = edit!(editor, Vote, |vote, term| vote.current_term = term);
     let on_vote = edit!(editor, Vote, |vote, node| vote.voted_for = node);
     let on_role = edit!(editor, Vote, |vote, role| vote.role = role);
+
     let replies = [(true, "Grant the vote"), (false, "Deny the vote")];
     let nodes = node.nodes().map(|id| (Some(id), id.to_string()));
     let candidates = [(None, "Nobody".to_string())].into_iter().chain(nodes);
+
+    let reply = segments("Reply", replies, response.vote_granted, &on_reply);
+    let term = number("currentTerm", response.current_term, on_term);
+    let voted_for = segments("votedFor", candidates, Some(response.voted_for), &on_vote);
+    let role = segments("Role", role_options(&Role::ALL), Some(response.role), &on_role);
+
     html! {
-        <>
-            { own_log(node) }
-            <div class="practice-fields">
-                { editor.field(Input::Decision, radios("Reply", replies, response.vote_granted, &on_reply)) }
-                { editor.field(Input::CurrentTerm, number("currentTerm", response.current_term, on_term)) }
-            </div>
-            { editor.field(Input::VotedFor, radios("votedFor", candidates, Some(response.voted_for), &on_vote)) }
-            { editor.field(Input::Role, radios("Role", role_options(&Role::ALL), Some(response.role), &on_role)) }
-        </>
+        <div class="practice-fields">
+            { editor.field(Input::Decision, reply) }
+            { editor.field(Input::CurrentTerm, term) }
+            { editor.field(Input::VotedFor, voted_for) }
+            { editor.field(Input::Role, role) }
+        </div>
     }
 }
 
@@ -83,14 +101,19 @@ fn append(question: &AppendQuestion, response: &AppendResponse, editor: &Editor)
     let on_reply = edit!(editor, Append, |append, success| append.success = Some(success));
     let on_term = edit!(editor, Append, |append, term| append.current_term = term);
     let on_commit = edit!(editor, Append, |append, index| append.commit_index = index);
+
     let replies = [(true, "Success"), (false, "Reject")];
+    let reply = segments("Reply", replies, response.success, &on_reply);
+    let term = number("currentTerm", response.current_term, on_term);
+    let commit_index = number("commitIndex", response.commit_index, on_commit);
+
     html! {
         <>
             { log_editor(question, response, editor) }
             <div class="practice-fields">
-                { editor.field(Input::Decision, radios("Reply", replies, response.success, &on_reply)) }
-                { editor.field(Input::CurrentTerm, number("currentTerm", response.current_term, on_term)) }
-                { editor.field(Input::CommitIndex, number("commitIndex", response.commit_index, on_commit)) }
+                { editor.field(Input::Decision, reply) }
+                { editor.field(Input::CurrentTerm, term) }
+                { editor.field(Input::CommitIndex, commit_index) }
             </div>
         </>
     }
@@ -102,40 +125,42 @@ fn log_editor(question: &AppendQuestion, response: &AppendResponse, editor: &Edi
     let label = |verb: &str, index: Index, entry: &Entry| {
         format!("{verb} entry {index} (term {}, {})", entry.term, entry.command)
     };
+
     let own = |index| {
         let entry = node.entry(index)?;
         let is_checked = response.deleted.contains(&index);
         let on_toggle = edit!(editor, Append, |append, ()| append.toggle_deleted(index));
         let label = label("Delete", index, entry);
-        let tag = editor.checkbox_tag(Input::Delete(index), is_checked);
+        let mistake = editor.checkbox_mistake(Input::Delete(index), is_checked);
         Some(Cell {
             is_struck_out: is_checked,
-            checkbox: Some(Checkbox { label, is_checked, is_copy: false, on_toggle, tag }),
+            checkbox: Some(Checkbox { label, is_checked, is_copy: false, on_toggle, mistake }),
             ..Cell::of(entry, index <= node.commit_index)
         })
     };
+
     let offered = |index| {
         let entry = request.entry(index)?;
         let is_checked = response.taken.contains(&index);
         let on_toggle = edit!(editor, Append, |append, ()| append.toggle_taken(index));
         let label = label("Take", index, entry);
-        let tag = editor.checkbox_tag(Input::Take(index), is_checked);
-        let checkbox = Some(Checkbox { label, is_checked, is_copy: false, on_toggle, tag });
+        let mistake = editor.checkbox_mistake(Input::Take(index), is_checked);
+        let checkbox = Some(Checkbox { label, is_checked, is_copy: false, on_toggle, mistake });
         Some(Cell { checkbox, ..Cell::of(entry, false) })
     };
+
     let edited = response.log(question);
     let result = |index: Index| {
         let is_committed = response.commit_index.is_some_and(|commit_index| index <= commit_index);
         Some(Cell { term: edited[index as usize - 1]?.term, is_committed, ..Cell::default() })
     };
+
     let width = question.width();
     let rows = html! {
         <>
-            { logs::row(node.id.to_string().into(), width, own) }
-            if !request.entries.is_empty() {
-                { logs::row(html! { <small>{ "message" }</small> }, width, offered) }
-            }
-            { logs::row(html! { <small>{ "result" }</small> }, width, result) }
+            { logs::row("Your log".into(), width, own) }
+            if !request.entries.is_empty() { { logs::row("Message".into(), width, offered) } }
+            { logs::row("Result".into(), width, result) }
         </>
     };
     logs::table("Your log", width, rows)
@@ -147,25 +172,25 @@ fn leader(question: &LeaderQuestion, response: &LeaderResponse, editor: &Editor)
     let on_commit = edit!(editor, Leader, |leader, index| leader.commit_index = index);
     let on_match = edit!(editor, Leader, |leader, index| leader.match_index = index);
     let on_next = edit!(editor, Leader, |leader, index| leader.next_index = index);
+
     let roles = role_options(&[Role::Leader, Role::Follower]);
-    let match_label = format!("matchIndex[{}]", question.reply.from);
-    let next_label = format!("nextIndex[{}]", question.reply.from);
+    let follower = question.reply.from;
+    let role = segments("Role", roles, Some(response.role), &on_role);
+    let term = number("currentTerm", response.current_term, on_term);
+    let commit_index = number("commitIndex", response.commit_index, on_commit);
+    let match_index = number(&format!("matchIndex[{follower}]"), response.match_index, on_match);
+    let next_index = number(&format!("nextIndex[{follower}]"), response.next_index, on_next);
+
     html! {
-        <>
-            { own_log(&question.node) }
-            { followers(&question.followers) }
-            <div class="practice-fields">
-                { editor.field(Input::Role, radios("Role", roles, Some(response.role), &on_role)) }
-                { editor.field(Input::CurrentTerm, number("currentTerm", response.current_term, on_term)) }
-                { editor.field(Input::CommitIndex, number("commitIndex", response.commit_index, on_commit)) }
-                if response.role == Role::Leader {
-                    { editor.field(Input::MatchIndex, number(&match_label, response.match_index, on_match)) }
-                    if question.next_index.is_some() {
-                        { editor.field(Input::NextIndex, number(&next_label, response.next_index, on_next)) }
-                    }
-                }
-            </div>
-        </>
+        <div class="practice-fields">
+            { editor.field(Input::Role, role) }
+            { editor.field(Input::CurrentTerm, term) }
+            { editor.field(Input::CommitIndex, commit_index) }
+            if response.role == Role::Leader {
+                { editor.field(Input::MatchIndex, match_index) }
+                if question.next_index.is_some() { { editor.field(Input::NextIndex, next_index) } }
+            }
+        </div>
     }
 }
 
@@ -177,7 +202,11 @@ fn followers(followers: &[Follower]) -> Html {
     };
     let match_index = |follower: &Follower| html! { <td>{ follower.match_index }</td> };
     html! {
-        <table class="practice-followers" aria-label="Your followers before the reply">
+        <table
+            class="practice-table practice-followers"
+            style={logs::columns_style(followers.len())}
+            aria-label="Your followers before the reply"
+        >
             <thead>
                 <tr><th scope="col">{ "follower" }</th>{ for followers.iter().map(name) }</tr>
             </thead>
@@ -195,7 +224,7 @@ fn node_name(row: &LogRow) -> Html {
     html! {
         <span translate="no">
             { row.id.to_string() }
-            if row.is_down { <small class="practice-down">{ " down" }</small> }
+            if row.is_down { <span class="problem">{ " down" }</span> }
         </span>
     }
 }
@@ -224,8 +253,8 @@ fn is_none_of_them<T>(marks: Option<&[T]>) -> bool {
 }
 
 fn none_of_them(is_checked: bool, on_toggle: &Callback<()>, editor: &Editor) -> Html {
-    let tag = editor.checkbox_tag(Input::NoneOfThem, is_checked);
-    checkbox("None of them".into(), is_checked, on_toggle, tag)
+    let mistake = editor.checkbox_mistake(Input::NoneOfThem, is_checked);
+    checkbox("None of them".into(), is_checked, on_toggle, mistake)
 }
 
 fn winners(logs: &Logs, WinnersResponse { nodes }: &WinnersResponse, editor: &Editor) -> Html {
@@ -233,8 +262,8 @@ fn winners(logs: &Logs, WinnersResponse { nodes }: &WinnersResponse, editor: &Ed
         let id = row.id;
         let is_checked = nodes.as_ref().is_some_and(|nodes| nodes.contains(&id));
         let on_toggle = edit!(editor, Winners, |winners, ()| winners.toggle(id));
-        let tag = editor.checkbox_tag(Input::Winner(id), is_checked);
-        checkbox(node_name(row), is_checked, &on_toggle, tag)
+        let mistake = editor.checkbox_mistake(Input::Winner(id), is_checked);
+        checkbox(node_name(row), is_checked, &on_toggle, mistake)
     };
     let on_none = edit!(editor, Winners, |winners, ()| toggle_none(&mut winners.nodes));
     html! {
@@ -252,7 +281,7 @@ fn safe(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -
         Some(Checkbox {
             label: format!("Entry {} from term {} on {}", entry.index, entry.term, row.id),
             is_checked,
-            tag: editor.checkbox_tag(Input::SafeEntry(entry), is_checked),
+            mistake: editor.checkbox_mistake(Input::SafeEntry(entry), is_checked),
             is_copy: first_holder.is_some_and(|holder| holder.id != row.id),
             on_toggle: edit!(editor, Safe, |safe, ()| safe.toggle(entry)),
         })
@@ -269,17 +298,19 @@ fn safe(logs: &Logs, SafeResponse { entries }: &SafeResponse, editor: &Editor) -
 fn possible(logs: &Logs, response: &PossibleResponse, editor: &Editor) -> Html {
     let on_verdict = edit!(editor, Possible, |verdict, value| verdict.possible = Some(value));
     let on_reason = edit!(editor, Possible, |verdict, reason| verdict.violation = Some(reason));
+
     let verdicts = [(true, "Possible"), (false, "Impossible")];
     let reasons = Violation::ALL.map(|violation| (violation, violation.label()));
+    let verdict = segments("These logs are", verdicts, response.possible, &on_verdict);
+    let reason = radio_list("Why?", reasons, response.violation, &on_reason);
+
     html! {
         <>
             { cluster_logs(logs, node_name, |_, _| None) }
-            { editor.field(Input::Decision, radios("These logs are", verdicts, response.possible, &on_verdict)) }
-            if response.possible == Some(false) {
-                <div class="practice-reasons">
-                    { editor.field(Input::Violation, radios("Why?", reasons, response.violation, &on_reason)) }
-                </div>
-            }
+            <div class="practice-fields">
+                { editor.field(Input::Decision, verdict) }
+                if response.possible == Some(false) { { editor.field(Input::Violation, reason) } }
+            </div>
         </>
     }
 }

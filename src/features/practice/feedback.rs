@@ -1,64 +1,49 @@
-//! The panel that explains the result and walks through Raft's rules.
+//! Explains the result of a problem and walks through Raft's rules.
 
-use kvorum_practice::{Feedback, Mark, Step, Watch};
+use kvorum_practice::{Feedback, Mark, Step};
 use yew::{Html, html};
 
-use super::button;
-use crate::features::practice::state::PracticeEvent;
-use crate::ui::session::Session;
-
-pub(super) fn panel(feedback: Option<&Feedback>, watch: Option<&Watch>, session: &Session) -> Html {
-    let Some(feedback) = feedback else {
-        return html! {
-            <div class="practice-card practice-feedback" data-empty="">
-                <p class="practice-hint">{ "Check your answer to see the feedback here." }</p>
-            </div>
-        };
-    };
-    let watch_button = watch.map(|watch| {
-        let label = match watch {
-            Watch::Run { .. } => "Watch it in the cluster",
-            Watch::Board(_) => "See it on the blackboard",
-        };
-        button(label, "button", PracticeEvent::Watch, session)
-    });
+pub(super) fn section(feedback: &Feedback) -> Html {
+    let is_correct = feedback.is_correct;
     html! {
-        <section
-            class="practice-card practice-feedback"
-            aria-label="Feedback"
-            data-correct={feedback.is_correct.to_string()}
-        >
-            // The heading receives the focus, so a screen reader announces it and its description.
-            <h2 id="practice-feedback" tabindex="-1" aria-describedby="practice-explanation">
-                { &feedback.headline }
-            </h2>
-            <p id="practice-explanation">{ &feedback.explanation }</p>
-            if let Some(misconception) = feedback.misconception {
-                <p class="practice-misconception">{ misconception.description() }</p>
-            }
-            <h3
-                class="practice-hint"
-            >
-                { feedback.steps_title }
-            </h3>
-            <ol role="list">{ for feedback.steps.iter().map(step) }</ol>
-            if !feedback.is_correct { <p><b>{ "Correct answer: " }</b>{ &feedback.answer }</p> }
-            { watch_button }
+        <section class="practice-feedback stack" aria-label="Feedback">
+            <div class="message-box group" data-tone={if is_correct { "good" } else { "fault" }}>
+                // The heading gets the focus, so a screen reader announces it and its description.
+                <h2
+                    id="practice-feedback"
+                    tabindex="-1"
+                    aria-describedby="practice-explanation"
+                    data-correct={is_correct.to_string()}
+                >
+                    { &feedback.headline }
+                </h2>
+                <p id="practice-explanation">{ &feedback.explanation }</p>
+                if let Some(misconception) = feedback.misconception {
+                    <p>{ misconception.description() }</p>
+                }
+                if !is_correct {
+                    <p><b>{ "Correct answer: " }</b>{ &feedback.answer }</p>
+                }
+            </div>
+            <details open={!is_correct}>
+                <summary>{ feedback.steps_title }</summary>
+                <ol role="list">{ for feedback.steps.iter().map(step) }</ol>
+            </details>
         </section>
     }
 }
 
 fn step(Step { text, mark }: &Step) -> Html {
-    let (name, sign) = match mark {
-        Mark::Followed => ("followed", "✓"),
-        Mark::FirstMissed => ("first-missed", "✕"),
-        Mark::Missed => ("missed", "✕"),
-    };
-    let label_class = if *mark == Mark::Followed { "hidden" } else { "practice-missed" };
+    let is_followed = *mark == Mark::Followed;
     html! {
-        <li data-mark={name}>
-            <i aria-hidden="true">{ sign }</i>
-            <span><span class={label_class}>{ mark.label() }{ ": " }</span>{ text }</span>
+        <li>
+            <span aria-hidden="true" data-correct={is_followed.to_string()}>
+                { if is_followed { "✓" } else { "✕" } }
+            </span>
+            <span>
+                <b class={is_followed.then_some("hidden")}>{ mark.label() }{ ": " }</b>
+                { text }
+            </span>
         </li>
     }
 }

@@ -8,6 +8,7 @@ use yew::{Callback, Html, Properties, component, html, use_state_eq};
 
 use crate::features::practice::state::PracticeEvent;
 use crate::ui::session::Session;
+use crate::ui::widgets::choices::{self, Segments, segment};
 use crate::ui::widgets::events::field_value;
 
 /// Creates the callbacks that change the current response, and knows which inputs were wrong.
@@ -22,21 +23,22 @@ impl Editor {
         Self { session: session.clone(), wrong_inputs: wrong_inputs.unwrap_or_default() }
     }
 
-    /// The tag for a checkbox that the student got wrong.
-    pub(super) fn checkbox_tag(&self, input: Input, is_checked: bool) -> Option<Html> {
-        self.tag(input, if is_checked { "wrong" } else { "missed" })
+    /// Says what the student got wrong about a checkbox, if anything.
+    pub(super) fn checkbox_mistake(&self, input: Input, is_checked: bool) -> Option<&'static str> {
+        if !self.wrong_inputs.contains(&input) {
+            return None;
+        }
+        Some(if is_checked { "wrong" } else { "missed" })
     }
 
     /// Wraps a number field or a group of radio buttons, and tags it if the student got it wrong.
     pub(super) fn field(&self, input: Input, control: Html) -> Html {
-        html! { <div class="practice-field">{ control }{ self.tag(input, "wrong") }</div> }
-    }
-
-    fn tag(&self, input: Input, text: &'static str) -> Option<Html> {
-        if !self.wrong_inputs.contains(&input) {
-            return None;
+        html! {
+            <div class="practice-field">
+                { control }
+                if self.wrong_inputs.contains(&input) { { mistake_tag("wrong") } }
+            </div>
         }
-        Some(html! { <strong class="practice-wrong">{ text }</strong> })
     }
 
     /// The callback reads the response when it runs, because the rendered one may be out of date.
@@ -53,42 +55,58 @@ impl Editor {
     }
 }
 
-/// A group of radio buttons. `options` pairs each value with its label.
-pub(super) fn radios<T: Copy + PartialEq + 'static>(
+fn mistake_tag(mistake: &'static str) -> Html {
+    html! { <strong class="practice-wrong tag" data-tone="fault">{ mistake }</strong> }
+}
+
+/// A choice between short options. `options` pairs each value with its label.
+pub(super) fn segments<T: Copy + PartialEq + 'static>(
     legend: &'static str,
-    options: impl IntoIterator<Item = (T, impl ToString)>,
+    options: impl IntoIterator<Item = (T, impl AsRef<str>)>,
+    selected: Option<T>,
+    on_select: &Callback<T>,
+) -> Html {
+    let options = options.into_iter().map(|(value, label)| {
+        segment(legend, label.as_ref(), selected == Some(value), on_select.reform(move |_| value))
+    });
+    html! { <Segments {legend}>{ options.collect::<Html>() }</Segments> }
+}
+
+/// A choice between options that are too long for [`segments`].
+pub(super) fn radio_list<T: Copy + PartialEq + 'static>(
+    legend: &'static str,
+    options: impl IntoIterator<Item = (T, &'static str)>,
     selected: Option<T>,
     on_select: &Callback<T>,
 ) -> Html {
     let options = options.into_iter().map(|(value, label)| {
         html! {
-            <label class="practice-choice">
+            <label class="toggle">
                 <input
                     type="radio"
                     name={legend}
                     checked={selected == Some(value)}
                     onchange={on_select.reform(move |_| value)}
                 />
-                { label.to_string() }
+                { label }
             </label>
         }
     });
-    html! { <fieldset class="practice-radios"><legend>{ legend }</legend>{ for options }</fieldset> }
+    html! {
+        <fieldset class="choices"><legend>{ legend }</legend><div>{ for options }</div></fieldset>
+    }
 }
 
 pub(super) fn checkbox(
     label: Html,
-    checked: bool,
+    is_checked: bool,
     on_toggle: &Callback<()>,
-    tag: Option<Html>,
+    mistake: Option<&'static str>,
 ) -> Html {
     html! {
-        <div class="practice-field">
-            <label class="practice-choice">
-                <input type="checkbox" {checked} onchange={on_toggle.reform(|_| ())} />
-                { label }
-            </label>
-            { tag }
+        <div class="practice-checkbox">
+            { choices::checkbox(label, is_checked, &on_toggle.reform(|_| ())) }
+            { mistake.map(mistake_tag) }
         </div>
     }
 }
@@ -119,7 +137,7 @@ fn NumberField(NumberProps { label, value, on_change }: &NumberProps) -> Html {
     };
     let is_invalid = !text.trim().is_empty() && parse_number(&text).is_none();
     html! {
-        <label class="practice-number">
+        <label class="practice-number field">
             <span translate="no">{ label }</span>
             <input
                 type="text"

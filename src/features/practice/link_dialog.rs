@@ -3,7 +3,7 @@
 use kvorum_practice::{DEFAULT_COUNT, Link as PracticeLink, ProblemId, ProblemSet};
 use yew::{Callback, Html, Properties, component, html, use_state, use_state_eq};
 
-use super::fields::{number, radios};
+use super::fields::{number, segments};
 use crate::browser::page;
 use crate::features::practice::state::round::Source;
 use crate::ui::widgets::dialog::Dialog;
@@ -44,9 +44,9 @@ pub(super) fn LinkDialog(Props { problem, source, on_close }: &Props) -> Html {
         Err(error) => html! { <p class="problem" role="alert">{ error.to_string() }</p> },
     };
     html! {
-        <Dialog class="dialog share" id="practice-link-title" title="Practice link" {on_close}>
-            <div class="practice-fields">
-                { radios("Link to", targets, Some(*wants_set), &set_state(&wants_set)) }
+        <Dialog class="dialog" id="practice-link-title" title="Practice link" {on_close}>
+            <div class="row">
+                { segments("Link to", targets, Some(*wants_set), &set_state(&wants_set)) }
                 if *wants_set && current_set.is_none() {
                     { number("Number of problems", *count, set_state(&count)) }
                 }

@@ -1,7 +1,7 @@
-//! Draws a problem's logs with the markup and styles of the log table (`views/matrix`).
+//! Draws a problem's logs.
 //!
-//! That component reads a running cluster, so it can't show a problem's logs or make entries into
-//! form controls.
+//! The log table (`cluster/log_table`) reads a running cluster, so it can't show a problem's logs or
+//! make entries into form controls.
 
 use kvorum_practice::{Entry, Index, Term};
 use yew::{Callback, Html, html};
@@ -25,8 +25,8 @@ pub(super) struct Checkbox {
     /// Whether Tab skips it because an earlier copy of the entry does the same thing.
     pub(super) is_copy: bool,
     pub(super) on_toggle: Callback<()>,
-    /// Says that the student got this checkbox wrong.
-    pub(super) tag: Option<Html>,
+    /// What the student got wrong about this checkbox, if anything.
+    pub(super) mistake: Option<&'static str>,
 }
 
 impl<'a> Cell<'a> {
@@ -38,19 +38,20 @@ impl<'a> Cell<'a> {
 pub(super) fn table(label: &'static str, width: Index, rows: Html) -> Html {
     let headings = (1..=width).map(|index| html! { <th scope="col">{ index }</th> });
     html! {
-        <div class="matrix-scroll practice-logs" style={format!("--columns:{}", width.max(1))}>
-            <table aria-label={label}>
-                <thead>
-                    <tr>
-                        <th scope="col">{ "index" }</th>
-                        { for headings }
-                        <td class="matrix-rest" />
-                    </tr>
-                </thead>
-                <tbody>{ rows }</tbody>
-            </table>
-        </div>
+        <table
+            class="practice-table practice-logs"
+            aria-label={label}
+            style={columns_style(width as usize)}
+        >
+            <thead><tr><th scope="col">{ "index" }</th>{ for headings }</tr></thead>
+            <tbody>{ rows }</tbody>
+        </table>
     }
+}
+
+/// Lets the stylesheet limit a table's width, so that a short log doesn't get very wide entries.
+pub(super) fn columns_style(columns: usize) -> String {
+    format!("--columns:{}", columns.max(1))
 }
 
 /// A row with one cell for each index from 1 to `width`.
@@ -61,49 +62,45 @@ pub(super) fn row<'a>(
 ) -> Html {
     let cells: Vec<_> = (1..=width).map(cell_at).collect();
     let is_empty = cells.iter().all(Option::is_none);
-    let has_commands = cells.iter().flatten().any(|cell| cell.command.is_some());
-    let cells = cells.into_iter().map(|cell| {
-        html! { <td data-wide="">{ cell.map_or_else(|| html! { <div /> }, block) }</td> }
-    });
+
     html! {
-        <tr data-commands={has_commands.then_some("")}>
+        <tr>
             <th scope="row">{ heading }</th>
             if is_empty {
-                <td class="practice-empty" colspan={(width + 1).to_string()}>{ "empty" }</td>
+                <td class="quiet" colspan={width.max(1).to_string()}>{ "empty" }</td>
             } else {
-                { for cells }
-                <td class="matrix-rest" />
+                { for cells.into_iter().map(|cell| html! { <td>{ cell.map(entry) }</td> }) }
             }
         </tr>
     }
 }
 
-fn block(Cell { term, command, is_committed, is_struck_out, checkbox }: Cell<'_>) -> Html {
-    let input = checkbox.map(|Checkbox { label, is_checked, is_copy, on_toggle, tag }| {
-        html! {
-            <>
-                <input
-                    type="checkbox"
-                    aria-label={label}
-                    tabindex={is_copy.then_some("-1")}
-                    checked={is_checked}
-                    onchange={on_toggle.reform(|_| ())}
-                />
-                { tag }
-            </>
-        }
-    });
+fn entry(Cell { term, command, is_committed, is_struck_out, checkbox }: Cell<'_>) -> Html {
+    let mistake = checkbox.as_ref().and_then(|checkbox| checkbox.mistake);
     html! {
         <div
-            class="block"
+            class="practice-entry"
             data-hue={hue(term.into())}
-            data-safety={if is_committed { "committed" } else { "disk" }}
+            data-committed={is_committed.then_some("")}
             data-struck-out={is_struck_out.then_some("")}
         >
-            { input }
+            { checkbox.map(checkbox_input) }
             <b><span>{ "term " }</span>{ term }</b>
-            if let Some(command) = command { <code translate="no">{ command }</code> }
+            if let Some(command) = command { <p translate="no">{ command }</p> }
             if is_committed { <span class="hidden">{ "committed" }</span> }
+            if let Some(mistake) = mistake { <strong class="practice-wrong">{ mistake }</strong> }
         </div>
+    }
+}
+
+fn checkbox_input(Checkbox { label, is_checked, is_copy, on_toggle, .. }: Checkbox) -> Html {
+    html! {
+        <input
+            type="checkbox"
+            aria-label={label}
+            tabindex={is_copy.then_some("-1")}
+            checked={is_checked}
+            onchange={on_toggle.reform(|_| ())}
+        />
     }
 }

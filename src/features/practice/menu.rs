@@ -11,37 +11,39 @@ use crate::ui::session::Session;
 const MIXED_DESCRIPTION: &str = "Work through a set that draws on all six kinds.";
 
 pub(super) fn menu(round: Option<&Round>, progress: &Progress, session: &Session) -> Html {
-    let of_kind =
+    let kind_item =
         |kind: Kind| item(kind.into(), kind.description(), progress.summary(kind), session);
     let unfinished = round.filter(|round| round.attempt.is_some());
+
     html! {
-        <div class="practice-card practice-page">
+        <div class="practice-card panel stack">
             <h2 id="practice-heading" tabindex="-1">{ "Practice being a Raft node" }</h2>
-            <p class="practice-hint">
+            <p class="quiet">
                 { "Work out what Raft does, then check your answer against its rules. Each set \
                    starts easy, and an idea that you miss comes back as a new problem." }
             </p>
             { unfinished.map(|round| continue_row(round, session)) }
-            <ul role="list" class="practice-kinds">
-                { for Kind::ALL.map(of_kind) }
-                { item(Kinds::MIXED, MIXED_DESCRIPTION, total(progress), session) }
+            <ul role="list" class="practice-kinds lined-list">
+                { for Kind::ALL.map(kind_item) }
+                { item(Kinds::MIXED, MIXED_DESCRIPTION, total_progress(progress), session) }
             </ul>
         </div>
     }
 }
 
 fn continue_row(round: &Round, session: &Session) -> Html {
-    let (number, total) = (round.session.number(), round.session.total());
+    let number = round.session.number();
+    let total = round.session.total();
     let title = round.source.kinds().title();
     html! {
-        <div class="practice-continue">
+        <div class="message-box row">
             <p>{ format!("You're on problem {number} of {total} in “{title}”") }</p>
-            { button("Continue", "button primary", PracticeEvent::Continue, session) }
+            { button("Continue", "button primary end", PracticeEvent::Continue, session) }
         </div>
     }
 }
 
-fn total(progress: &Progress) -> String {
+fn total_progress(progress: &Progress) -> String {
     let tallies = Kind::ALL.map(|kind| progress.tally(kind));
     let solved: u32 = tallies.iter().map(|tally| tally.solved).sum();
     match tallies.iter().map(|tally| tally.attempted).sum::<u32>() {
@@ -56,12 +58,13 @@ fn item(kinds: Kinds, description: &str, progress: String, session: &Session) ->
         <li>
             <button
                 type="button"
+                class="menu-item"
                 aria-description={format!("{description} {progress}")}
                 onclick={session.on_click(PracticeEvent::Open(Link::Study(kinds)))}
             >
                 <b>{ kinds.title() }</b>
-                <span aria-hidden="true">{ description }</span>
                 <small aria-hidden="true">{ progress }</small>
+                <span class="quiet" aria-hidden="true">{ description }</span>
             </button>
         </li>
     }

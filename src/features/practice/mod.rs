@@ -3,12 +3,14 @@
 //! The state is in [`state`], and the problems and their feedback come from
 //! `kvorum_practice`. Nothing in this module is part of the first download.
 
+mod actions;
 mod answer;
 mod feedback;
 mod fields;
 mod link_dialog;
 mod logs;
 mod menu;
+mod messages;
 mod problem;
 mod progress;
 mod review;
@@ -52,7 +54,9 @@ pub(crate) fn screen(state: &AppState, session: &Session) -> Html {
 #[component]
 fn PracticeScreen(Props { session, view, round, progress, can_watch }: &Props) -> Html {
     use_saved_progress(session, progress);
-    let content = match round.as_ref().filter(|_| *view == PracticeView::Round) {
+
+    let open_round = if *view == PracticeView::Round { round.as_ref() } else { None };
+    let content = match open_round {
         Some(round @ Round { attempt: Some(attempt), .. }) => html! {
             // A new key resets the typed text and the scroll position for each problem.
             <ProblemView
@@ -89,7 +93,7 @@ pub(crate) fn heading(state: &AppState) -> String {
 /// The header's button that returns to the cluster.
 #[inline(never)]
 pub(crate) fn exit_button(session: &Session) -> Html {
-    button("Exit practice", "button", PracticeEvent::Exit, session)
+    button("Exit practice", "button text", PracticeEvent::Exit, session)
 }
 
 fn button(label: &str, class: &'static str, event: PracticeEvent, session: &Session) -> Html {

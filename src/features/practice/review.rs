@@ -15,7 +15,12 @@ pub(super) fn title(review: &Review) -> String {
 }
 
 /// `current` is the position of the problem on the screen, counting from 0.
-pub(super) fn navigation(review: &Review, current: usize, session: &Session) -> Html {
+pub(super) fn navigation(
+    review: &Review,
+    current: usize,
+    watch_button: Option<Html>,
+    session: &Session,
+) -> Html {
     let (back_label, back) = match review.reviewer {
         Reviewer::Student => ("Back to the assignment", PracticeEvent::BackToAssignment),
         Reviewer::Teacher { .. } => ("Back to the gradebook", PracticeEvent::BackToGradebook),
@@ -30,9 +35,12 @@ pub(super) fn navigation(review: &Review, current: usize, session: &Session) -> 
 
     html! {
         <>
-            <div class="row">{ next }</div>
-            <div class="practice-side-buttons">{ button(back_label, "button", back, session) }</div>
-            <nav class="review-problems" aria-label="Problems">{ for problems }</nav>
+            <div class="practice-actions row">
+                { next }
+                { watch_button }
+                { button(back_label, "button text end", back, session) }
+            </div>
+            <nav class="review-problems row" aria-label="Problems">{ for problems }</nav>
         </>
     }
 }
@@ -53,14 +61,14 @@ fn problem_button(
     html! {
         <button
             type="button"
-            class="button"
+            class="button compact"
             aria-label={format!("Problem {number}, {description}")}
             aria-current={is_current.then_some("step")}
-            data-correct={result.map(|is_correct| is_correct.to_string())}
             disabled={result.is_none()}
             onclick={session.on_click(PracticeEvent::ReviewProblem(position))}
         >
-            { format!("{number} {sign}") }
+            { number }
+            <span data-correct={result.map(|is_correct| is_correct.to_string())}>{ sign }</span>
         </button>
     }
 }

@@ -18,7 +18,7 @@ pub(super) fn summary(round: &Round, progress: &Progress, session: &Session) -> 
         overall_progress(round, progress, session)
     };
     html! {
-        <div class="practice-card practice-page practice-summary">
+        <div class="practice-card practice-summary panel stack">
             <h2 id="practice-heading" tabindex="-1">
                 { format!("You solved {} of {attempted}.", round.session.solved()) }
             </h2>
@@ -52,7 +52,12 @@ fn homework(set: ProblemSet, correct: u32, session: &Session) -> Html {
 fn overall_progress(round: &Round, progress: &Progress, session: &Session) -> Html {
     let kinds = round.source.kinds();
     let row = |kind: Kind| {
-        html! { <div><dt>{ kind.title() }</dt><dd>{ progress.summary(kind) }</dd></div> }
+        html! {
+            <div class="row">
+                <dt>{ kind.title() }</dt>
+                <dd class="quiet end">{ progress.summary(kind) }</dd>
+            </div>
+        }
     };
     let again = PracticeEvent::Open(match round.source {
         Source::Lesson(lesson) => Link::Lesson(lesson),
@@ -61,8 +66,8 @@ fn overall_progress(round: &Round, progress: &Progress, session: &Session) -> Ht
     let menu = PracticeEvent::Open(Link::Menu);
     html! {
         <>
-            <p class="practice-hint">{ "Your progress so far, including earlier sets" }</p>
-            <dl>{ for kinds.iter().map(row) }</dl>
+            <p class="quiet">{ "Your progress so far, including earlier sets" }</p>
+            <dl class="lined-list">{ for kinds.iter().map(row) }</dl>
             <div class="row">
                 { button("Start another set", "button primary", again, session) }
                 { button("Practice menu", "button", menu, session) }

@@ -24,7 +24,7 @@ pub(crate) fn watch_bar(state: &AppState, session: &Session) -> Html {
 
     let back_class = if can_deliver { "button" } else { "button primary" };
     html! {
-        <section class="practice-watch" aria-label="Practice problem">
+        <section class="practice-watch row" aria-label="Practice problem">
             <p>{ text }</p>
             if let Some(variables) = variables {
                 <dl translate="no">{ for variables.iter().map(variable) }</dl>

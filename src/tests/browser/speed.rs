@@ -75,11 +75,11 @@ async fn next_practice_problem() {
         app.find(".practice-kinds li:last-child button").await.click();
         // Any complete answer will do, such as the first radio button or "None of them".
         while app.until("a problem or the summary", || is_on_problem(&app)).await {
-            let inputs = [".practice-radios input", ".practice-answer > label input"];
+            let inputs = [".practice .segment input", ".practice-answer > .practice-checkbox input"];
             inputs.iter().find_map(|input| app.all(input).into_iter().next()).unwrap().click();
             app.click("Check answer").await;
             app.find("#practice-feedback").await;
-            let next = app.find(".practice-actions > .row button").await;
+            let next = app.find(".practice-actions > button").await;
             let (is_last, started) = (text(&next) == "See results", now());
             next.click();
             app.is_gone("#practice-feedback").await;

@@ -190,6 +190,27 @@ async fn an_incomplete_answer_is_not_counted_but_a_mistake_is_explained() -> Out
 }
 
 #[tokio::test]
+async fn a_correct_answer_keeps_its_steps_folded_until_they_are_opened() -> Outcome {
+    let (link, problems) = set(Kind::Vote, 1);
+    let problem = &problems[0];
+    let Ok(Checked::Checked(feedback)) = problem.check(problem.key()) else {
+        panic!("the key is a complete response");
+    };
+    let first_step = &feedback.steps[0].text;
+
+    let story = async |page: &Page| {
+        answer(page, problem, problem.key()).await?;
+        assert!(!page.text("region", "Feedback").await?.contains(first_step));
+
+        page.tab_to("summary", feedback.steps_title).await?;
+        page.press(Key::Enter).await?;
+        page.shows("region", "Feedback", first_step).await?;
+        Ok(())
+    };
+    Window::LAPTOP.open(&link, story).await
+}
+
+#[tokio::test]
 async fn watching_a_problem_keeps_both_the_answer_and_the_users_cluster() -> Outcome {
     let (link, problems) = set(Kind::Append, 1);
     let problem = &problems[0];

@@ -1,0 +1,98 @@
+//! The buttons below a problem that the student is solving.
+
+use kvorum_practice::{Feedback, Link, Watch};
+use kvorum_sim::counts::counted;
+use yew::{Callback, Html, MouseEvent, html};
+
+use super::button;
+use super::problem::FORM_ID;
+use crate::features::practice::state::PracticeEvent;
+use crate::features::practice::state::round::Round;
+use crate::ui::session::Session;
+
+pub(super) fn buttons(
+    round: &Round,
+    watch_button: Option<Html>,
+    on_link: Callback<MouseEvent>,
+    session: &Session,
+) -> Html {
+    html! {
+        <div class="practice-actions row">
+            if let Some(feedback) = round.feedback() {
+                { continue_buttons(round, feedback, session) }
+            } else {
+                <button type="submit" form={FORM_ID} class="button primary">
+                    { "Check answer" }
+                </button>
+            }
+            { watch_button }
+            <div class="row end">
+                <p class="quiet">{ score(round) }</p>
+                { exit_buttons(round, on_link, session) }
+            </div>
+        </div>
+    }
+}
+
+pub(super) fn watch_button(watch: &Watch, session: &Session) -> Html {
+    let label = match watch {
+        Watch::Run { .. } => "Watch it in the cluster",
+        Watch::Board(_) => "See it on the blackboard",
+    };
+    button(label, "button", PracticeEvent::Watch, session)
+}
+
+fn continue_buttons(round: &Round, feedback: &Feedback, session: &Session) -> Html {
+    let continue_button = |label: &'static str, event: PracticeEvent, is_primary: bool| {
+        let session = session.clone();
+        // These buttons replace "Check answer", so a double click on it would skip the feedback.
+        let onclick = Callback::from(move |click: MouseEvent| {
+            if click.detail() <= 1 {
+                session.send(event.clone());
+            }
+        });
+        let class = if is_primary { "button primary" } else { "button" };
+        html! { <button type="button" {class} {onclick}>{ label }</button> }
+    };
+
+    let offers_similar = !round.source.is_homework();
+    let suggests_similar = offers_similar && !feedback.is_correct;
+    let is_last = round.session.number() == round.session.total();
+    let next_label = if is_last { "See results" } else { "Next problem" };
+
+    html! {
+        <>
+            { continue_button(next_label, PracticeEvent::Next, !suggests_similar) }
+            if offers_similar {
+                { continue_button("Try a similar problem", PracticeEvent::TrySimilar, suggests_similar) }
+            }
+        </>
+    }
+}
+
+fn score(round: &Round) -> String {
+    match round.session.attempted() {
+        0 if round.source.is_homework() => "Only your first answer counts".to_string(),
+        0 => String::new(),
+        attempted => {
+            let attempted = counted(attempted.into(), "problem", "problems");
+            format!("{} of {attempted} solved", round.session.solved())
+        }
+    }
+}
+
+fn exit_buttons(round: &Round, on_link: Callback<MouseEvent>, session: &Session) -> Html {
+    if round.source.is_homework() {
+        let back = PracticeEvent::BackToAssignment;
+        return button("Back to the assignment", "button text", back, session);
+    }
+
+    html! {
+        <>
+            { button("Practice menu", "button text", PracticeEvent::Open(Link::Menu), session) }
+            <button type="button" class="button text" aria-haspopup="dialog" onclick={on_link}>
+                { "Get a link…" }
+            </button>
+        </>
+    }
+}
