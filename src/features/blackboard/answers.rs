@@ -1,11 +1,11 @@
-//! The three answers beside the board. Each can be hidden, so that a class guesses first.
+//! The three answers about the board. Each can be hidden, so that a class guesses first.
 
 use std::rc::Rc;
 
 use kvorum_board::{Ballot, Ending, Explanation, Fate, UnsafeEntry};
 use yew::{Html, Properties, component, html};
 
-use crate::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER};
+use crate::features::blackboard::state::{BoardEvent, POSSIBLE_ANSWER, WINNERS_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::events::field_value;
 use crate::ui::widgets::text::marked_text::text_with_marks;
@@ -24,59 +24,82 @@ pub(super) struct Props {
     pub(super) entry: String,
 }
 
-#[component]
-pub(super) fn Answers(props: &Props) -> Html {
-    let Props { session, explanation, hidden, entry } = props;
-    let answer = |place: usize| {
-        let mut toggled = *hidden;
-        toggled[place] ^= true;
-        let (verdict, details) = match explanation.as_deref().filter(|_| !hidden[place]) {
-            None => (String::new(), Html::default()),
-            Some(explanation) if place == POSSIBLE_ANSWER => (
-                explanation.verdict().to_string(),
-                html! { <p>{ text_with_marks(&explanation.reason()) }</p> },
-            ),
-            Some(explanation) if place == 1 => (explanation.winners(), ballots(explanation)),
-            Some(explanation) => safety(explanation, session.as_ref(), entry),
-        };
-        let is_impossible = place == POSSIBLE_ANSWER
-            && !hidden[POSSIBLE_ANSWER]
-            && explanation
-                .as_ref()
-                .is_some_and(|explanation| explanation.contradiction().is_some());
-        let verb = if hidden[place] { "Reveal" } else { "Hide" };
-        html! {
-            <section
-                class="board-answer"
-                aria-label={QUESTIONS[place]}
-                data-impossible={is_impossible.then_some("")}
-            >
-                <div class="board-question">
-                    <h3>
-                        { QUESTIONS[place] }
-                        { " " }
-                        <strong aria-live="polite">{ verdict }</strong>
-                    </h3>
-                    if let Some(session) = session {
-                        <button
-                            type="button"
-                            class="button"
-                            aria-label={format!("{verb}: {}", QUESTIONS[place])}
-                            onclick={session.on_click(BoardEvent::Hide(toggled))}
-                        >
-                            { verb }
-                        </button>
-                    }
-                </div>
-                { details }
-            </section>
-        }
-    };
-    let answers = (0..QUESTIONS.len()).map(answer);
-    html! { <div class="board-answers" tabindex="-1">{ for answers }</div> }
+#[derive(Default)]
+struct Answer {
+    /// The answer in a few words.
+    verdict: String,
+    details: Html,
+    is_contradiction: bool,
 }
 
-fn ballots(explanation: &Explanation) -> Html {
+#[component]
+pub(super) fn Answers(props: &Props) -> Html {
+    let sections = (0..QUESTIONS.len()).map(|position| section(props, position));
+    html! { <div class="board-answers" tabindex="-1">{ for sections }</div> }
+}
+
+fn section(props: &Props, position: usize) -> Html {
+    let question = QUESTIONS[position];
+    let answer = match &props.explanation {
+        Some(explanation) if !props.hidden[position] => match position {
+            POSSIBLE_ANSWER => possibility(explanation),
+            WINNERS_ANSWER => winners(explanation),
+            _ => safety(explanation, props),
+        },
+        _ => Answer::default(),
+    };
+
+    html! {
+        <section class="board-answer" aria-label={question}>
+            <div class="panel-head">
+                <h3>
+                    { question }
+                    { " " }
+                    <strong
+                        aria-live="polite"
+                        class={answer.is_contradiction.then_some("problem")}
+                    >
+                        { answer.verdict }
+                    </strong>
+                </h3>
+                if let Some(session) = &props.session {
+                    { reveal_button(position, props.hidden, session) }
+                }
+            </div>
+            { answer.details }
+        </section>
+    }
+}
+
+/// The button that reveals one answer, or hides it again.
+fn reveal_button(position: usize, hidden: [bool; 3], session: &Session) -> Html {
+    let is_hidden = hidden[position];
+    let label = if is_hidden { "Reveal" } else { "Hide" };
+
+    let mut toggled = hidden;
+    toggled[position] = !is_hidden;
+
+    html! {
+        <button
+            type="button"
+            class={if is_hidden { "button compact" } else { "button compact text" }}
+            aria-label={format!("{label}: {}", QUESTIONS[position])}
+            onclick={session.on_click(BoardEvent::Hide(toggled))}
+        >
+            { label }
+        </button>
+    }
+}
+
+fn possibility(explanation: &Explanation) -> Answer {
+    Answer {
+        verdict: explanation.verdict().to_string(),
+        details: html! { <p>{ text_with_marks(&explanation.reason()) }</p> },
+        is_contradiction: explanation.contradiction().is_some(),
+    }
+}
+
+fn winners(explanation: &Explanation) -> Answer {
     let ballot = |Ballot { candidate, wins, votes }| {
         html! {
             <li data-wins={wins.then_some("")}>
@@ -86,75 +109,75 @@ fn ballots(explanation: &Explanation) -> Html {
             </li>
         }
     };
-    html! {
+
+    let details = html! {
         <>
             <ul role="list" class="ballots">
                 { for explanation.ballots().into_iter().map(ballot) }
             </ul>
-            <p class="quiet">{ explanation.election_rule() }</p>
+            <small>{ explanation.election_rule() }</small>
+        </>
+    };
+    Answer { verdict: explanation.winners(), details, is_contradiction: false }
+}
+
+fn safety(explanation: &Explanation, props: &Props) -> Answer {
+    let (verdict, reason) = explanation.safety();
+    let entries = explanation.unsafe_entries();
+    let chosen = entries.iter().find(|entry| entry.label == props.entry).or(entries.first());
+
+    let unsafe_entry = chosen.map(|entry| {
+        let reason = text_with_marks(&entry.reason);
+        let Some(session) = &props.session else {
+            return html! { <p>{ format!("Not safe: {}. ", entry.label) }{ reason }</p> };
+        };
+        html! {
+            <>
+                <p>{ entry_select(&entries, entry, session) }{ " " }{ reason }</p>
+                if explanation.is_possible() == Some(true) { { ending_buttons(entry, session) } }
+            </>
+        }
+    });
+
+    let details = html! { <><p>{ text_with_marks(&reason) }</p>{ unsafe_entry }</> };
+    Answer { verdict, details, is_contradiction: false }
+}
+
+fn entry_select(entries: &[UnsafeEntry], chosen: &UnsafeEntry, session: &Session) -> Html {
+    let option = |entry: &UnsafeEntry| {
+        // A browser ignores `selected` on an option that the user has touched, so the key makes the
+        // chosen option a new element.
+        let selected = entry == chosen;
+        let key = format!("{} {selected}", entry.label);
+        html! { <option {key} {selected} value={entry.label.clone()}>{ &entry.label }</option> }
+    };
+    let onchange = session.sender().reform(|event| BoardEvent::ChooseEntry(field_value(event)));
+
+    html! {
+        <>
+            <label for="board-entry">{ "Not safe: " }</label>
+            <select id="board-entry" class="compact" {onchange}>
+                { entries.iter().map(option).collect::<Html>() }
+            </select>
         </>
     }
 }
 
-fn safety(explanation: &Explanation, session: Option<&Session>, chosen: &str) -> (String, Html) {
-    let (verdict, reason) = explanation.safety();
-    let entries = explanation.unsafe_entries();
-    let shown = entries.iter().find(|entry| entry.label == chosen).or(entries.first());
-    let option = |entry: &UnsafeEntry| {
-        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a
-        // new element.
-        let selected = Some(entry) == shown;
-        html! {
-            <option
-                key={format!("{} {selected}", entry.label)}
-                {selected}
-                value={entry.label.clone()}
-            >
-                { &entry.label }
-            </option>
-        }
+/// The buttons that play a future in which the entry is lost, and one in which it's committed.
+fn ending_buttons(entry: &UnsafeEntry, session: &Session) -> Html {
+    let button = |label: &'static str, title: &'static str, ending: Ending| {
+        let onclick = session.on_click(BoardEvent::StartWalkthrough(Some((ending, entry.square))));
+        html! { <button type="button" class="button compact" {title} {onclick}>{ label }</button> }
     };
-    let fate = shown.map(|UnsafeEntry { square, label, reason, fate }| {
-        let Some(session) = session else {
-            return html! { <p>{ format!("Not safe: {label}. ") }{ text_with_marks(reason) }</p> };
-        };
-        let on_choice =
-            session.sender().reform(|event| BoardEvent::ChooseEntry(field_value(event)));
-        let play = |ending| session.on_click(BoardEvent::StartWalkthrough(Some((ending, *square))));
-        html! {
-            <>
-                <p>
-                    <label for="board-entry">{ "Not safe: " }</label>
-                    <select id="board-entry" onchange={on_choice}>
-                        { entries.iter().map(option).collect::<Html>() }
-                    </select>
-                    { " " }
-                    { text_with_marks(reason) }
-                </p>
-                if explanation.is_possible() == Some(true) {
-                    <div class="row">
-                        <button
-                            type="button"
-                            class="button"
-                            title="Watch a scenario in which this entry is lost"
-                            onclick={play(Ending::Lost)}
-                        >
-                            { "Show me" }
-                        </button>
-                        if *fate == Fate::Committable {
-                            <button
-                                type="button"
-                                class="button"
-                                title="Watch a scenario in which this entry is committed"
-                                onclick={play(Ending::Committed)}
-                            >
-                                { "Show how it becomes safe" }
-                            </button>
-                        }
-                    </div>
-                }
-            </>
-        }
-    });
-    (verdict, html! { <><p>{ text_with_marks(&reason) }</p>{ fate }</> })
+    let lost_title = "Watch a scenario in which this entry is lost";
+    let committed_title = "Watch a scenario in which this entry is committed";
+
+    html! {
+        <div class="row">
+            { button("Show me", lost_title, Ending::Lost) }
+            if entry.fate == Fate::Committable {
+                { button("Show how it becomes safe", committed_title, Ending::Committed) }
+            }
+        </div>
+    }
 }

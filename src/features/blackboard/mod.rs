@@ -1,25 +1,30 @@
-//! The blackboard, which takes the place of the cluster's logs: a text, its squares, and the three
-//! answers.
+//! The blackboard, where users enter logs of their own and get answers to three questions about
+//! them. It takes the place of the cluster's logs in the *Logs* view.
+//!
+//! The logs are stored only as text. The squares are drawn from that text, and editing a square
+//! rewrites it.
 
 mod answers;
+pub(crate) mod examples;
 pub(crate) mod played;
 mod squares;
 pub(crate) mod state;
 
 use std::rc::Rc;
 
-use kvorum_board::{Draft, Explanation, FIGURES, Figure, Mistake};
+use kvorum_board::{Draft, Explanation, Mistake};
 use kvorum_render::format::address::BoardLink;
-use yew::{Callback, Html, Properties, component, html, use_memo, use_state};
+use yew::{Callback, Html, MouseEvent, Properties, component, html, use_memo, use_state};
 
+use self::answers::Answers;
+use self::examples::examples;
+use self::squares::{Marks, fixed_squares, squares};
 use crate::features::blackboard::state::{Blackboard, BoardEvent, BoardView, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_button};
+use crate::ui::widgets::dialog::Dialog;
 use crate::ui::widgets::events::{field_value, switch_off, toggle};
 use crate::ui::widgets::link::{Audience, Link};
 use crate::ui::widgets::text::marked_text::problem_alert;
-use answers::Answers;
-use squares::{Marks, fixed_squares, squares};
 
 /// The most lines that the text field shows.
 const MAX_TEXT_ROWS: usize = 4;
@@ -33,68 +38,115 @@ pub(crate) struct Props {
     pub(crate) board: BoardView,
 }
 
+struct ParsedBoard {
+    /// As much of the text as could be read, even if it has a mistake.
+    draft: Draft,
+    explanation: Result<Rc<Explanation>, Mistake>,
+}
+
+impl ParsedBoard {
+    fn new(text: &str) -> Self {
+        let draft = Draft::parse(text);
+        let explanation = draft.board().map(|board| Rc::new(board.explain()));
+        Self { draft, explanation }
+    }
+
+    /// Whether to enable the buttons that need a history which leads to these logs.
+    fn offers_history(&self, hidden: [bool; 3]) -> bool {
+        let Ok(explanation) = &self.explanation else { return false };
+
+        // While the first answer is hidden, a disabled button would give it away.
+        hidden[POSSIBLE_ANSWER] || explanation.is_possible() == Some(true)
+    }
+}
+
 #[component]
-pub(crate) fn BlackboardView(props: &Props) -> Html {
-    let Props { session, board: BoardView { text, hidden, entry } } = props;
-    let read = use_memo(text.clone(), |text| read(text));
-    let (draft, explanation) = (&read.0, read.1.as_ref());
-    let on_type = session.sender().reform(BoardEvent::Type);
-    let marks = Marks {
-        mistake: explanation.err(),
-        explanation: explanation.ok().map(Rc::as_ref),
-        hidden: *hidden,
-    };
-    // While the first answer is hidden, a disabled button would give it away.
-    let lacks_history =
-        explanation.is_ok_and(|explanation| explanation.is_possible() != Some(true));
-    let is_blocked = explanation.is_err() || (lacks_history && !hidden[POSSIBLE_ANSWER]);
+pub(crate) fn BlackboardView(Props { session, board }: &Props) -> Html {
+    let BoardView { text, hidden, entry } = board;
+    let parsed = use_memo(text.clone(), |text| ParsedBoard::new(text));
     let shows_link = use_state(|| false);
-    let rows = text.lines().count().clamp(1, MAX_TEXT_ROWS);
+
+    let draft = &parsed.draft;
+    let explanation = parsed.explanation.as_ref().ok().cloned();
+    let mistake = parsed.explanation.as_ref().err();
+    let marks = Marks { mistake, explanation: explanation.as_deref(), hidden: *hidden };
+
+    let on_type = session.sender().reform(BoardEvent::Type);
+    let replaced_text = session.state().blackboard.replaced_text().map(str::to_string);
+
     html! {
         <div class="blackboard">
-            <div class="board-logs">
-                <label class="field" for="board-text">
-                    <span>{ TEXT_LABEL }</span>
-                    <textarea
-                        id="board-text"
-                        rows={rows.to_string()}
-                        value={text.clone()}
-                        oninput={on_type.reform(field_value)}
-                        spellcheck="false"
-                        autocapitalize="off"
-                        translate="no"
-                        aria-invalid={explanation.is_err().to_string()}
-                    />
-                </label>
-                { problem_alert(explanation.err().map(|mistake| mistake.sentence.as_str())) }
-                <p class="quiet" hidden={draft.skipped.is_empty()}>{ draft.skipped_sentence() }</p>
-                { squares(draft, &marks, &on_type) }
-                { buttons(session, *hidden, is_blocked, toggle(&shows_link)) }
+            <div class="board-panel panel">
+                { title_row(toggle(&shows_link), session) }
+                <div class="board-logs group">
+                    { squares(draft, &marks, &on_type) }
+                    { text_field(text, mistake.is_some(), &on_type) }
+                    { problem_alert(mistake.map(|mistake| mistake.sentence.as_str())) }
+                    if !draft.skipped.is_empty() {
+                        <p class="quiet">{ draft.skipped_sentence() }</p>
+                    }
+                    { examples(replaced_text.as_deref(), session) }
+                </div>
+                <Answers
+                    session={session.clone()}
+                    explanation={explanation.clone()}
+                    hidden={*hidden}
+                    entry={entry.clone()}
+                />
+                { actions(parsed.offers_history(*hidden), *hidden, session) }
             </div>
-            <Answers
-                session={session.clone()}
-                explanation={explanation.ok().cloned()}
-                hidden={*hidden}
-                entry={entry.clone()}
-            />
-            if *shows_link { { link_dialog(text, *hidden == [true; 3], &switch_off(&shows_link)) } }
+            if *shows_link { { link_dialog(board, &switch_off(&shows_link)) } }
         </div>
     }
 }
 
-fn buttons(
-    session: &Session,
-    hidden: [bool; 3],
-    is_blocked: bool,
-    on_link: Callback<yew::MouseEvent>,
-) -> Html {
-    let hides = hidden.contains(&false);
+fn title_row(on_link: Callback<MouseEvent>, session: &Session) -> Html {
+    let on_close = session.on_click(BoardEvent::Close);
     html! {
-        <div class="row">
+        <div class="board-title row">
+            <h2>{ "Blackboard" }</h2>
+            <button
+                type="button"
+                class="button compact text end"
+                aria-haspopup="dialog"
+                onclick={on_link}
+            >
+                { "Link to this board…" }
+            </button>
+            <button type="button" class="button compact text" onclick={on_close}>
+                { "Cluster logs" }
+            </button>
+        </div>
+    }
+}
+
+fn text_field(text: &str, has_mistake: bool, on_type: &Callback<String>) -> Html {
+    let rows = text.lines().count().clamp(1, MAX_TEXT_ROWS);
+    html! {
+        <label class="field" for="board-text">
+            <small>{ TEXT_LABEL }</small>
+            <textarea
+                id="board-text"
+                rows={rows.to_string()}
+                value={text.to_string()}
+                oninput={on_type.reform(field_value)}
+                spellcheck="false"
+                autocapitalize="off"
+                translate="no"
+                aria-invalid={has_mistake.to_string()}
+            />
+        </label>
+    }
+}
+
+fn actions(offers_history: bool, hidden: [bool; 3], session: &Session) -> Html {
+    let shows_an_answer = hidden.contains(&false);
+    html! {
+        <div class="board-actions row">
             <button
                 type="button"
                 class="button primary"
-                disabled={is_blocked}
+                disabled={!offers_history}
                 onclick={session.on_click(BoardEvent::LoadIntoCluster)}
                 title="Create a paused cluster with exactly these logs"
             >
@@ -103,30 +155,38 @@ fn buttons(
             <button
                 type="button"
                 class="button"
-                disabled={is_blocked}
+                disabled={!offers_history}
                 onclick={session.on_click(BoardEvent::StartWalkthrough(None))}
                 title="Step through a history that leads to these logs, one term at a time"
             >
                 { "How did this happen?" }
             </button>
-            <button type="button" class="button" aria-haspopup="dialog" onclick={on_link}>
-                { "Link to this board…" }
-            </button>
             <button
                 type="button"
-                class="button"
-                onclick={session.on_click(BoardEvent::Hide([hides; 3]))}
+                class="button text end"
+                onclick={session.on_click(BoardEvent::Hide([shows_an_answer; 3]))}
             >
-                { if hides { "Hide answers" } else { "Reveal answers" } }
+                { if shows_an_answer { "Hide answers" } else { "Reveal answers" } }
             </button>
         </div>
     }
 }
 
-fn read(text: &str) -> (Draft, Result<Rc<Explanation>, Mistake>) {
-    let draft = Draft::parse(text);
-    let explanation = draft.board().map(|board| Rc::new(board.explain()));
-    (draft, explanation)
+fn link_dialog(board: &BoardView, on_close: &Callback<()>) -> Html {
+    let hides_answers = board.hidden == [true; 3];
+    let target = BoardLink { logs: board.text.clone(), hides_answers }.to_query();
+
+    html! {
+        <Dialog class="dialog" id="board-link-title" title="Link to this board" {on_close}>
+            <Link
+                id="board-link"
+                label={if hides_answers { "Link (answers hidden)" } else { "Link" }}
+                {target}
+                audience={Audience::Anybody { title: "Blackboard".to_string() }}
+                file="board.txt"
+            />
+        </Dialog>
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -138,10 +198,12 @@ pub(crate) struct FollowedProps {
 #[component]
 pub(crate) fn FollowedBoard(props: &FollowedProps) -> Html {
     let BoardView { text, hidden, entry } = &props.board;
-    let read = use_memo(text.clone(), |text| read(text));
-    let explanation = read.1.as_ref().ok().cloned();
+    let parsed = use_memo(text.clone(), |text| ParsedBoard::new(text));
+
+    let explanation = parsed.explanation.as_ref().ok().cloned();
     let marks = Marks { mistake: None, explanation: explanation.as_deref(), hidden: *hidden };
-    let squares = fixed_squares(&read.0, &marks);
+    let squares = fixed_squares(&parsed.draft, &marks);
+
     html! {
         <div
             class="blackboard followed"
@@ -149,75 +211,15 @@ pub(crate) fn FollowedBoard(props: &FollowedProps) -> Html {
             role="group"
             aria-label="The host's blackboard"
         >
-            <div class="board-logs">{ squares }</div>
-            <Answers {explanation} hidden={*hidden} entry={entry.clone()} />
-        </div>
-    }
-}
-
-fn link_dialog(text: &str, is_exercise: bool, on_close: &Callback<()>) -> Html {
-    let target = BoardLink { logs: text.to_string(), hides_answers: is_exercise }.to_query();
-    let audience = Audience::Anybody { title: "Blackboard".to_string() };
-    html! {
-        <Dialog class="dialog share" title="Link to this board" {on_close}>
-            <div class="dialog-head">
-                <h2>{ "Link to this board" }</h2>
-                { close_button(on_close) }
+            <div class="board-panel panel">
+                <div class="board-logs">{ squares }</div>
+                <Answers {explanation} hidden={*hidden} entry={entry.clone()} />
             </div>
-            <Link
-                id="board-link"
-                label={if is_exercise { "Link (answers hidden)" } else { "Link" }}
-                {target}
-                {audience}
-                file="board.txt"
-            />
-        </Dialog>
+        </div>
     }
 }
 
-/// The buttons above the logs, of the cluster or of the board.
-pub(crate) fn tools(session: &Session, board: &Blackboard, is_open: bool) -> Html {
-    let (words, event) = if is_open {
-        ("Cluster logs", BoardEvent::Close)
-    } else {
-        ("Enter your own logs…", BoardEvent::Open)
-    };
-    let figure = |(place, figure): (usize, &Figure)| {
-        html! {
-            <button
-                type="button"
-                class="button"
-                title={figure.about}
-                onclick={session.on_click(BoardEvent::Figure(place))}
-            >
-                { figure.name }
-            </button>
-        }
-    };
-    html! {
-        <div class="row board-tools" role="group" aria-label="Blackboard">
-            <button type="button" class="button" onclick={session.on_click(event)}>
-                { words }
-            </button>
-            { for FIGURES.iter().enumerate().map(figure) }
-            <small>{ "Exercise:" }</small>
-            <button
-                type="button"
-                class="button"
-                title="Generate a short random exercise with the answers hidden"
-                onclick={session.on_click(BoardEvent::Exercise)}
-            >
-                { "Another one" }
-            </button>
-            if let Some(typed) = board.replaced_text().filter(|_| is_open) {
-                <button
-                    type="button"
-                    class="button"
-                    onclick={session.on_click(BoardEvent::Type(typed.into()))}
-                >
-                    { "Back to my logs" }
-                </button>
-            }
-        </div>
-    }
+/// The buttons above the cluster's logs.
+pub(crate) fn tools(session: &Session, _: &Blackboard, is_open: bool) -> Html {
+    html! { if !is_open { { examples::open_buttons(session) } } }
 }

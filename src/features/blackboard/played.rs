@@ -50,7 +50,11 @@ pub(crate) fn alone(board: &str, nodes: &[Rc<NodeView>], session: &Session) -> H
 fn way_back(session: &Session) -> Html {
     html! {
         if session.state().offers_blackboard() {
-            <button type="button" class="button" onclick={session.on_click(BoardEvent::Open)}>
+            <button
+                type="button"
+                class="button compact"
+                onclick={session.on_click(BoardEvent::Open)}
+            >
                 { "Back to the blackboard" }
             </button>
         }

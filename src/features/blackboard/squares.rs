@@ -38,7 +38,7 @@ impl Marks<'_> {
             self.explanation.is_some_and(|explanation| explanation.safe_index() > Some(0));
         html! {
             if has_safe && !self.hidden[SAFE_ANSWER] {
-                <span class="quiet">{ "Filled squares are safe." }</span>
+                <span class="quiet end">{ "Filled squares are safe." }</span>
             }
         }
     }
@@ -68,64 +68,66 @@ impl Editor<'_> {
 
 pub(super) fn squares(draft: &Draft, marks: &Marks<'_>, on_type: &Callback<String>) -> Html {
     let editor = Editor { draft: draft.clone().into(), on_type };
-    // One more row and column than a board may have, on which that mistake is marked.
+    let naming = draft.naming();
+
+    // A board that's too large keeps one extra row or column, where that mistake is marked.
     let rows = &draft.rows[..draft.rows.len().min(MAX_NODES + 1)];
     let longest = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
-    let columns =
-        (longest + 1).clamp(MIN_COLUMNS, MAX_ENTRIES + usize::from(longest > MAX_ENTRIES));
-    let naming = draft.naming();
-    let on_add = editor.edit(|draft, _| draft.rows.push(Row::default()));
-    let on_remove = editor.edit(|draft, _| {
-        draft.rows.pop();
-    });
-    let node_rows = rows
-        .iter()
-        .enumerate()
-        .map(|(node, cells)| row(node, cells, columns, &naming, marks, &editor));
+    let max_columns = if longest > MAX_ENTRIES { MAX_ENTRIES + 1 } else { MAX_ENTRIES };
+    let columns = (longest + 1).clamp(MIN_COLUMNS, max_columns);
+
+    let node_row = |(node, cells)| row(node, cells, columns, &naming, marks, &editor);
     html! {
-        <div class="board-squares">
+        <div class="board-squares group">
             <div class="board-scroll">
-                <table
-                    aria-label="The logs on the board"
-                    data-long={(columns > 10).then_some("")}
-                    data-tall={(rows.len() > 5).then_some("")}
-                >
+                <table aria-label="The logs on the board" style={size_style(draft)}>
                     <thead>
                         <tr>
                             <th scope="col">{ "Node" }</th>
                             <th scope="col">{ "Down" }</th>
-                            { for heads(&naming, columns) }
+                            { for index_headings(&naming, columns) }
                         </tr>
                     </thead>
-                    <tbody>{ for node_rows }</tbody>
+                    <tbody>{ for rows.iter().enumerate().map(node_row) }</tbody>
                 </table>
             </div>
-            <div class="row">
-                <button
-                    type="button"
-                    class="button"
-                    disabled={rows.len() >= MAX_NODES}
-                    onclick={on_add}
-                >
-                    { "Add a node" }
-                </button>
-                <button
-                    type="button"
-                    class="button"
-                    disabled={rows.len() <= 1}
-                    onclick={on_remove}
-                >
-                    { "Remove last node" }
-                </button>
-                { marks.legend() }
-            </div>
+            <div class="row">{ node_buttons(rows.len(), &editor) }{ marks.legend() }</div>
         </div>
     }
 }
 
-/// The same board to look at.
+fn node_buttons(node_count: usize, editor: &Editor<'_>) -> Html {
+    let on_add = editor.edit(|draft, _| draft.rows.push(Row::default()));
+    let on_remove = editor.edit(|draft, _| {
+        draft.rows.pop();
+    });
+
+    html! {
+        <>
+            <button
+                type="button"
+                class="button compact"
+                disabled={node_count >= MAX_NODES}
+                onclick={on_add}
+            >
+                { "Add a node" }
+            </button>
+            <button
+                type="button"
+                class="button compact"
+                disabled={node_count <= 1}
+                onclick={on_remove}
+            >
+                { "Remove last node" }
+            </button>
+        </>
+    }
+}
+
+/// The same board without its controls, for the host's followers.
 pub(super) fn fixed_squares(draft: &Draft, marks: &Marks<'_>) -> Html {
-    let (naming, rows) = (draft.naming(), &draft.rows[..draft.rows.len().min(MAX_NODES)]);
+    let naming = draft.naming();
+    let rows = &draft.rows[..draft.rows.len().min(MAX_NODES)];
     let columns = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0).clamp(1, MAX_ENTRIES);
     let square = |square @ Square { node, index }| {
         let Some(text) = rows[node].cells.get(index) else { return html! { <td /> } };
@@ -154,10 +156,10 @@ pub(super) fn fixed_squares(draft: &Draft, marks: &Marks<'_>) -> Html {
         }
     };
     html! {
-        <div class="board-squares">
+        <div class="board-squares group">
             <table aria-label="The logs on the board" style={size_style(draft)}>
                 <thead>
-                    <tr><th scope="col">{ "Node" }</th>{ for heads(&naming, columns) }</tr>
+                    <tr><th scope="col">{ "Node" }</th>{ for index_headings(&naming, columns) }</tr>
                 </thead>
                 <tbody>{ for rows.iter().enumerate().map(row) }</tbody>
             </table>
@@ -173,7 +175,7 @@ pub(super) fn size_style(draft: &Draft) -> String {
     format!("--entries:{entries};--nodes:{};--letters:{letters}", draft.rows.len())
 }
 
-fn heads(naming: &Naming, columns: usize) -> impl Iterator<Item = Html> {
+fn index_headings(naming: &Naming, columns: usize) -> impl Iterator<Item = Html> {
     (0..columns).map(|position| html! { <th scope="col">{ naming.index(position) }</th> })
 }
 
@@ -210,8 +212,8 @@ fn row(
                     aria-label={format!("{name}, entry {}", naming.index(index))}
                     aria-description={is_safe.then_some("safe")}
                     {oninput}
-                    onfocus={select}
-                    onkeydown={move |event| walk(&event, square)}
+                    onfocus={select_text}
+                    onkeydown={move |event| move_focus(&event, square)}
                 />
             </td>
         }
@@ -225,7 +227,7 @@ fn row(
                     <small>{ "leader" }</small>
                 }
             </th>
-            <td>
+            <td class="board-down">
                 <input
                     type="checkbox"
                     checked={row.is_down}
@@ -242,13 +244,13 @@ fn id(Square { node, index }: Square) -> String {
     format!("square-{}-{}", node + 1, index + 1)
 }
 
-fn select(event: FocusEvent) {
+fn select_text(event: FocusEvent) {
     if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
         input.select();
     }
 }
 
-fn walk(event: &KeyboardEvent, Square { node, index }: Square) {
+fn move_focus(event: &KeyboardEvent, Square { node, index }: Square) {
     let is_empty = field_value(event.clone()).is_empty();
     let (node, index) = match event.key().as_str() {
         "ArrowLeft" => (node, index.saturating_sub(1)),

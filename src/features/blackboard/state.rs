@@ -7,8 +7,9 @@ use kvorum_board::{Board, Ending, FIGURES, Square, Story, migrate};
 use kvorum_practice::blackboard_exercise;
 use serde::{Deserialize, Serialize};
 
-/// The positions of *Can this happen?* and *Which entries are safe?* in [`Blackboard::hidden`].
+// The positions of the three answers in `Blackboard::hidden`.
 pub(super) const POSSIBLE_ANSWER: usize = 0;
+pub(super) const WINNERS_ANSWER: usize = 1;
 pub(super) const SAFE_ANSWER: usize = 2;
 
 /// The longest text that fits in a message to the followers.

@@ -48,3 +48,22 @@ async fn typed_logs_are_answered_staged_and_continued_by_hand() -> Outcome {
         })
         .await
 }
+
+#[tokio::test]
+async fn an_example_replaces_the_typed_logs_until_the_user_goes_back_to_them() -> Outcome {
+    Window::LAPTOP
+        .open("?paused&logs=5+6+7/5+8/5+8", async |page| {
+            page.find("heading", "Blackboard").await?;
+            page.click("button", "Random exercise").await?;
+            page.find("button", "Reveal: Who can win?").await?;
+
+            page.click("button", "Back to my logs").await?;
+            page.click("button", "Reveal answers").await?;
+            page.shows("region", "Who can win?", "n2 and n3.").await?;
+
+            page.click("button", "Cluster logs").await?;
+            page.find("button", "Enter your own logs…").await?;
+            Ok(())
+        })
+        .await
+}
