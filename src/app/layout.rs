@@ -1,14 +1,12 @@
 //! Lays out the parts of the app, from top to bottom. The views that can replace the cluster view
-//! are in `main_view.rs`.
+//! are in `main_view.rs`, the bars below it in `bars.rs`, and the panels beside it in `side.rs`.
 //!
 //! The methods marked `#[inline(never)]` are listed in `later.txt`, which keeps their code out of
 //! the first download.
 
-use kvorum_determinism::time::{Duration, Time};
-use kvorum_playground::Chain;
+use kvorum_determinism::time::Duration;
 use kvorum_playground::Playground;
-use kvorum_playground::projection::request_trace::last_node;
-use kvorum_playground::view::{MessageEnd, RequestTraceView, Subject, is_unasked};
+use kvorum_playground::view::{Subject, is_unasked};
 use kvorum_raft::NodeId;
 use kvorum_trace::Source;
 use yew::{Html, html};
@@ -22,31 +20,24 @@ use crate::app::notices::Notices;
 use crate::app::placeholders::{controls_placeholder, dialog_placeholder, side_placeholder};
 use crate::app::view_cache::ViewCache;
 use crate::app::view_switcher::{self, ViewSwitcher};
-use crate::app::{App, projector};
+use crate::app::{App, projector, side};
 use crate::browser::{deferred, load_failure, offline};
 use crate::cluster::area::{self, ClusterArea};
 use crate::cluster::faults::FaultsDrawer;
 use crate::cluster::faults::held::ManualModePanel;
 use crate::cluster::props::{ClusterSnapshot, MarkedNodes, Overlay};
-use crate::cluster::requests::bar::RequestBar;
-use crate::cluster::requests::draft::example_overwrites;
-use crate::cluster::requests::traces::RequestTraces;
 use crate::features::code::consent::ConsentDialog;
 use crate::features::code::module_panel::ModulePanel;
 use crate::features::code::panel::CodePanel;
 use crate::features::code::props::Props as CodeProps;
 use crate::features::course::guide;
 use crate::features::course::guide::GuideContent;
-use crate::features::details::Tabs;
-use crate::features::details::tools::Tools;
 use crate::features::observed::ObservedButtons;
 use crate::features::practice;
 use crate::features::practice::watch_bar::watch_bar;
-use crate::features::timeline::navigation::Navigation;
-use crate::features::timeline::transport::Transport;
 use crate::model::AppState;
 use crate::model::layout::main_view::{Popup, ViewMode};
-use crate::model::layout::panels::{Panels, Sheet, Tab};
+use crate::model::layout::panels::Sheet;
 use crate::model::notice::{Notice, Offer};
 use crate::ui::widgets::note::note;
 use crate::ui::widgets::placeholder::placeholder;
@@ -85,6 +76,7 @@ impl App {
             <div
                 class="page"
                 data-request={(state.panels.sheet == Some(Sheet::Request)).then_some("")}
+                data-sheet={side::sheet_attribute(state, notice.is_some())}
                 data-only={screen.only_drawer()}
                 data-projector={screen.projector.then_some("")}
                 data-mode={screen.css_mode()}
@@ -161,50 +153,6 @@ impl App {
                 script_progress={view.script}
                 is_loading={state.has_pending_user_events() || is_editor_loading}
                 on_save={self.on_save.clone()}
-            />
-        }
-    }
-
-    /// Renders the bar for sending requests, which also shows the result of the latest one.
-    fn request_bar(&self, state: &AppState) -> Html {
-        let view = &self.view_cache.view;
-        let latest = self.own_request_traces(state).into_iter().next();
-        let latest_node =
-            latest.as_ref().and_then(|latest| last_node(state.shown().request(latest.id)?));
-
-        // The example request must not overwrite a store's real data.
-        let is_example_harmful =
-            state.server.shows_store() && example_overwrites(&state.playground);
-
-        html! {
-            <RequestBar
-                session={self.session().clone()}
-                nodes={self.view_cache.node_ids()}
-                {latest}
-                {latest_node}
-                is_paused={!view.clock.playing && !state.appearance.has_caption()}
-                has_programs={view.summary.has_programs}
-                expands_if_wide={state.appearance.screen.has_request_panel()}
-                is_loaded={deferred::is_loaded()}
-                example_overwrites={is_example_harmful}
-            />
-        }
-    }
-
-    /// Renders the play button, the speed control, and the timeline.
-    fn playback_bar(&self, state: &AppState) -> Html {
-        let view = &self.view_cache.view;
-
-        html! {
-            <Transport
-                session={self.session().clone()}
-                frame={self.handles.frame.clone()}
-                playing={view.clock.playing}
-                speed={view.clock.speed}
-                past={view.clock.past}
-                span={self.handles.frame.span()}
-                is_own={state.is_editor_available()}
-                has_base={state.playground.base().is_some() && state.observation().is_none()}
             />
         }
     }
@@ -389,26 +337,6 @@ impl App {
         }
     }
 
-    /// Renders the toolbar that opens the panels and navigates the run's history.
-    fn toolbar(&self, state: &AppState) -> Html {
-        let view = &self.view_cache.view;
-
-        html! {
-            <Tools
-                session={self.session().clone()}
-                sheet={state.panels.sheet}
-                tab={state.panels.tab}
-            >
-                <Navigation
-                    session={self.session().clone()}
-                    landmark={state.timeline.landmark()}
-                    branches={view.branches.clone()}
-                    is_zoomed={self.handles.frame.span().hides_some(view.clock.end)}
-                />
-            </Tools>
-        }
-    }
-
     /// Renders the code editor, or the module panel if the nodes run a compiled program.
     #[inline(never)]
     fn code_panel(&self, state: &AppState) -> Html {
@@ -433,66 +361,6 @@ impl App {
     #[inline(never)]
     fn consent_dialog(&self) -> Html {
         html! { <ConsentDialog session={self.session().clone()} /> }
-    }
-
-    /// Renders the panels beside the main view: the user's requests, the tabs, and the toolbar.
-    #[inline(never)]
-    fn side_panels(&self, state: &AppState) -> Html {
-        let view = &self.view_cache.view;
-        let Panels { tab, sheet, selected, .. } = state.panels;
-        let explanation = state.explanation();
-
-        // These values change all the time. Replace them with constants while nothing displays
-        // them, so that Yew can skip rendering the tabs.
-        let nodes = if tab == Tab::Inspector { self.view_cache.nodes.clone() } else { Vec::new() };
-        let events = if explanation.is_some() { view.clock.events } else { 0 };
-        let now = if view.comparison.is_some() { view.clock.now } else { Time::ZERO };
-
-        html! {
-            <div class="side">
-                if state.appearance.screen.has_request_panel() {
-                    <RequestTraces
-                        session={self.session().clone()}
-                        request_traces={self.own_request_traces(state)}
-                        is_open={sheet == Some(Sheet::Request)}
-                    />
-                } else {
-                    <div hidden=true />
-                }
-                <Tabs
-                    session={self.session().clone()}
-                    pointer={self.handles.pointer.clone()}
-                    {tab}
-                    {nodes}
-                    {selected}
-                    reason={explanation}
-                    {events}
-                    feed={self.view_cache.feed}
-                    is_open={sheet == Some(Sheet::Log)}
-                    branches={view.branches.clone()}
-                    comparison={view.comparison.clone()}
-                    {now}
-                />
-                { self.toolbar(state) }
-            </div>
-        }
-    }
-
-    /// The user's latest requests, newest first.
-    fn own_request_traces(&self, state: &AppState) -> Vec<RequestTraceView> {
-        let mut traces = self.view_cache.view.request_traces.clone();
-        let Some(own_client) = state.own_client() else { return traces };
-
-        // In a class, the user is one of many clients of the host's cluster. Keep only that
-        // client's requests, and label it as "you".
-        traces.retain(|trace| trace.client == MessageEnd::Named(own_client));
-        for trace in &mut traces {
-            trace.client = MessageEnd::You;
-            if let Some(first_hop) = trace.hops.first_mut() {
-                first_hop.label = "you".to_string();
-            }
-        }
-        traces
     }
 }
 

@@ -6,6 +6,7 @@
 
 pub(crate) mod announcer;
 mod background;
+mod bars;
 mod caption;
 mod class;
 mod cluster_view;
@@ -20,6 +21,7 @@ pub(crate) mod painter;
 mod placeholders;
 pub(crate) mod projector;
 mod runtime;
+mod side;
 mod sounds;
 pub(crate) mod startup;
 pub(crate) mod try_next;
@@ -43,7 +45,6 @@ use crate::features::course::guide::Guide;
 use crate::features::observed::HeldMessages;
 use crate::features::runs::files;
 use crate::model::AppState;
-use crate::model::layout::screen::Drawer;
 use crate::ui::handles::Handles;
 use crate::ui::session::Session;
 use crate::ui::widgets::permit::PermissionContext;
@@ -269,10 +270,9 @@ impl App {
 
         // The simplified timeline labels the key moments instead of showing a scale. It's only for
         // users who are watching the whole run without looking at any details.
-        let has_details = screen.has_tabs() && screen.mode.has(Drawer::Details);
         let is_zoomed = span.hides_some(clock.end);
         let has_simple_timeline =
-            shows_cluster && !has_details && !is_zoomed && screen.embed.is_none();
+            shows_cluster && !screen.shows_details() && !is_zoomed && screen.embed.is_none();
 
         self.handles.frame.change(|frame| {
             frame.roles = state.shown().roles();

@@ -14,20 +14,16 @@ use yew::{
 
 use super::draft::{Draft, Field, Verb, edit_callback, sample_request, send_callback};
 use super::options::option_controls;
-use crate::browser::{deferred, focus, page};
+use crate::browser::{deferred, focus};
 use crate::cluster::requests::response::response_summary;
 use crate::model::Event;
 use crate::model::layout::panels::{PanelMessage, Sheet};
 use crate::model::startup::StorageKey;
 use crate::ui::session::Session;
-use crate::ui::widgets::events::set_state;
+use crate::ui::widgets::events::toggle;
 use crate::ui::widgets::icons::{self, icon};
 use crate::ui::widgets::permit::Permit;
 use crate::ui::widgets::text::marked_text::problem_text;
-
-/// Matches screens with room for the options. Keep it in sync with
-/// `styles/cluster/request-bar.css`.
-const WIDE_SCREEN_QUERY: &str = "(min-width: 1200px)";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -41,8 +37,6 @@ pub(crate) struct Props {
     pub(crate) is_paused: bool,
     /// Whether any node runs a custom program instead of the built-in Raft.
     pub(crate) has_programs: bool,
-    /// Whether a wide screen shows the options without a click on *More*.
-    pub(crate) expands_if_wide: bool,
     /// Whether the deferred part of the app, which contains the options, has loaded.
     pub(crate) is_loaded: bool,
     /// Whether sending the example would overwrite a value in the user's store.
@@ -54,10 +48,8 @@ pub(crate) struct Props {
 pub(crate) fn RequestBar(props: &Props) -> Html {
     let session = &props.session;
     let draft = use_draft(props);
-    // This is `None` until the user clicks *More*.
-    let expand_choice = use_state_eq(|| None::<bool>);
-    let wants_options = expand_choice.unwrap_or(props.expands_if_wide);
-    let shows_options = wants_options && props.is_loaded;
+    let is_expanded = use_state_eq(|| false);
+    let shows_options = *is_expanded && props.is_loaded;
 
     let onsubmit = send_callback(session, &draft, Verb::Set)
         .reform(|event: SubmitEvent| event.prevent_default());
@@ -80,8 +72,7 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             {onsubmit}
             onkeydown={close_on_escape(on_close.clone())}
             novalidate=true
-            data-more={(*expand_choice == Some(true)).then_some("")}
-            data-options={wants_options.then_some("")}
+            data-more={is_expanded.then_some("")}
         >
             { text_field(session, &draft, Field::Key) }
             { text_field(session, &draft, Field::Value) }
@@ -91,10 +82,10 @@ pub(crate) fn RequestBar(props: &Props) -> Html {
             <Permit action={sample_request(Verb::Get)}>
                 <button type="button" class="button" onclick={on_get}>{ "Get" }</button>
             </Permit>
-            { more_button(&expand_choice, props.expands_if_wide) }
+            { more_button(&is_expanded) }
             <button
                 type="button"
-                class="button text request-close"
+                class="button text square request-close"
                 aria-label="Close"
                 onclick={on_close.reform(|_| ())}
             >
@@ -146,27 +137,18 @@ fn close_on_escape(on_close: Callback<()>) -> Callback<KeyboardEvent> {
     })
 }
 
-/// The *More* button, which shows or hides the options and records that in `expand_choice`.
-fn more_button(expand_choice: &UseStateHandle<Option<bool>>, expands_if_wide: bool) -> Html {
-    // Until the user makes a choice, the stylesheet shows the options if there's room. The window
-    // can be resized after this render, so check its width again on a click.
-    let choice = **expand_choice;
-    let is_expanded =
-        move || choice.unwrap_or_else(|| expands_if_wide && page::media_matches(WIDE_SCREEN_QUERY));
-
-    let onclick = set_state(expand_choice).reform(move |_: MouseEvent| {
-        // The options aren't in the initial download, so start loading them now.
-        deferred::ask();
-        Some(!is_expanded())
-    });
+/// The *More* button, which shows or hides the options.
+fn more_button(is_expanded: &UseStateHandle<bool>) -> Html {
+    // The options aren't in the initial download, so a click also starts loading them.
+    let onclick = toggle(is_expanded).reform(|_: MouseEvent| deferred::ask());
 
     html! {
         <button
             type="button"
-            class="button text request-more"
+            class="button text square request-more"
             aria-label="More"
             title="Delete a key, compare-and-set, or choose the client and node"
-            aria-expanded={is_expanded().to_string()}
+            aria-expanded={is_expanded.to_string()}
             {onclick}
         >
             { icon(icons::MORE) }

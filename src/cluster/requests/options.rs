@@ -1,4 +1,4 @@
-//! The request bar's options, which are behind the *More* button unless the screen is wide.
+//! The request bar's options, which are behind the *More* button.
 
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;

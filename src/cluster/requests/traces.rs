@@ -1,4 +1,4 @@
-//! The panel that shows the path that each recent request took through the cluster.
+//! Shows the path that each recent request took through the cluster.
 
 use kvorum_playground::view::RequestTraceView;
 use kvorum_trace::trace::System;
@@ -7,7 +7,8 @@ use yew::{Html, Properties, component, html};
 use crate::ui::session::Session;
 use crate::ui::widgets::request_trace::RequestTrace;
 
-const MAX_TRACES: usize = 2;
+/// The *Requests* panel may have to share its column with *Details*, so it shows only this many.
+const MAX_TRACES_IN_PANEL: usize = 2;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -16,34 +17,43 @@ pub(crate) struct Props {
     pub(crate) is_open: bool,
 }
 
-/// The *Requests* panel, which traces the most recent requests or invites the user to send one.
+/// The *Requests* panel, for the layouts that don't have the *Requests* tab.
 #[component]
-pub(crate) fn RequestTraces(props: &Props) -> Html {
-    let traces = props.request_traces.iter().take(MAX_TRACES).map(|request_trace| {
-        html! { <RequestTrace key={request_trace.id} request_trace={request_trace.clone()} /> }
-    });
+pub(crate) fn RequestsPanel(props: &Props) -> Html {
+    let count = props.request_traces.len().min(MAX_TRACES_IN_PANEL);
 
     html! {
         <section
             class="panel request"
             id="sheet-request"
-            tabindex="0"
             aria-label="Request"
             data-open={props.is_open.to_string()}
         >
             <h2>{ "Requests" }</h2>
-            <div class="journeys">
-                { for traces }
-                if props.request_traces.is_empty() {
-                    <p class="quiet">{ empty_panel_text(&props.session) }</p>
-                }
-            </div>
+            { trace_list(&props.session, &props.request_traces[..count]) }
         </section>
     }
 }
 
+/// Traces the given requests, or invites the user to send one if there are none.
+pub(crate) fn trace_list(session: &Session, request_traces: &[RequestTraceView]) -> Html {
+    if request_traces.is_empty() {
+        return html! { <p class="empty-state">{ invitation(session) }</p> };
+    }
+
+    let traces = request_traces.iter().map(|request_trace| {
+        html! { <RequestTrace key={request_trace.id} request_trace={request_trace.clone()} /> }
+    });
+    html! {
+        // The list can have the focus, so that the keyboard can scroll it.
+        <div class="journeys lined-list" role="group" tabindex="0" aria-label="Latest requests">
+            { for traces }
+        </div>
+    }
+}
+
 /// Suggests a first request, depending on what kind of access Kvorum has to the cluster.
-fn empty_panel_text(session: &Session) -> &'static str {
+fn invitation(session: &Session) -> &'static str {
     match session.observed().map(|observed| observed.system) {
         Some(System::Endpoints) => {
             "Try getting a key. Kvorum has read-only access to this cluster."

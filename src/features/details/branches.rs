@@ -43,7 +43,7 @@ pub(crate) fn Branches(props: &Props) -> Html {
     };
     let is_alone = props.branches.iter().filter(|branch| !branch.is_gone).count() == 1;
     html! {
-        <div class="branches">
+        <div class="branches stack">
             if is_alone {
                 <p class="quiet">
                     { "To start a new branch, undo an action or go back in time and do something \
@@ -107,18 +107,22 @@ impl Rows<'_> {
             <li key={place}>
                 <div class="branch-row" data-current={branch.current.then_some("true")}>
                     <BranchName name={branch.name.clone()} {on_name} />
-                    if branch.current {
-                        <span class="branch-here">{ "shown" }</span>
-                    } else if **self.to_delete == Some(place) {
-                        { self.last_question(place, &branch.name) }
-                    } else {
-                        { self.buttons(place, &branch.name) }
-                    }
+                    if branch.current { <span class="tag">{ "shown" }</span> }
                     <small>{ about }</small>
                     if let Some(differs) = differs { <small>{ differs }</small> }
+                    if !branch.current { { self.actions(place, &branch.name) } }
                 </div>
                 { self.tree(Some(place)) }
             </li>
+        }
+    }
+
+    /// The buttons of a branch that isn't shown, or the confirmation that replaces them.
+    fn actions(&self, place: usize, name: &str) -> Html {
+        if **self.to_delete == Some(place) {
+            self.last_question(place, name)
+        } else {
+            self.buttons(place, name)
         }
     }
 
@@ -142,7 +146,7 @@ impl Rows<'_> {
                 <button
                     key="show"
                     type="button"
-                    class="button"
+                    class="button compact"
                     onclick={self.apply.reform(move |_| Input::Branch(place))}
                     aria-label={format!("Show branch {name}")}
                 >
@@ -151,7 +155,7 @@ impl Rows<'_> {
                 <button
                     key="compare"
                     type="button"
-                    class="button"
+                    class="button compact"
                     aria-pressed={is_compared.to_string()}
                     aria-label={format!("Compare with branch {name}")}
                     onclick={on_compare}
@@ -161,7 +165,7 @@ impl Rows<'_> {
                 <button
                     key="delete"
                     type="button"
-                    class="button"
+                    class="button compact"
                     aria-label={format!("Delete branch {name}…")}
                     onclick={self.ask(Some(place))}
                 >
@@ -185,13 +189,13 @@ impl Rows<'_> {
                 <button
                     key="sure"
                     type="button"
-                    class="button primary"
+                    class="button compact"
                     aria-label={format!("Delete forever: branch {name}")}
                     onclick={on_delete}
                 >
                     { "Delete forever" }
                 </button>
-                <button key="keep" type="button" class="button" onclick={self.ask(None)}>
+                <button key="keep" type="button" class="button compact" onclick={self.ask(None)}>
                     { "Keep it" }
                 </button>
             </>
@@ -226,6 +230,7 @@ fn BranchName(props: &NameProps) -> Html {
     html! {
         <input
             type="text"
+            class="compact"
             maxlength="40"
             aria-label={format!("Name of branch {}", props.name)}
             {value}
@@ -257,7 +262,10 @@ fn compared(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>)
         }
     };
     html! {
-        <section class="comparison" aria-label={format!("Branch {ours} and branch {theirs}")}>
+        <section
+            class="group comparison"
+            aria-label={format!("Branch {ours} and branch {theirs}")}
+        >
             <h3>{ format!("{ours} and {theirs}") }</h3>
             { parting(comparison.parting.as_ref(), ours, theirs, apply) }
             <h3>{ title }</h3>
@@ -295,7 +303,7 @@ fn parting(
                     <dl class="parting">{ step(ours, mine) }{ step(theirs, other) }</dl>
                     <button
                         type="button"
-                        class="button"
+                        class="button compact"
                         onclick={apply.reform(move |_| Input::Seek(just_before))}
                     >
                         { "Go to just before it" }

@@ -17,7 +17,8 @@ use crate::browser::{focus, page};
 use crate::model::layout::main_view::Highlight;
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
-use crate::ui::widgets::events::toggle;
+use crate::ui::widgets::choices::switch;
+use crate::ui::widgets::events::set_state;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 /// Matches a “Why?” button that has the focus.
@@ -53,7 +54,6 @@ pub(crate) fn CauseList(props: &Props) -> Html {
         Ok(steps) => format!("{} led to this: {question} (at {at}).", counted(steps)),
         Err(instead) => instead.clone(),
     };
-    let on_details = toggle(&details);
     let steps = answer.as_ref().map(|steps| visible_rows(steps, *details)).unwrap_or_default();
     let has_details =
         answer.as_ref().is_ok_and(|steps| steps.iter().any(|step| step.kind.is_detail()));
@@ -66,18 +66,20 @@ pub(crate) fn CauseList(props: &Props) -> Html {
     html! {
         <section class="reason" tabindex="-1" aria-label={format!("Why: {question}")}>
             <p class="reason-words" role="status">{ words }</p>
-            <label class="choice" hidden={!has_details}>
-                <input type="checkbox" checked={*details} onchange={on_details} />
-                <span>{ "Include disk writes" }</span>
-            </label>
-            <ol role="list" class="reason-steps">
+            if has_details {
+                { switch(html! { "Include disk writes" }, *details, &set_state(&details)) }
+            }
+            <ol
+                role="list"
+                class="lined-list"
+            >
                 { for steps.iter().map(|step| row(props, step)) }
             </ol>
             <p class="quiet" hidden={!has_silence}>
                 { "This list doesn't include messages that never arrived, so a crashed node or a \
                    broken link may also have played a part." }
             </p>
-            <p class="reason-unseen" hidden={unseen.is_none()}>
+            <p class="message-box" hidden={unseen.is_none()}>
                 { text_with_marks(unseen.as_deref().unwrap_or_default()) }
             </p>
         </section>
@@ -149,13 +151,15 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
             <div>
                 <button
                     type="button"
-                    class="event-at"
+                    class="button text compact event-at"
                     aria-label={format!("Go to event {number}, {}", step.at)}
                     {onclick}
                 >
                     { step.at.to_string() }
                 </button>
-                <span class="reason-kind">{ kind_label(step.kind) }</span>
+                <span class="tag" data-tone={(step.kind == CauseKind::Broken).then_some("fault")}>
+                    { kind_label(step.kind) }
+                </span>
                 <span class="reason-from" hidden={from.is_empty()}>
                     { format!("from {}", from.join(", ")) }
                 </span>
@@ -182,7 +186,12 @@ pub(super) fn go_to_cause(
 pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
     let onclick = session.on_click(Input::Why(question));
     html! {
-        <button type="button" class="why" aria-label={format!("Why {what}?")} {onclick}>
+        <button
+            type="button"
+            class="button text compact underlined why"
+            aria-label={format!("Why {what}?")}
+            {onclick}
+        >
             { "Why?" }
         </button>
     }

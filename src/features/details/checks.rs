@@ -1,6 +1,7 @@
-//! The judges' results: every property with its meaning, broken ones first. A broken property has
-//! the facts that contradict each other, the events that led to it, and where it became
-//! unavoidable. One that holds has its evidence, and one that is not judged has the reason.
+//! The *Checks* tab, which lists every property on a line that expands, starting with the violated
+//! ones. A violated property shows the facts that contradict each other, the events that led to it,
+//! and where it became unavoidable. One that holds shows its evidence, and one that wasn't checked
+//! shows why.
 //!
 //! A property that breaks after the instant that is shown is listed too, so that it stays there
 //! when the user goes back along the events that led to it.
@@ -24,7 +25,8 @@ use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
-use crate::ui::widgets::text::glossary_term::text_with_new_words;
+use crate::ui::widgets::text::citation::with_section_signs;
+use crate::ui::widgets::text::glossary_term::text_with_words;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
@@ -95,14 +97,10 @@ pub(crate) fn ChecksTab(props: &Props) -> Html {
             }
         })
     };
-    let mut known = Vec::new();
-    let rows = judged
-        .iter()
-        .map(|one| property(props, one, *opened, &on_open, turning.as_ref(), &mut known));
+    let rows = judged.iter().map(|row| property(props, row, *opened, &on_open, turning.as_ref()));
+
     html! {
-        // The list can have the focus, so that the keyboard can scroll it also where it has no
-        // button.
-        <div class="verdicts" role="group" tabindex="0" aria-label="Property checks">
+        <div class="verdicts" role="group" aria-label="Property checks">
             <p class="verdicts-words" role="status">{ words }</p>
             <ul role="list">{ for rows }</ul>
         </div>
@@ -175,45 +173,49 @@ pub(crate) fn judged(
     judged
 }
 
+/// Renders a property's line. It starts out expanded if the property is violated.
 fn property(
     props: &Props,
-    one: &VerdictRow,
+    row: &VerdictRow,
     opened: Option<&'static str>,
     on_open: &Callback<&'static str>,
     turning: Option<&TurningPoint>,
-    // The glossary terms that were already explained further up.
-    known: &mut Vec<&'static str>,
 ) -> Html {
-    let VerdictRow { verdict, state, .. } = one;
-    let (key, glyph, word) = match state {
+    let VerdictRow { verdict, state, .. } = row;
+    let is_violated = matches!(state, PropertyState::Broken | PropertyState::Later);
+    let (standing, mark, status) = match state {
         PropertyState::Broken => ("broken", "✕", "violated"),
         PropertyState::Later => ("later", "◷", "violated later"),
         PropertyState::Holds => ("holds", "✓", "holds"),
         PropertyState::NotJudged => ("not-judged", "?", "not checked"),
     };
+
     html! {
-        <li key={verdict.property} class="verdict" data-standing={key}>
-            <h3>
-                <span class="verdict-mark" aria-hidden="true">{ glyph }</span>
-                <span>
-                    { verdict.title }
-                    <code translate="no" class="verdict-name">{ verdict.property }</code>
-                </span>
-                <span class="verdict-word">{ word }</span>
-            </h3>
-            <p>
-                { text_with_new_words(verdict.means, known) }
-                { " " }
-                <small>{ verdict.section }</small>
-            </p>
-            if matches!(state, PropertyState::Holds | PropertyState::NotJudged) {
-                <p class="verdict-evidence">{ evidence(one) }</p>
-            } else {
-                { broken(props, one) }
-                { asks(props, verdict.property, opened, on_open) }
-                { turn(props, turning.filter(|turning| turning.property == verdict.property)) }
-                { reason(props, opened.filter(|opened| *opened == verdict.property)) }
-            }
+        <li key={verdict.property} class="verdict" data-standing={standing}>
+            <details open={is_violated}>
+                <summary>
+                    <span class="verdict-title">{ verdict.title }</span>
+                    <span class="verdict-status">
+                        <span aria-hidden="true">{ mark }{ " " }</span>
+                        { status }
+                    </span>
+                </summary>
+                <div class="group">
+                    <p>{ text_with_words(verdict.means) }</p>
+                    if is_violated {
+                        { broken(props, row) }
+                        { asks(props, verdict.property, opened, on_open) }
+                        { turn(props, turning.filter(|turning| turning.property == verdict.property)) }
+                        { reason(props, opened.filter(|opened| *opened == verdict.property)) }
+                    } else {
+                        <p>{ evidence(row) }</p>
+                    }
+                    <small>
+                        <code translate="no">{ verdict.property }</code>
+                        { format!(" · {}", with_section_signs(verdict.section)) }
+                    </small>
+                </div>
+            </details>
         </li>
     }
 }
@@ -235,8 +237,8 @@ fn broken(props: &Props, one: &VerdictRow) -> Html {
             <div class="contraries" role="group" aria-label={name}>
                 { for found.facts.iter().map(|fact| contrary(props, fact)) }
                 if one.state == PropertyState::Later {
-                    <div class="contrary">
-                        <h4>{ "Where it's violated" }</h4>
+                    <div class="message-box contrary" data-tone="fault">
+                        <h3>{ "Where it's violated" }</h3>
                         { go(props, &found.broken_by) }
                     </div>
                 }
@@ -245,7 +247,7 @@ fn broken(props: &Props, one: &VerdictRow) -> Html {
     });
     html! {
         <>
-            <p class="verdict-how">{ text_with_marks(&abridged(&happened)) }</p>
+            <p class="problem">{ text_with_marks(&abridged(&happened)) }</p>
             if found.is_some() {
                 { facts }
             } else {
@@ -259,10 +261,11 @@ fn contrary(props: &Props, fact: &ContraryFact) -> Html {
     html! {
         <div
             key={fact.title.clone()}
-            class="contrary"
+            class="message-box contrary"
+            data-tone="fault"
             data-node={fact.made_by.node.map(|node| node.0.to_string())}
         >
-            <h4>{ text_with_marks(&abridged(&fact.title)) }</h4>
+            <h3>{ text_with_marks(&abridged(&fact.title)) }</h3>
             <p>{ text_with_marks(&abridged(&fact.made_by.text)) }</p>
             { go(props, &fact.made_by) }
         </div>
@@ -273,7 +276,9 @@ fn contrary(props: &Props, fact: &ContraryFact) -> Html {
 fn go(props: &Props, made_by: &CauseView) -> Html {
     let onclick = go_to_cause(&props.session, &props.pointer, made_by);
     html! {
-        <button type="button" class="button" {onclick}>{ format!("Go to {}", made_by.at) }</button>
+        <button type="button" class="button compact" {onclick}>
+            { format!("Go to {}", made_by.at) }
+        </button>
     }
 }
 
@@ -291,7 +296,7 @@ fn asks(
         <div class="row verdict-asks">
             <button
                 type="button"
-                class="button"
+                class="button compact"
                 aria-expanded={is_open.to_string()}
                 aria-label={format!("Why is {property} violated?")}
                 onclick={on_open.reform(move |_| property)}
@@ -302,7 +307,7 @@ fn asks(
             if is_played && !props.session.playground().has_programs() {
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     aria-label={format!("Find when it became unavoidable: {property}")}
                     onclick={on_avoid}
                 >
@@ -312,7 +317,7 @@ fn asks(
             if property == LINEARIZABILITY {
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     onclick={props.session.on_click(Shortcut::View(ViewMode::Clients))}
                 >
                     { "Show client operations" }
@@ -326,10 +331,14 @@ fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
     let there = turning.and_then(|turning| Some((turning.spot?, turning.at?)));
     let button = there.map_or_else(Html::default, |(spot, at)| {
         let onclick = props.session.on_click(Input::Return(spot));
-        html! { <button type="button" class="button" {onclick}>{ format!("Go to {at}") }</button> }
+        html! {
+            <button type="button" class="button compact" {onclick}>
+                { format!("Go to {at}") }
+            </button>
+        }
     });
     html! {
-        <div class="turning" role="status">
+        <div class="message-box turning" role="status">
             if let Some(turning) = turning {
                 <p>{ text_with_marks(&abridged(&turning.text)) }</p>
                 { button }

@@ -90,7 +90,6 @@ fn input_form(session: &Session, line: &UseStateHandle<InputLine>) -> Html {
     };
     html! {
         <form class="console-form" {onsubmit}>
-            <span aria-hidden="true">{ "›" }</span>
             <input
                 type="text"
                 id="console"

@@ -13,15 +13,16 @@ use kvorum_render::format::sentences::{abridged, find_matches};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 use yew::{
-    Callback, Html, TargetCast, UseStateHandle, component, html, use_mut_ref, use_node_ref,
-    use_state, use_state_eq,
+    Html, TargetCast, UseStateHandle, component, html, use_mut_ref, use_node_ref, use_state,
+    use_state_eq,
 };
 
 use crate::browser::focus;
 use crate::features::details::LogProps;
+use crate::features::details::event_filter::{Filter, filter_button, filter_options};
 use crate::features::details::slots::Slots;
 use crate::ui::session::Session;
-use crate::ui::widgets::events::{callback, field_value, set_state, toggle};
+use crate::ui::widgets::events::{callback, field_value, set_state};
 use crate::ui::widgets::size::use_size;
 use crate::ui::widgets::text::marked_text::text_with_matches;
 
@@ -30,55 +31,51 @@ const MAX_ROWS: usize = 160;
 /// The minimum height of a row, in pixels.
 const MIN_ROW_HEIGHT: usize = 24;
 
-const TOPICS: [(Topic, &str); 7] = [
-    (Topic::Election, "Elections"),
-    (Topic::Replication, "Replication"),
-    (Topic::Commit, "Commits"),
-    (Topic::Membership, "Members"),
-    (Topic::Fault, "Faults"),
-    (Topic::Client, "Clients"),
-    (Topic::Program, "Program"),
-];
-
 #[component]
 pub(crate) fn Events(props: &LogProps) -> Html {
-    let details = use_state(|| false);
-    let left_out = use_state(Vec::<Topic>::new);
+    let filter = use_state(Filter::default);
+    let is_filter_open = use_state(|| false);
     let search = use_state_eq(String::new);
-    let wanted =
-        |line: &LogLine<'_>| (*details || !line.is_detail()) && !left_out.contains(&line.topic());
     let says = |sentence: &Sentence| {
         search.is_empty() || !find_matches(&sentence.text, &search).is_empty()
     };
+
     let list = use_node_ref();
     let (height, is_read) = (use_state_eq(|| (0, 0)), use_state_eq(|| false));
     use_size(&list, height.setter());
     let on_read = callback((list.clone(), is_read.setter()), move |(list, is_read), ()| {
         is_read.set(list.cast::<Element>().is_some_and(|list| reads(&list)))
     });
+
     let playground = props.session.shown();
     let is_glanced_at = playground.is_playing() && !*is_read && search.is_empty();
     // No height is negative.
     let seen = usize::try_from(height.1).unwrap_or_default() / MIN_ROW_HEIGHT + 2;
     let shown = if is_glanced_at { seen.min(MAX_ROWS) } else { MAX_ROWS };
-    let lines = playground.lines(0).rev().filter(wanted);
+    let lines = playground.lines(0).rev().filter(|line| filter.includes(line));
     let newest: Vec<Sentence> = lines.map(LogLine::sentence).filter(says).take(shown).collect();
+
     let slots = use_mut_ref(Slots::default);
     let numbers: Vec<_> = newest.iter().map(|sentence| sentence.id).collect();
     let slots = slots.borrow_mut().of(&numbers);
-    // The last topic is offered once a program has logged something.
-    let has_logged = left_out.contains(&Topic::Program)
-        || playground.lines(0).any(|line| line.topic() == Topic::Program);
-    let topics = &TOPICS[..TOPICS.len() - usize::from(!has_logged)];
+    let has_program_output = playground.lines(0).any(|line| line.topic() == Topic::Program);
     let result = result_words(&search, newest.len());
     let rows = newest
         .iter()
         .zip(slots)
         .map(|(sentence, slot)| row(&props.session, (slot, sentence), &search));
+
     html! {
         <div class="events">
-            { search_field(&search, result) }
-            { filter(topics, &left_out, &details) }
+            <div class="event-search">
+                { search_field(&search, result) }
+                { filter_button(&filter, &is_filter_open) }
+            </div>
+            if *is_filter_open {
+                { filter_options(&filter, has_program_output) }
+            } else {
+                <div hidden=true />
+            }
             // The list is not a live region: the announcer reads out the important events.
             <div
                 class="event-list"
@@ -118,8 +115,9 @@ fn search_field(search: &UseStateHandle<String>, result: Option<String>) -> Html
     let on_search =
         set_state(search).reform(|event| field_value(event).trim().to_ascii_lowercase());
     html! {
-        <div class="event-search">
+        <>
             <input
+                class="compact"
                 type="search"
                 id="event-search"
                 aria-label="Search the events"
@@ -131,66 +129,13 @@ fn search_field(search: &UseStateHandle<String>, result: Option<String>) -> Html
                 enterkeyhint="search"
             />
             <span class="quiet" role="status">{ result }</span>
-        </div>
-    }
-}
-
-/// The checkboxes for topics and details.
-fn filter(
-    topics: &[(Topic, &'static str)],
-    left_out: &UseStateHandle<Vec<Topic>>,
-    details: &UseStateHandle<bool>,
-) -> Html {
-    html! {
-        <details class="event-filter">
-            <summary>{ filter_words(topics.len(), left_out, **details) }</summary>
-            <fieldset class="choices">
-                <legend class="hidden">{ "Show" }</legend>
-                { for topics.iter().map(|topic| topic_choice(topic, left_out)) }
-                <label class="choice">
-                    <input type="checkbox" checked={**details} onchange={toggle(details)} />
-                    <span>{ "Minor events" }</span>
-                </label>
-            </fieldset>
-        </details>
-    }
-}
-
-fn topic_choice(
-    (topic, label): &(Topic, &'static str),
-    left_out: &UseStateHandle<Vec<Topic>>,
-) -> Html {
-    let (topic, is_shown) = (*topic, !left_out.contains(topic));
-    let left_out = left_out.clone();
-    let onchange = Callback::from(move |_: yew::Event| {
-        let mut next = (*left_out).clone();
-        match next.iter().position(|other| *other == topic) {
-            Some(position) => {
-                next.remove(position);
-            }
-            None => next.push(topic),
-        }
-        left_out.set(next);
-    });
-    html! {
-        <label key={topic.name()} class="choice" data-topic={topic.name()}>
-            <input type="checkbox" checked={is_shown} {onchange} />
-            <span>{ *label }</span>
-        </label>
+        </>
     }
 }
 
 /// Whether the user has scrolled the list or has the focus in it.
 fn reads(list: &Element) -> bool {
     list.scroll_top() > 0 || list.matches(":focus-within").unwrap_or(false)
-}
-
-fn filter_words(all: usize, left_out: &[Topic], details: bool) -> String {
-    let topics = match left_out.len() {
-        0 => "all topics".to_string(),
-        count => format!("{} of {all} topics", all - count),
-    };
-    format!("Filter: {topics}, {}", if details { "all events" } else { "main events" })
 }
 
 /// The number of matches, or `None` without a search.
@@ -218,7 +163,7 @@ fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) ->
         >
             <button
                 type="button"
-                class="event-at"
+                class="button text compact event-at"
                 tabindex="-1"
                 aria-label={name.clone()}
                 title={name}

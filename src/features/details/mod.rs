@@ -1,12 +1,15 @@
-//! Events, inspector, verdicts, console and branches: five panels of which one is open.
+//! The *Details* panel, which has a tab each for the events, the requests, the inspector, the
+//! checks, the console, and the branches.
 
 pub(crate) mod branches;
 pub(crate) mod causes;
 pub(crate) mod checks;
 pub(crate) mod console;
+mod event_filter;
 pub(crate) mod events;
 pub(crate) mod inspector;
 pub(crate) mod machine;
+mod node_fields;
 mod process;
 mod program;
 pub(crate) mod slots;
@@ -15,30 +18,24 @@ pub(crate) mod tools;
 use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::view::{BranchView, ComparisonView, Explanation, NodeView};
+use kvorum_playground::view::{
+    BranchView, ComparisonView, Explanation, NodeView, RequestTraceView,
+};
 use kvorum_raft::NodeId;
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::browser::focus;
+use crate::cluster::requests::traces::trace_list;
 use crate::features::details::branches::Branches;
 use crate::features::details::checks::ChecksTab;
 use crate::features::details::console::Console;
 use crate::features::details::events::Events;
 use crate::features::details::inspector::Inspector;
-use crate::model::layout::panels::PanelMessage;
-use crate::model::layout::panels::Tab;
+use crate::model::layout::panels::{PanelMessage, Tab};
 use crate::ui::highlight::Pointer;
 use crate::ui::session::Session;
 use crate::ui::widgets::events::next_tab;
-
-const TABS: [(Tab, &str, &str); 5] = [
-    (Tab::Events, "events", "Events"),
-    (Tab::Inspector, "inspector", "Inspector"),
-    (Tab::Checks, "verdicts", "Checks"),
-    (Tab::Console, "console", "Console"),
-    (Tab::Branches, "branches", "Branches"),
-];
 
 /// The properties of the tabs that list lines.
 #[derive(Properties, PartialEq)]
@@ -52,47 +49,48 @@ pub(crate) struct LogProps {
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) pointer: Pointer,
+    /// The tabs that apply to this cluster, from left to right.
+    pub(crate) tabs: Vec<Tab>,
     pub(crate) tab: Tab,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     pub(crate) selected: Option<NodeId>,
+    /// The user's latest requests, newest first.
+    pub(crate) request_traces: Vec<RequestTraceView>,
     /// Increases when there are new events, to trigger a render.
     pub(crate) feed: u64,
+    /// Whether the panel is open on a narrow screen, where it's a sheet.
     pub(crate) is_open: bool,
-    /// The last “Why?” question, with its answer.
+    /// The last *Why?* question, with its answer.
     pub(crate) reason: Option<Rc<Explanation>>,
     /// The number of events up to the shown instant, to mark the current step of that answer.
     pub(crate) events: u64,
     pub(crate) branches: Vec<BranchView>,
     pub(crate) comparison: Option<ComparisonView>,
-    /// The instant that is shown; it matters to a comparison only.
+    /// The instant that's shown, which only matters to a comparison.
     pub(crate) now: Time,
 }
 
+/// The *Details* panel, with its row of tabs and the content of the selected one.
 #[component]
-pub(crate) fn Tabs(props: &Props) -> Html {
-    let onkeydown = {
-        let (session, tab) = (props.session.clone(), props.tab);
-        Callback::from(move |event: KeyboardEvent| {
-            if let Some(next) = neighbor(tab, &event.key()) {
-                event.prevent_default();
-                event.stop_propagation();
-                session.send(PanelMessage::SelectTab(next));
-                focus::set(&format!("#tab-{}", name(next)));
-            }
-        })
-    };
-    let buttons = TABS.iter().map(|(tab, id, label)| tab_button(props, *tab, id, label));
-    let id = name(props.tab);
+pub(crate) fn DetailsPanel(props: &Props) -> Html {
+    let id = tab_id(props.tab);
+
     html! {
         <section
             class="panel tabs"
             id="sheet-log"
             tabindex="-1"
-            aria-label="Events, inspector, checks, console, and branches"
+            aria-label="Details"
             data-open={props.is_open.to_string()}
         >
-            <div class="tab-list" role="tablist" aria-label="Panels" {onkeydown}>
-                { for buttons }
+            <h2 class="hidden">{ "Details" }</h2>
+            <div
+                class="segments tab-list"
+                role="tablist"
+                aria-label="Panels"
+                onkeydown={select_with_arrows(props)}
+            >
+                { for props.tabs.iter().map(|tab| tab_button(props, *tab)) }
             </div>
             <div
                 key={id}
@@ -102,73 +100,91 @@ pub(crate) fn Tabs(props: &Props) -> Html {
                 id={format!("panel-{id}")}
                 aria-label={format!("{id} panel")}
             >
-                { open_panel(props) }
+                { tab_content(props) }
             </div>
         </section>
     }
 }
 
-fn tab_button(props: &Props, tab: Tab, id: &'static str, label: &'static str) -> Html {
-    let is_open = tab == props.tab;
+/// A key handler that selects and focuses another tab on an arrow key, Home, or End.
+fn select_with_arrows(props: &Props) -> Callback<KeyboardEvent> {
+    let session = props.session.clone();
+    let tabs = props.tabs.clone();
+    let current = tabs.iter().position(|tab| *tab == props.tab).unwrap_or_default();
+
+    Callback::from(move |event: KeyboardEvent| {
+        let Some(next) = next_tab(&event.key(), current, tabs.len()) else { return };
+
+        event.prevent_default();
+        event.stop_propagation();
+        session.send(PanelMessage::SelectTab(tabs[next]));
+        focus::set(&format!("#tab-{}", tab_id(tabs[next])));
+    })
+}
+
+fn tab_button(props: &Props, tab: Tab) -> Html {
+    let id = tab_id(tab);
+    let is_selected = tab == props.tab;
+
     html! {
         <button
             key={id}
             type="button"
             role="tab"
-            class="tab"
+            class="segment"
             id={format!("tab-{id}")}
-            aria-selected={is_open.to_string()}
-            aria-controls={is_open.then(|| format!("panel-{id}"))}
-            tabindex={if is_open { "0" } else { "-1" }}
+            aria-selected={is_selected.to_string()}
+            aria-controls={is_selected.then(|| format!("panel-{id}"))}
+            tabindex={if is_selected { "0" } else { "-1" }}
             onclick={props.session.on_click(PanelMessage::SelectTab(tab))}
         >
-            { label }
+            { tab_label(tab) }
         </button>
     }
 }
 
-fn open_panel(props: &Props) -> Html {
+fn tab_content(props: &Props) -> Html {
+    let session = props.session.clone();
+    let pointer = props.pointer.clone();
+    let reason = props.reason.clone();
+    let Props { feed, events, selected, now, .. } = *props;
+
     match props.tab {
-        Tab::Events => html! { <Events session={props.session.clone()} feed={props.feed} /> },
-        Tab::Inspector => html! {
-            <Inspector
-                session={props.session.clone()}
-                pointer={props.pointer.clone()}
-                nodes={props.nodes.clone()}
-                selected={props.selected}
-                reason={props.reason.clone()}
-                events={props.events}
-            />
-        },
-        Tab::Checks => {
-            html! {
-                <ChecksTab
-                    session={props.session.clone()}
-                    pointer={props.pointer.clone()}
-                    feed={props.feed}
-                    reason={props.reason.clone()}
-                    events={props.events}
-                />
-            }
+        Tab::Events => html! { <Events {session} {feed} /> },
+        Tab::Requests => trace_list(&session, &props.request_traces),
+        Tab::Inspector => {
+            let nodes = props.nodes.clone();
+            html! { <Inspector {session} {pointer} {nodes} {selected} {reason} {events} /> }
         }
-        Tab::Console => html! { <Console session={props.session.clone()} feed={props.feed} /> },
-        Tab::Branches => html! {
-            <Branches
-                session={props.session.clone()}
-                branches={props.branches.clone()}
-                comparison={props.comparison.clone()}
-                now={props.now}
-                feed={props.feed}
-            />
-        },
+        Tab::Checks => html! { <ChecksTab {session} {pointer} {feed} {reason} {events} /> },
+        Tab::Console => html! { <Console {session} {feed} /> },
+        Tab::Branches => {
+            let branches = props.branches.clone();
+            let comparison = props.comparison.clone();
+            html! { <Branches {session} {branches} {comparison} {now} {feed} /> }
+        }
     }
 }
 
-fn name(tab: Tab) -> &'static str {
-    TABS.iter().find(|(of, ..)| *of == tab).map_or("events", |(_, id, _)| id)
+/// The tab's name in element IDs.
+fn tab_id(tab: Tab) -> &'static str {
+    match tab {
+        Tab::Events => "events",
+        Tab::Requests => "requests",
+        Tab::Inspector => "inspector",
+        Tab::Checks => "verdicts",
+        Tab::Console => "console",
+        Tab::Branches => "branches",
+    }
 }
 
-fn neighbor(tab: Tab, key: &str) -> Option<Tab> {
-    let position = TABS.iter().position(|(of, ..)| *of == tab)?;
-    Some(TABS[next_tab(key, position, TABS.len())?].0)
+fn tab_label(tab: Tab) -> &'static str {
+    match tab {
+        Tab::Events => "Events",
+        Tab::Requests => "Requests",
+        Tab::Inspector => "Inspector",
+        Tab::Checks => "Checks",
+        Tab::Console => "Console",
+        Tab::Branches => "Branches",
+    }
 }

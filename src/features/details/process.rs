@@ -30,7 +30,7 @@ pub(super) fn printed(process: &ProcessView) -> Option<Html> {
         html! {
             // It can have the focus, so that the keyboard can scroll it.
             <div class="printed" role="group" tabindex="0" aria-label="Process output">
-                <table class="program-data">
+                <table class="table program-data">
                     <caption>{ "Recent output, newest first" }</caption>
                     <tbody>{ for process.printed.iter().rev().map(row) }</tbody>
                 </table>

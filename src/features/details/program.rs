@@ -55,7 +55,7 @@ pub(super) fn tables(session: &Session, node: &NodeView, program: &ProgramView) 
 fn table(name: &'static str, none: &'static str, rows: &mut dyn Iterator<Item = Html>) -> Html {
     let first: Vec<Html> = rows.take(MAX_ROWS).collect();
     html! {
-        <table class="program-data">
+        <table class="table program-data">
             <caption>{ name }{ rows.next().map(|_| format!(" (first {MAX_ROWS})")) }</caption>
             <tbody>if first.is_empty() { <tr><td>{ none }</td></tr> } else { { for first } }</tbody>
         </table>

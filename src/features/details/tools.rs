@@ -1,52 +1,40 @@
-//! The tools at the foot of the details: jumps along the timeline, and the choice of a branch. On
-//! a narrow page, where panels are sheets below the stage, they also open and close those.
+//! The toolbar below a narrow screen's sheets. It has the timeline's tools, which don't fit beside
+//! the timeline there, and a button that opens and closes *Details*.
 
-use yew::{Callback, Html, MouseEvent, Properties, component, html};
+use yew::{Callback, Html, MouseEvent, html};
 
 use crate::browser::focus;
-use crate::model::layout::panels::{PanelMessage, Sheet, Tab};
+use crate::model::layout::panels::{PanelMessage, Panels, Sheet};
 use crate::ui::session::Session;
 
-#[derive(Properties, PartialEq)]
-pub(crate) struct Props {
-    pub(crate) session: Session,
-    pub(crate) sheet: Option<Sheet>,
-    pub(crate) tab: Tab,
-    /// The tools for the timeline.
-    pub(crate) children: Html,
-}
+pub(crate) fn toolbar(session: &Session, panels: &Panels, timeline_tools: Html) -> Html {
+    let is_open = panels.sheet == Some(Sheet::Log);
+    let tab = panels.tab;
 
-#[component]
-pub(crate) fn Tools(props: &Props) -> Html {
-    let sheet = |sheet: Sheet, id: &'static str, label: &'static str, show: PanelMessage| {
-        let (is_open, session) = (props.sheet == Some(sheet), props.session.clone());
-        let onclick = Callback::from(move |_: MouseEvent| {
-            session.send(if is_open { PanelMessage::CloseSheet(sheet) } else { show });
-            if !is_open {
-                // The next Tab must lead into the sheet.
-                focus::set_when_rendered(format!("#{id}"));
-            }
-        });
-        html! {
-            <button
-                type="button"
-                class="button sheet-button"
-                aria-expanded={is_open.to_string()}
-                aria-controls={id}
-                {onclick}
-            >
-                { label }
-            </button>
+    let session = session.clone();
+    let onclick = Callback::from(move |_: MouseEvent| {
+        if is_open {
+            session.send(PanelMessage::CloseSheet(Sheet::Log));
+        } else {
+            session.send(PanelMessage::ShowTab(tab));
+            // The sheet comes before this button, so the Tab key wouldn't lead into it.
+            focus::set_when_rendered("#sheet-log");
         }
-    };
-    let show_request = PanelMessage::ShowSheet(Sheet::Request);
+    });
+
     html! {
         <nav class="tools" aria-label="Tools">
-            { props.children.clone() }
-            <div class="tools-buttons">
-                { sheet(Sheet::Request, "sheet-request", "Request", show_request) }
-                { sheet(Sheet::Log, "sheet-log", "Events", PanelMessage::ShowTab(props.tab)) }
-            </div>
+            { timeline_tools }
+            <button
+                type="button"
+                class="button compact sheet-button"
+                aria-label={if is_open { "Hide details" } else { "Show details" }}
+                aria-expanded={is_open.to_string()}
+                aria-controls="sheet-log"
+                {onclick}
+            >
+                { if is_open { "Hide" } else { "Details" } }
+            </button>
         </nav>
     }
 }

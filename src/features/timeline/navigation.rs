@@ -1,10 +1,7 @@
-//! The buttons that jump along the timeline and zoom it, and the choice of its branch.
+//! The timeline's tools, which jump to the previous or next event of some kind, and zoom.
 
-use kvorum_playground::view::BranchView;
 use kvorum_playground::{Input, Landmark};
-use kvorum_render::format::clock::clock_text;
-use web_sys::HtmlSelectElement;
-use yew::{Html, Properties, TargetCast, component, html};
+use yew::{Callback, Event, Html, MouseEvent, Properties, component, html};
 
 use crate::features::timeline::state::TimelineMessage;
 use crate::ui::session::Session;
@@ -14,109 +11,100 @@ use crate::ui::widgets::icons::{self, icon};
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    /// The kind of event that the buttons for previous and next jump to.
+    /// The kind of event that the buttons jump to.
     pub(crate) landmark: Landmark,
-    pub(crate) branches: Vec<BranchView>,
-    /// Whether there is more than the strip shows.
+    /// Whether the timeline shows only part of the run.
     pub(crate) is_zoomed: bool,
 }
 
 #[component]
 pub(crate) fn Navigation(props: &Props) -> Html {
-    let go = |make: fn(Landmark) -> Input| props.session.on_click(make(props.landmark));
-    let onchange = props.session.sender().reform(|event: yew::Event| {
-        let landmark = Landmark::ALL.get(selected_index(event)).copied();
-        TimelineMessage::Landmark(landmark.unwrap_or(Landmark::Election))
-    });
-    let zoom = |message: TimelineMessage| props.session.on_click(message);
-    let option = |landmark: &Landmark| {
-        let words = landmark.to_string();
-        html! {
-            <option key={words.clone()} selected={*landmark == props.landmark}>{ words }</option>
-        }
+    let session = &props.session;
+    let landmark = props.landmark;
+
+    let previous = Tool {
+        icon: icons::PREVIOUS_MARK,
+        label: format!("Previous {landmark}"),
+        title: format!("Jump to the previous {landmark} ([)"),
+        onclick: Some(session.on_click(Input::Previous(landmark))),
     };
-    let name = props.landmark;
+    let next = Tool {
+        icon: icons::NEXT_MARK,
+        label: format!("Next {landmark}"),
+        title: format!("Jump to the next {landmark} (])"),
+        onclick: Some(session.on_click(Input::Next(landmark))),
+    };
+    let zoom_out = Tool {
+        icon: icons::WIDER,
+        label: "Zoom out".to_string(),
+        title: "Zoom out (Shift+z)".to_string(),
+        onclick: props.is_zoomed.then(|| session.on_click(TimelineMessage::ZoomOut)),
+    };
+    let zoom_in = Tool {
+        icon: icons::CLOSER,
+        label: "Zoom in".to_string(),
+        title: "Zoom in on this point (z)".to_string(),
+        onclick: Some(session.on_click(TimelineMessage::ZoomIn)),
+    };
+
     html! {
         <div class="landmarks">
-            <span aria-hidden="true">{ "Jump to" }</span>
-            <button
-                type="button"
-                class="button"
-                onclick={go(Input::Previous)}
-                title={format!("Jump to the previous {name} ([)")}
-                aria-label={format!("Previous {name}")}
-            >
-                { icon(icons::PREVIOUS_MARK) }
-            </button>
-            <select class="landmark" aria-label="What to jump to" {onchange}>
-                { for Landmark::ALL.iter().map(option) }
-            </select>
-            <button
-                type="button"
-                class="button"
-                onclick={go(Input::Next)}
-                title={format!("Jump to the next {name} (])")}
-                aria-label={format!("Next {name}")}
-            >
-                { icon(icons::NEXT_MARK) }
-            </button>
-            <button
-                type="button"
-                class="button zoom"
-                onclick={zoom(TimelineMessage::ZoomOut)}
-                disabled={!props.is_zoomed}
-                title="Zoom out (Shift+z)"
-                aria-label="Zoom out"
-            >
-                { icon(icons::WIDER) }
-            </button>
-            <button
-                type="button"
-                class="button zoom"
-                onclick={zoom(TimelineMessage::ZoomIn)}
-                title="Zoom in on this point (z)"
-                aria-label="Zoom in"
-            >
-                { icon(icons::CLOSER) }
-            </button>
-            { branches(props) }
+            <span class="quiet" aria-hidden="true">{ "Jump to" }</span>
+            { previous.render() }
+            { landmark_select(session, landmark) }
+            { next.render() }
+            { zoom_out.render() }
+            { zoom_in.render() }
         </div>
     }
 }
 
-fn branches(props: &Props) -> Html {
-    let session = props.session.clone();
-    let onchange = move |event: yew::Event| {
-        let list: HtmlSelectElement = event.target_unchecked_into();
-        session.send(Input::Branch(list.value().parse().unwrap_or_default()));
-        // The user may still decline.
-        if session.state().is_confirmation_open() {
-            list.set_value(&session.playground().branch().to_string());
-        }
-    };
-    let option = |(place, branch): (usize, &BranchView)| {
-        let left = branch.left.and_then(|(from, at)| Some((props.branches.get(from)?, at)));
-        let words = left.map_or(String::new(), |(from, at)| {
-            format!("branches off {} at {}", from.name, clock_text(at))
-        });
-        // A browser ignores `selected` on an option that was touched, so a chosen one is a new
-        // element.
+/// A button that shows only an icon.
+struct Tool {
+    icon: &'static str,
+    label: String,
+    title: String,
+    /// `None` disables the button.
+    onclick: Option<Callback<MouseEvent>>,
+}
+
+impl Tool {
+    fn render(self) -> Html {
         html! {
-            <option
-                key={format!("{place} {}", branch.current)}
-                value={place.to_string()}
-                selected={branch.current}
-                title={words}
+            <button
+                type="button"
+                class="button text compact square"
+                aria-label={self.label}
+                title={self.title}
+                disabled={self.onclick.is_none()}
+                onclick={self.onclick}
             >
-                { &branch.name }
+                { icon(self.icon) }
+            </button>
+        }
+    }
+}
+
+/// The menu for choosing the kind of event to jump to.
+fn landmark_select(session: &Session, current: Landmark) -> Html {
+    let onchange = session.sender().reform(|event: Event| {
+        let landmark = Landmark::ALL.get(selected_index(event)).copied();
+        TimelineMessage::Landmark(landmark.unwrap_or(Landmark::Election))
+    });
+    let option = |landmark: &Landmark| {
+        // Browsers ignore `selected` on an option that the user has touched, so the key makes the
+        // selected option a new element.
+        let selected = *landmark == current;
+        html! {
+            <option key={format!("{landmark} {selected}")} {selected}>
+                { landmark.to_string() }
             </option>
         }
     };
-    let there = props.branches.iter().enumerate().filter(|(_, branch)| !branch.is_gone);
+
     html! {
-        <label class="branch-choice" hidden={there.clone().count() < 2}>
-            <span>{ "Branch" }</span>
-            <select class="branch" aria-label="Branch" {onchange}>{ for there.map(option) }</select>
-        </label>
+        <select class="compact" aria-label="What to jump to" {onchange}>
+            { for Landmark::ALL.iter().map(option) }
+        </select>
     }
 }

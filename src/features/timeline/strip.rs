@@ -84,11 +84,18 @@ struct StripKey {
     branch: BranchId,
 }
 
-pub(crate) const BAR_TOP: f64 = 30.0;
-pub(crate) const BAR_HEIGHT: f64 = 18.0;
+// The canvas is 56 px high (`timeline.css`), which leaves a margin around the labels above the bar
+// and the marks below it.
+pub(crate) const BAR_TOP: f64 = 21.0;
+pub(crate) const BAR_HEIGHT: f64 = 16.0;
 
 /// How far the line at the current instant sticks out above and below the bar.
 pub(crate) const CURSOR_OVERHANG: f64 = 3.0;
+
+const LABEL_TOP: f64 = BAR_TOP - 15.0;
+
+/// How far a mark's center stays from the ends of the strip, so that the mark isn't cut off.
+const MARK_MARGIN: f64 = 6.0;
 
 const TRACK_OPACITY: f64 = 0.12;
 const TERM_OPACITY: f64 = 0.2;
@@ -188,13 +195,17 @@ impl StripPainter<'_> {
         (to_f64(self.of.squeeze.apply(at).since(self.span.from)) * self.scale).min(self.width)
     }
 
+    fn mark_x(&self, at: Time) -> f64 {
+        self.x(at).min(self.width - MARK_MARGIN).max(MARK_MARGIN)
+    }
+
     /// A row for labels, without the room of the marks that cross the whole strip.
     fn label_row(&self, timeline: &Timeline, parting: Option<Time>) -> LabelRow {
         let mut row = LabelRow::new(self.width);
         let violations = timeline.marks().iter().filter(|mark| mark.kind == MarkKind::Violation);
         for at in violations.map(|mark| mark.at).chain(parting) {
             if (self.span.from..=self.span.to()).contains(&at) {
-                row.reserve(self.x(at) - 4.0, self.x(at) + 4.0);
+                row.reserve(self.x(at) - MARK_MARGIN, self.x(at) + MARK_MARGIN);
             }
         }
         row
@@ -233,7 +244,7 @@ impl StripPainter<'_> {
             let width = columns(&label) as f64 * TICK_LETTER;
             let x = self.width * f64::from(part) / 4.0;
             if let Some(left) = row.place(&[x - anchor * width], width) {
-                let _ = self.ctx.fill_text(&label, left, BAR_TOP - 15.0);
+                let _ = self.ctx.fill_text(&label, left, LABEL_TOP);
             }
         }
     }
@@ -247,7 +258,7 @@ impl StripPainter<'_> {
             // A name may lie anywhere above its tick.
             if let Some(left) = row.place(&[x, x - width / 2.0, (x - width).max(0.0)], width) {
                 ctx.fill_rect(x - 0.5, BAR_TOP - CURSOR_OVERHANG - 3.0, 1.0, 2.0);
-                let _ = ctx.fill_text(name, left, BAR_TOP - 16.0);
+                let _ = ctx.fill_text(name, left, LABEL_TOP - 1.0);
             }
         }
     }
@@ -282,7 +293,7 @@ impl StripPainter<'_> {
     /// there.
     fn draw_marks(&self, timeline: &Timeline) {
         const ABOVE: f64 = BAR_TOP - 7.5;
-        const BELOW: f64 = BAR_TOP + BAR_HEIGHT + 8.0;
+        const BELOW: f64 = BAR_TOP + BAR_HEIGHT + 7.0;
 
         let first = timeline.marks().partition_point(|mark| mark.at < self.span.from);
         let beyond = timeline.marks().partition_point(|mark| mark.at <= self.span.to());
@@ -291,7 +302,7 @@ impl StripPainter<'_> {
         for mark in marks().filter(|mark| mark.kind == MarkKind::Commit) {
             // Commits come in dense runs, so one mark every four pixels is enough. The cast is safe
             // for a pixel position.
-            let x = self.x(mark.at).round().max(3.0) as i32;
+            let x = self.mark_x(mark.at).round() as i32;
             if commits.last().is_none_or(|(last, _)| x - last >= 4) {
                 commits.push((x, BELOW as i32));
             }
@@ -299,7 +310,7 @@ impl StripPainter<'_> {
         draw_crowd(&self.ctx, signs::mark(MarkKind::Commit), &commits, &look);
         for mark in marks().filter(|mark| mark.kind != MarkKind::Commit) {
             let y = if mark.kind == MarkKind::Violation { ABOVE } else { BELOW };
-            let at = (self.x(mark.at), y);
+            let at = (self.mark_x(mark.at), y);
             draw_at(&self.ctx, self.ratio, signs::mark(mark.kind), (at, 1.0), &look);
         }
     }

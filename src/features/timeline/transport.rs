@@ -30,6 +30,8 @@ pub(crate) struct Props {
     pub(crate) is_own: bool,
     /// Whether the history before this run was dropped.
     pub(crate) has_base: bool,
+    /// The buttons that jump and zoom, which appear beside the timeline while *Details* is open.
+    pub(crate) tools: Option<Html>,
 }
 
 #[component]
@@ -37,31 +39,18 @@ pub(crate) fn Transport(props: &Props) -> Html {
     html! {
         <footer class="transport" aria-label="Playback" data-past={props.past.then_some("true")}>
             { buttons(props) }
+            { timeline(props) }
+            { clock(props) }
+            { speed_slider(&props.session, props.speed) }
             { speed_list(props) }
-            <div class="transport-time">
-                <button
-                    type="button"
-                    class="button text to-end"
-                    onclick={props.session.on_click(Input::SeekEnd)}
-                    disabled={!props.past}
-                    title="Jump to the latest point on this branch (n)"
-                    aria-label="Jump to latest"
-                >
-                    { icon(icons::END) }
-                </button>
-                <span
-                    class="clock"
-                    id="clock"
-                    translate="no"
-                    role="timer"
-                    aria-live="off"
-                    aria-label="Cluster time"
-                >
-                    { clock_text(Time::ZERO) }
-                </span>
-                { speed_slider(&props.session, props.speed) }
-            </div>
-            <div class="timeline">
+        </footer>
+    }
+}
+
+fn timeline(props: &Props) -> Html {
+    html! {
+        <div class="timeline">
+            <div class="timeline-strip">
                 <Scrubber
                     session={props.session.clone()}
                     frame={props.frame.clone()}
@@ -74,7 +63,36 @@ pub(crate) fn Transport(props: &Props) -> Html {
                     </p>
                 }
             </div>
-        </footer>
+            { props.tools.clone() }
+        </div>
+    }
+}
+
+/// The cluster's time, which the painter keeps up to date, and the button that leaves the past.
+fn clock(props: &Props) -> Html {
+    html! {
+        <div class="transport-time">
+            <button
+                type="button"
+                class="button text compact square to-end"
+                onclick={props.session.on_click(Input::SeekEnd)}
+                disabled={!props.past}
+                title="Jump to the latest point on this branch (n)"
+                aria-label="Jump to latest"
+            >
+                { icon(icons::END) }
+            </button>
+            <span
+                class="clock"
+                id="clock"
+                translate="no"
+                role="timer"
+                aria-live="off"
+                aria-label="Cluster time"
+            >
+                { clock_text(Time::ZERO) }
+            </span>
+        </div>
     }
 }
 
@@ -84,37 +102,17 @@ fn buttons(props: &Props) -> Html {
         <div class="transport-buttons">
             <button
                 type="button"
-                class="button text"
+                class="button text square"
                 onclick={send(Input::StepBack)}
                 title="Step back one event (,)"
                 aria-label="Step back"
             >
                 { icon(icons::STEP_BACK) }
             </button>
-            if props.playing {
-                <button
-                    type="button"
-                    class="button play"
-                    onclick={send(Input::Pause)}
-                    title="Pause (Space)"
-                >
-                    { icon(icons::PAUSE) }
-                    <span class="play-word">{ "Pause" }</span>
-                </button>
-            } else {
-                <button
-                    type="button"
-                    class="button play"
-                    onclick={send(Input::Play)}
-                    title="Play (Space)"
-                >
-                    { icon(icons::PLAY) }
-                    <span class="play-word">{ "Play" }</span>
-                </button>
-            }
+            { play_button(&props.session, props.playing) }
             <button
                 type="button"
-                class="button text"
+                class="button text square"
                 onclick={send(Input::Step)}
                 title="Step forward one event (.)"
                 aria-label="Step"
@@ -136,6 +134,27 @@ fn buttons(props: &Props) -> Html {
     }
 }
 
+fn play_button(session: &Session, is_playing: bool) -> Html {
+    let (input, path, label) = if is_playing {
+        (Input::Pause, icons::PAUSE, "Pause")
+    } else {
+        (Input::Play, icons::PLAY, "Play")
+    };
+
+    html! {
+        <button
+            type="button"
+            class="button play"
+            onclick={session.on_click(input)}
+            aria-label={label}
+            title={format!("{label} (Space)")}
+        >
+            { icon(path) }
+            <span>{ label }</span>
+        </button>
+    }
+}
+
 fn speed_slider(session: &Session, speed: Speed) -> Html {
     let on_speed = session.sender().reform(|speed| Input::Speed(fixed_speed(speed)));
     let on_automatic = session.on_click(Input::Speed(Speed::Automatic));
@@ -145,9 +164,10 @@ fn speed_slider(session: &Session, speed: Speed) -> Html {
     let fixed = if is_automatic { Speed::default() } else { speed };
     html! {
         <div class="speed">
+            <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
             <button
                 type="button"
-                class="button text compact auto-speed"
+                class="button text compact underlined auto-speed"
                 disabled={is_automatic}
                 onclick={on_automatic}
                 title="Slow down while messages are in flight and speed up in between (0)"
@@ -155,7 +175,6 @@ fn speed_slider(session: &Session, speed: Speed) -> Html {
             >
                 { "Auto" }
             </button>
-            <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
             <Slider
                 name="Speed"
                 stops={SPEEDS}

@@ -18,19 +18,26 @@ pub(crate) enum Tab {
     Checks,
     Console,
     Branches,
+    Requests,
 }
 
 impl Tab {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Events, Self::Inspector, Self::Checks, Self::Console, Self::Branches];
+    pub(crate) const ALL: [Self; 6] = [
+        Self::Events,
+        Self::Inspector,
+        Self::Checks,
+        Self::Console,
+        Self::Branches,
+        Self::Requests,
+    ];
 }
 
 /// A panel that slides over the cluster on a phone. Only one can be open at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sheet {
     Controls,
-    /// The paths that requests have taken. Opening it also reveals the request bar in places where
-    /// that starts out hidden, such as lessons.
+    /// Reveals the request bar in places where it starts out hidden, such as lessons. It also shows
+    /// the *Requests* panel, in the modes that have one.
     Request,
     Log,
 }

@@ -57,7 +57,7 @@ pub(crate) enum Mode {
     /// No drawers.
     #[default]
     Watch,
-    /// The Faults drawer, plus the request paths from the Details drawer.
+    /// The Faults drawer, plus a panel with the paths that requests have taken.
     Play,
     /// Both drawers.
     Study,
@@ -205,12 +205,18 @@ impl Screen {
             && (self.projector || !self.mode.has_drawer())
     }
 
-    /// Whether to show the panel with the paths that requests have taken.
+    /// Whether the paths that requests have taken get a panel of their own. Otherwise, they're a
+    /// tab in the Details drawer.
     pub(crate) fn has_request_panel(&self) -> bool {
         match &self.embed {
             Some(parts) => parts.contains("request"),
-            None => !self.projector && self.mode.has_drawer(),
+            None => !self.projector && self.mode == Mode::Play,
         }
+    }
+
+    /// Whether the Details drawer is open. An embedded app has no drawers.
+    pub(crate) fn shows_details(&self) -> bool {
+        self.embed.is_none() && !self.projector && self.mode.has(Drawer::Details)
     }
 
     /// Whether the Events, Checks, and other tabs are available.

@@ -1,5 +1,6 @@
 //! Sentences with markup: node names, code, search matches and glossary terms.
 
+pub(crate) mod citation;
 pub(crate) mod glossary_term;
 pub(crate) mod marked_text;
 
