@@ -69,6 +69,7 @@ async fn answers_without_an_order_are_named_and_lead_to_where_they_were_asked() 
             )
             .await?;
             // An item that is hovered in the list is also marked in the request's row.
+            page.click("tab", "Requests").await?;
             let asked = few.find(thirtyfour::By::Css("li:last-child button")).await?;
             let at = asked.text().await?;
             asked.focus().await?;

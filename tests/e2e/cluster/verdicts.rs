@@ -6,7 +6,7 @@ use driver::{Outcome, Page, Window};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground};
 use kvorum_script::Question;
-use thirtyfour::Key;
+use thirtyfour::{By, Key};
 
 const PROPERTY: &str = "leader-completeness";
 
@@ -67,6 +67,26 @@ async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outc
             page.sees("One event later, it's too late.").await?;
             is_shown(page, turning_events).await?;
             page.find("button", &format!("Go to {turning}")).await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_check_is_one_line_until_it_is_expanded() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.click("button", "Next election").await?;
+            page.click("tab", "Checks").await?;
+            page.shows("group", "Property checks", "One leader per term").await?;
+            let collapsed = page.text("group", "Property checks").await?;
+            assert!(!collapsed.contains("Evidence:"), "{collapsed}");
+
+            page.driver().find(By::Css(".verdict summary")).await?.focus().await?;
+            page.press(Key::Enter + "").await?;
+            for words in ["Evidence:", "election-safety", "paper §5.2"] {
+                page.shows("group", "Property checks", words).await?;
+            }
             Ok(())
         })
         .await

@@ -1,8 +1,9 @@
 //! The drawers, and where an address leads.
 
+use driver::states::Run;
 use driver::stories::shared;
 use driver::{Outcome, Window};
-use thirtyfour::Key;
+use thirtyfour::{By, Key};
 
 const CAPTION: (&str, &str) = ("region", "What has just happened");
 
@@ -111,10 +112,11 @@ async fn words_are_explained_in_the_inspector_and_the_verdicts() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.press("i").await?;
-            page.click("button", "voted_for").await?;
+            page.click("button", "votedFor").await?;
             page.sees("This is the candidate that a node has voted for").await?;
             page.press(Key::Escape + "j").await?;
-            // The term is a button only once, although several properties use it.
+            page.find("tabpanel", "verdicts panel").await?;
+            page.click_on(&page.driver().find(By::Css(".verdict summary")).await?).await?;
             page.click("button", "leader").await?;
             page.sees("The leader is the node that accepts writes").await?;
             Ok(())
@@ -169,6 +171,71 @@ async fn a_step_an_undo_and_an_act_in_the_past_say_what_they_did() -> Outcome {
             page.click("button", "Compare").await?;
             page.press("b").await?;
             page.sees("you ran kill n2").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn details_has_the_requests_as_a_tab_and_leaves_the_options_behind_more() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=2000", async |page| {
+            page.click("tab", "Requests").await?;
+            page.shows("tabpanel", "requests panel", "Set a key and watch").await?;
+            page.wait_until_gone("region", "Request").await?;
+
+            page.leader(&[]).await?;
+            page.click("button", "Set").await?;
+            page.shows("group", "Latest requests", "success").await?;
+
+            page.wait_until_gone("combobox", "Send to").await?;
+            page.click("button", "More").await?;
+            page.find("combobox", "Send to").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_filter_hides_a_topic_and_counts_its_changes() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.click("button", "Next election").await?;
+            page.shows("log", "Events, newest first", "becomes leader").await?;
+
+            page.click("button", "Filter").await?;
+            page.tick("Elections", false).await?;
+            page.click("button", "Filter (1)").await?;
+            page.wait_until_gone("checkbox", "Elections").await?;
+
+            let events = page.text("log", "Events, newest first").await?;
+            assert!(!events.contains("becomes leader"), "{events}");
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_phones_sheet_shows_several_events_and_gives_the_request_bar_back() -> Outcome {
+    const HAS_FOUR_WHOLE_EVENTS: &str = "list => list.querySelectorAll('.event')[3]
+        ?.getBoundingClientRect().bottom <= list.getBoundingClientRect().bottom";
+
+    Window::LAPTOP
+        .on_site(async |page| {
+            Run::History.open(page).await?;
+            page.resize(390, 664).await?;
+            page.press("e").await?;
+            let events = ("log", "Events, newest first");
+            page.asks("four whole events", events, HAS_FOUR_WHOLE_EVENTS, ().into()).await?;
+            page.wait_until_gone("textbox", "Key").await?;
+
+            page.click("tab", "Requests").await?;
+            page.find("textbox", "Key").await?;
+
+            page.click("button", "Hide details").await?;
+            page.wait_until_gone("tab", "Events").await?;
+            page.click("button", "Show details").await?;
+            page.find("tab", "Events").await?;
             Ok(())
         })
         .await

@@ -106,6 +106,26 @@ async fn time_passes_at_the_chosen_speed_and_a_still_page_draws_nothing() -> Out
         .await
 }
 
+#[tokio::test]
+async fn details_adds_the_jump_and_zoom_buttons_to_the_timeline() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&paused&mode=watch", async |page| {
+            page.find("slider", "Timeline").await?;
+            page.wait_until_gone("button", "Zoom in").await?;
+
+            page.click("button", "Details").await?;
+            page.shows("contentinfo", "Playback", "Jump to").await?;
+            page.click("button", "Next election").await?;
+            page.leader(&[]).await?;
+
+            page.click("button", "Zoom in").await?;
+            let zoom_out = ("button", "Zoom out");
+            page.asks("a zoomed timeline", zoom_out, "it => !it.disabled", Value::Null).await?;
+            Ok(())
+        })
+        .await
+}
+
 /// Makes every frame appear late to the page. From the tenth on, records which details change
 /// within frames, and which between.
 const LATE_FRAMES: &str = "
