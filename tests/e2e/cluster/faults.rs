@@ -227,6 +227,36 @@ async fn chaos_breaks_things_and_all_can_be_mended() -> Outcome {
         .await
 }
 
+#[tokio::test]
+async fn a_range_is_one_slider_with_two_thumbs() -> Outcome {
+    let story = async |page: &Page| {
+        let track = page.area("slider", "Latency, minimum").await?;
+        let other_track = page.area("slider", "Latency, maximum").await?;
+        assert_eq!(
+            (track.x, track.y, track.width),
+            (other_track.x, other_track.y, other_track.width)
+        );
+        let y = track.y + track.height / 2.0;
+        let left_end = (track.x + 2.0, y);
+        let right_end = (track.x + track.width - 2.0, y);
+
+        // A click on the track moves the nearer thumb.
+        page.drag([left_end; 3]).await?;
+        page.shows("group", "Latency", "1–20 ms").await?;
+        page.drag([right_end; 3]).await?;
+        page.shows("group", "Latency", "1–1000 ms").await?;
+
+        // One thumb pushes the other along, and can be dragged away from it again.
+        page.find("slider", "Latency, minimum").await?.send_keys(Key::End + "").await?;
+        page.shows("group", "Latency", "Latency 1000 ms").await?;
+        let left_half_of_thumb = (track.x + track.width - 12.0, y);
+        page.drag([left_half_of_thumb, (track.x + 50.0, y), left_end]).await?;
+        page.shows("group", "Latency", "1–1000 ms").await?;
+        Ok(())
+    };
+    Window::LAPTOP.open(PAUSED, story).await
+}
+
 /// The name of the dialog that is open on the stage.
 const OPENED: &str = "return document.querySelector('.stage [role=dialog]')?.ariaLabel ?? null";
 

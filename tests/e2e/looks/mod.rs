@@ -3,6 +3,7 @@
 mod access;
 pub(crate) mod axe;
 mod pictures;
+mod projector;
 mod screens;
 mod sizes;
 mod states;

@@ -133,7 +133,7 @@ async fn what_goes_wrong_moves_nothing() -> Outcome {
             page.type_line("partition n1 | n2 n3").await?;
             page.shows("list", "The cluster now", "Split 1 | 2").await?;
             page.type_line("kill n1").await?;
-            page.shows("list", "The cluster now", "No quorum: 1 of 3 run").await?;
+            page.shows("list", "The cluster now", "No quorum: 1 of 3").await?;
             assert_eq!(stages(page).await?, whole, "parted");
             Ok(())
         })

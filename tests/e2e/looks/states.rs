@@ -1,6 +1,6 @@
 //! Checks every state of the page on every screen, in one visit per run: nothing overlaps or is cut
-//! off, the stage keeps its room, axe finds nothing, and the screenshots match. The small sweep
-//! takes only some of the pairs (`Screen::takes`).
+//! off, the stage keeps its room, font sizes and radii come from the tokens, axe finds nothing, and
+//! the screenshots match. The small sweep takes only some of the pairs (`Screen::takes`).
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -13,6 +13,9 @@ use thirtyfour::error::WebDriverResult;
 use super::axe::{Axe, FAULTS, reset_color_scheme, set_color_scheme};
 use super::screens::{FRAMES, LARGE_WITH_ALL, SMALL, Screen, WIDE, WITH_ALL};
 use super::{MEASURE, pictures};
+
+/// JavaScript that lists the font sizes and radii that aren't tokens.
+const STRAY_SIZES: &str = include_str!("tokens.js");
 
 const FULLEST_STATE: &str = "all that can be wrong";
 
@@ -123,17 +126,16 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
     let states = screen.states(run);
     let (with_axe, layout_only): (Vec<_>, Vec<_>) =
         states.iter().partition(|state| needs_axe(screen, state));
-    let least = screen.least();
-    let mut wrong =
-        problems_in(page, screen, &layout_only, &format!("() => ({MEASURE})({least})")).await?;
+    let measure = measure_function(screen);
+    let mut wrong = problems_in(page, screen, &layout_only, &measure).await?;
     if with_axe.is_empty() {
         return Ok(wrong);
     }
     let all = format!(
         "(() => {{
-            const measure = {MEASURE};
+            const measure = {measure};
             {FAULTS} {PART}
-            return async shown => [...measure({least}), ...await faults(part(shown))];
+            return async shown => [...measure(), ...await faults(part(shown))];
         }})()"
     );
     wrong += &problems_in(page, screen, &with_axe, &all).await?;
@@ -148,6 +150,16 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
         .replace(" with ", " in the dark with ");
     reset_color_scheme(page).await?;
     Ok(wrong)
+}
+
+/// JavaScript that lists the problems with the layout and, except on a projector, with the font
+/// sizes and radii.
+fn measure_function(screen: &Screen) -> String {
+    let layout = format!("({MEASURE})({})", screen.least());
+    if screen.shown == DisplayMode::Projector {
+        return format!("() => {layout}");
+    }
+    format!("() => [...{layout}, ...({STRAY_SIZES})()]")
 }
 
 /// Whether axe checks this state on this screen: every state on one screen, and on others only

@@ -37,7 +37,7 @@ async fn frame(page: &Page) -> WebDriverResult<Value> {
 
 /// A phone has most of the header's buttons in its menu.
 async fn click_in_header(page: &Page, width: u32, name: &str) -> WebDriverResult<()> {
-    if width < 540 { page.menu(name).await } else { page.click("button", name).await }
+    if width < 600 { page.menu(name).await } else { page.click("button", name).await }
 }
 
 #[tokio::test]
@@ -127,19 +127,42 @@ async fn code_leaves_the_cluster_alone_and_a_program_leads_back_to_it() -> Outco
 }
 
 #[tokio::test]
-async fn a_projector_shows_the_buttons_the_header_and_the_legend_at_18_pixels() -> Outcome {
-    const SMALL_TEXT: &str = "return [...document.querySelectorAll(`.chip, .matrix-legend span,
-            :is(.top, .caption, .request-bar, .transport, .log-panel) :is(.button, label, select)`)]
-        .filter(it => it.innerText && it.checkVisibility())
-        .filter(it => parseFloat(getComputedStyle(it).fontSize) * it.currentCSSZoom < 18)
-        .map(it => it.innerText)";
+async fn the_header_does_not_claim_more_than_the_checks_do() -> Outcome {
     let story = async |page: &Page| {
-        fit(page, (1280, 720)).await?;
-        page.leader(&[]).await?;
-        assert_eq!(page.script(SMALL_TEXT).await?, json!([]));
+        page.click("tab", "Checks").await?;
+        page.sees("No properties have been checked yet").await?;
+
+        page.shows("list", "The cluster now", "No violations seen").await?;
         Ok(())
     };
-    Window::LAPTOP.open("?seed=42&mode=watch&speed=1000&projector", story).await
+    Window::LAPTOP.open("?seed=42&paused", story).await
+}
+
+#[tokio::test]
+async fn the_menu_has_no_empty_group_on_any_screen() -> Outcome {
+    const HAS_ITEMS: &str =
+        "expected => [...document.querySelectorAll('#page-menu :is(button, hr)')]
+        .filter(it => it.checkVisibility())
+        .map(it => it.innerText || '|')
+        .join(' ') === expected";
+    let laptop = "Share… Saved runs… New cluster… | Projector Basic Raft Manual mode Code \
+        | Settings Help";
+    let phone_in_lesson = "Search Faults Details | Share… Saved runs… New cluster… | Settings Help";
+
+    let story = async |page: &Page| {
+        for (width, query, expected) in
+            [(1440, "?seed=42&paused", laptop), (390, "?lesson=one-copy", phone_in_lesson)]
+        {
+            page.resize(width, 844).await?;
+            page.go(query).await?;
+            page.find("main", "Cluster view").await?;
+
+            page.click("button", "Menu").await?;
+            page.awaits(expected, HAS_ITEMS, &[json!(expected)]).await?;
+        }
+        Ok(())
+    };
+    Window::LAPTOP.on_site(story).await
 }
 
 #[tokio::test]
