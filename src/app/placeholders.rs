@@ -3,9 +3,10 @@
 
 use yew::{Html, html};
 
-use crate::model::layout::panels::{Panels, Sheet};
+use crate::app::commands::type_ahead;
+use crate::model::layout::panels::{self, Panels, Sheet};
 use crate::ui::session::Session;
-use crate::ui::widgets::dialog::{Dialog, close_button, closer};
+use crate::ui::widgets::dialog::{Dialog, closer};
 use crate::ui::widgets::placeholder::placeholder;
 
 /// Renders a placeholder for the *Faults* panel.
@@ -38,13 +39,19 @@ pub(super) fn side_placeholder(panels: &Panels) -> Html {
 
 /// Renders a *Loading* dialog, which appears if the user opens a dialog before its code has loaded.
 pub(super) fn dialog_placeholder(session: &Session, panels: &Panels) -> Html {
-    let on_close = closer(session);
     let opening = panels.dialog.is_some().then_some(panels.dialog_generation);
+    let is_search = panels.dialog == Some(panels::Dialog::Commands);
 
     html! {
-        <Dialog class="dialog small" title="Loading" {opening} on_close={&on_close}>
+        <Dialog
+            class={if is_search { "dialog at-top" } else { "dialog small" }}
+            id="loading-title"
+            title={if is_search { "Search" } else { "Loading" }}
+            {opening}
+            on_close={closer(session)}
+        >
+            if is_search { { type_ahead::field(panels.dialog_generation) } }
             { placeholder() }
-            <div class="row dialog-foot">{ close_button(&on_close) }</div>
         </Dialog>
     }
 }

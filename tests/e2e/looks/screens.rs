@@ -147,7 +147,7 @@ const LEFT_OUT: [Case; 9] = [
         &["the lessons", "explore"],
         "a frame has no button for the lessons",
     ),
-    (|screen| screen.frame().is_some(), &["runs"], "a frame keeps no runs"),
+    (|screen| screen.frame().is_some(), &["runs", "exports"], "a frame keeps no runs"),
     (
         |screen| {
             matches!(screen.shown, Watch | Projector) || screen.frame() == Some("stage,timeline")

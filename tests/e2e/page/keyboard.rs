@@ -26,6 +26,7 @@ async fn the_keyboard_pauses_steps_shows_the_keys_and_kills() -> Outcome {
 
             page.press("?").await?;
             page.find("dialog", "Legend and keyboard shortcuts").await?;
+            page.click("tab", "Shortcuts").await?;
             page.sees("Play or pause").await?;
             page.sees("Step forward one event").await?;
             // Behind an open dialog the keys do nothing.

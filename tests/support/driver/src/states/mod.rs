@@ -236,11 +236,25 @@ pub const STATES: &[State] = &[
         ".fault-card",
     ),
     open("the messages", "press('m')", ".message-list"),
-    open("a message", "press('m'); await frames(2); click('.message-list button')", ".fault-card"),
+    open(
+        "a message",
+        "press('m'); await frames(2); click('.message-list .menu-item')",
+        ".fault-card",
+    ),
     // Dialogs.
-    open("help", "press('?')", "dialog[open] .keys"),
+    open("help", "press('?')", "dialog[open] .legend"),
+    open(
+        "the shortcuts",
+        "press('?'); await until(() => isShown('.legend')); click('#dialog-tab-1')",
+        "dialog[open] .keys",
+    ),
     open("share", "press('s')", ".share[open]"),
     open("runs", "press('r')", ".runs[open]"),
+    open(
+        "exports",
+        "press('r'); await until(() => isShown('.runs')); one('.save-as').open = true",
+        ".save-as li",
+    ),
     open(
         "the qr code",
         "press('s'); await until(() => isShown('.share')); named('Show QR code').click()",
