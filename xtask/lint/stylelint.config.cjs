@@ -53,6 +53,7 @@ module.exports = {
     {
       files: ["**/tokens.css"],
       rules: {
+        "color-hex-length": "long",
         "color-no-hex": null,
         "function-disallowed-list": null,
         "declaration-property-value-allowed-list": null,
