@@ -112,7 +112,7 @@ pub(crate) fn Share(props: &Props) -> Html {
 
     html! {
         <Dialog
-            class="dialog share"
+            class="dialog at-top share"
             id="share-title"
             title={if talk.is_some() { "Share this walkthrough" } else { "Share this run" }}
             on_close={closer(session)}

@@ -32,7 +32,7 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
 
     html! {
         <Dialog
-            class="dialog share"
+            class="dialog at-top share"
             id="share-title"
             title="Share this recording"
             on_close={closer(session)}
