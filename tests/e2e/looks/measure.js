@@ -9,7 +9,7 @@ least => {
     const root = [...document.querySelectorAll('dialog[open]')].pop() ?? document.querySelector('.page');
 
     // Overlays cover the page on purpose, so they aren't checked for overlap with the elements below them.
-    const OVER = '[popover], .menu, .notice.progress, [data-lesson][data-notice=error] .notices, dialog, .stage-note, .spotlight, .message-callout, .timer-callout';
+    const OVER = '[popover], .menu, .notice.progress, dialog, .stage-note, .spotlight, .message-callout, .timer-callout';
     const isSmall = matchMedia('(max-width: 899px)').matches;
     const isSheet = element => isSmall && element.matches('.panel') && style(element).zIndex !== 'auto';
     // Sticky elements count as overlays, because content scrolls under them.
