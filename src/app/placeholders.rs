@@ -20,15 +20,15 @@ pub(super) fn controls_placeholder(panels: &Panels) -> Html {
     }
 }
 
-/// Renders a placeholder for the panels that show requests and events.
+/// Renders a placeholder for the *Details* panel.
 pub(super) fn side_placeholder(panels: &Panels) -> Html {
-    let is_open = matches!(panels.sheet, Some(Sheet::Log | Sheet::Request));
+    let is_open = panels.sheet == Some(Sheet::Log);
 
     html! {
         <div class="side">
             <section
                 class="panel tabs"
-                aria-label="Requests and events"
+                aria-label="Details"
                 data-open={is_open.to_string()}
             >
                 { placeholder() }

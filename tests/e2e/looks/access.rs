@@ -38,7 +38,7 @@ async fn at_200_percent_everything_is_reachable() -> Outcome {
             page.begin("").await?;
             let wide = "return document.documentElement.scrollWidth <= innerWidth";
             assert_eq!(page.script(wide).await?, true, "nothing sticks out");
-            for name in ["Play", "Step", "Share…", "Help", "Faults", "Request", "Events"] {
+            for name in ["Play", "Step", "Share…", "Help", "Faults", "Show details"] {
                 if matches!(name, "Share…" | "Help") {
                     page.click("button", "Menu").await?;
                 }
@@ -111,7 +111,7 @@ async fn every_target_is_large_enough() -> Outcome {
             for (width, height, least) in [(1440, 900, 24.0), (1280, 720, 24.0), (390, 844, 44.0)] {
                 page.resize(width, height).await?;
                 page.begin("").await?;
-                for panel in ["", "Faults", "Request", "Events"] {
+                for panel in ["", "Faults", "Show details"] {
                     if width > 899 && !panel.is_empty() {
                         continue;
                     }

@@ -96,7 +96,8 @@ impl Screen {
 }
 
 /// The states that show the content of a tab.
-const TABS: [&str; 11] = [
+const TABS: [&str; 12] = [
+    "requests",
     "inspector",
     "verdicts",
     "an empty console",
@@ -113,7 +114,7 @@ const TABS: [&str; 11] = [
 type Case = (fn(&Screen) -> bool, &'static [&'static str], &'static str);
 
 /// The impossible pairs of screen and state, each with the reason.
-const LEFT_OUT: [Case; 9] = [
+const LEFT_OUT: [Case; 10] = [
     (
         |screen| matches!(screen.shown, Watch | Play),
         &[
@@ -148,6 +149,7 @@ const LEFT_OUT: [Case; 9] = [
         "a frame has no button for the lessons",
     ),
     (|screen| screen.frame().is_some(), &["runs", "exports"], "a frame keeps no runs"),
+    (|screen| screen.frame().is_some(), &["requests"], "a frame has a panel instead of that tab"),
     (
         |screen| {
             matches!(screen.shown, Watch | Projector) || screen.frame() == Some("stage,timeline")

@@ -159,6 +159,8 @@ async fn no_choice_is_cut_off() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.click("tab", "Inspector").await?;
+            page.click("button", "More").await?;
+            page.find("combobox", "Client").await?;
             for comparing in [false, true] {
                 for (width, height) in SIZES {
                     page.resize(width, height).await?;
@@ -302,7 +304,7 @@ async fn a_lying_disk_moves_nothing() -> Outcome {
         .await
 }
 
-/// On a projector a lesson's sentence is below the stage, and both are complete.
+/// On a projector, both the lesson's guide and the cluster are fully visible.
 #[tokio::test]
 async fn a_projector_shows_a_lesson() -> Outcome {
     Window::LAPTOP
@@ -323,8 +325,8 @@ async fn a_projector_shows_a_lesson() -> Outcome {
                 let stage = page.area("main", "Cluster view").await?;
                 assert!(guide.x >= 0.0, "{width}x{height}: {guide:?}");
                 assert!(guide.x + guide.width <= f64::from(width), "{width}x{height}: {guide:?}");
-                // A low, wide window has its room beside the stage.
-                let gap = if height == 720 {
+                // A wide window has the guide beside the cluster, and a phone has it below.
+                let gap = if width >= 900 {
                     guide.x - stage.x - stage.width
                 } else {
                     guide.y - stage.y - stage.height

@@ -180,6 +180,9 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
             let (disk, voter) = (leader % 5 + 1, (leader + 1) % 5 + 1);
             page.press("k").await?;
             page.wait_for_focus("textbox", "Key").await?;
+            page.tab_to("button", "More").await?;
+            page.press(Key::Enter + "").await?;
+            page.find("combobox", "Client").await?;
             page.tab_to("combobox", "Client").await?;
             page.press("c2").await?;
             page.tab_to("combobox", "Send to").await?;
@@ -345,8 +348,10 @@ async fn the_space_bar_plays_and_pauses_wherever_the_focus_is() -> Outcome {
             page.find("button", "Play").await?;
             page.press("]").await?;
             page.leader(&[]).await?;
-            let requests =
-                async || page.script("return document.querySelectorAll('.journey').length").await;
+            let requests = async || {
+                page.script("return document.querySelector('.request-answer')?.ariaLabel ?? null")
+                    .await
+            };
             let (plays, pauses) = ("Play", "Pause");
             for (role, name) in [
                 ("button", "Set"),

@@ -55,18 +55,26 @@ impl Page {
         self.click("button", &format!("{verb} n{node}")).await
     }
 
+    /// Chooses the node that receives the form's requests, and hides the form's options again.
+    pub async fn send_to(&self, node: &str) -> WebDriverResult<()> {
+        self.click("button", "More").await?;
+        self.choose("Send to", node).await?;
+        self.click("button", "More").await?;
+        self.wait_until_gone("combobox", "Send to").await
+    }
+
     /// Sets a key with the form, through this node.
     pub async fn set(&self, key: &str, value: &str, via: u32) -> WebDriverResult<()> {
         self.fill("Key", key).await?;
         self.fill("Value", value).await?;
-        self.choose("Send to", &format!("n{via}")).await?;
+        self.send_to(&format!("n{via}")).await?;
         self.click("button", "Set").await
     }
 
     /// Gets a key with the form, through any node.
     pub async fn get(&self, key: &str) -> WebDriverResult<()> {
         self.fill("Key", key).await?;
-        self.choose("Send to", "any node").await?;
+        self.send_to("any node").await?;
         self.click("button", "Get").await
     }
 

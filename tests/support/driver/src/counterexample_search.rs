@@ -45,9 +45,9 @@ impl Page {
         self.shows("list", "The cluster now", &badge).await
     }
 
-    /// Presses Find, and waits for the result ([`Page::searched`]).
+    /// Clicks *Find a failure*, and waits for the result ([`Page::searched`]).
     pub async fn finds(&self, silence: Duration) -> WebDriverResult<Option<SearchReport>> {
-        self.click("button", "Find").await?;
+        self.click("button", "Find a failure").await?;
         self.found(silence).await
     }
 

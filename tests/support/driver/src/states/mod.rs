@@ -126,7 +126,7 @@ pub const STATES: &[State] = &[
         Run::PracticeMessage,
         "practice feedback",
         "await practice(); await pressNamed('Continue'); await until(() => one('.practice-logs'));
-            click('.practice-logs input'); click('.practice-radios input');
+            click('.practice-logs input'); click('.practice .segment input');
             named('Check answer')?.click()",
         "#practice-feedback",
     ),
@@ -199,9 +199,17 @@ pub const STATES: &[State] = &[
     open("spacetime", "press('d')", ".spacetime"),
     open("clients", "press('o')", ".clients"),
     open("rules", "press('x')", ".laboratory"),
+    open(
+        "a rule and the search options",
+        "press('x'); await until(() => one('.rule details'));
+            one('.rule details').open = true;
+            if (named('Search options').ariaExpanded !== 'true') named('Search options').click()",
+        ".rule details[open]",
+    ),
     // Tabs.
     open("inspector", "click('#card-3 .card-name'); press('i')", ".inspector"),
     open("verdicts", "press('j')", ".verdicts"),
+    open("requests", "press('e'); await pressNamed('Requests')", "#panel-requests"),
     open("an empty console", "press('c')", ".console"),
     open("branches", "press('b')", ".branches"),
     open("events", "press('e')", ".event-list"),
@@ -212,7 +220,7 @@ pub const STATES: &[State] = &[
     ),
     // Sheets.
     open("the controls", "if (isShown('.sheet-button')) named('Faults').click()", ".controls"),
-    open("the request form", "press('k')", ".request[data-open=true]"),
+    open("the request form", "press('k')", "[data-request] > .request-bar"),
     open(
         "all of the bar for requests",
         "press('k'); await until(() => isShown('#key')); if (!isShown('#node')) \

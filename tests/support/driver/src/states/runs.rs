@@ -246,7 +246,7 @@ impl Run {
             }
             Self::Challenge => {
                 "await take('A quiet election'); await until(() => isShown('.goals'));
-                await repeat(3, () => click('.standing .primary'), 2);"
+                await repeat(3, () => click('.standing > button:last-child'), 2);"
             }
             Self::Solved => {
                 "await take('A quiet election'); await until(() => isShown('.goals'));
