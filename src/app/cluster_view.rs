@@ -76,8 +76,13 @@ pub(super) fn ClusterView(props: &Props) -> Html {
     }
 }
 
-/// Whether the cluster has logs, and few enough nodes for a table below a guide.
+/// Whether the logs go in a table below the guide, rather than on the cards.
 pub(super) fn has_table_below_guide(area: &area::Props, needs: TableNeeds) -> bool {
+    // A short window can't always fit the table, so the cards have to show the logs.
+    if needs.is_hands_on && page::media_matches("(height < 800px)") {
+        return false;
+    }
+
     let nodes = &area.view.nodes;
     nodes.len().max(needs.rows) <= MAX_NODES_ON_THE_RIGHT && no_logs_message(nodes).is_none()
 }

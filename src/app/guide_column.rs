@@ -11,7 +11,7 @@ use crate::app::App;
 use crate::app::cluster_view::{LogTablePanel, has_table_below_guide};
 use crate::browser::deferred;
 use crate::cluster::area;
-use crate::features::course::guide;
+use crate::features::course::guide::{self, TableNeeds};
 use crate::model::AppState;
 use crate::model::class::participant::Connection;
 use crate::model::layout::main_view::ViewMode;
@@ -46,22 +46,26 @@ impl App {
 
     #[inline(never)]
     fn guide_logs(&self, state: &AppState) -> Html {
-        let area = self.cluster_area_props(state);
-        if !has_table_below_guide(&area, self.guide.table_needs()) {
-            return Html::default();
-        }
-
+        let needs = self.guide.table_needs();
         let subject = guide::subject(self.guide.shown());
-        let is_discussed = subject.progress || !subject.entries.is_empty();
-        html! { <GuideLogs {area} is_collapsed={state.appearance.hides_log_table} {is_discussed} /> }
+
+        html! {
+            <GuideLogs
+                area={self.cluster_area_props(state)}
+                {needs}
+                is_collapsed={state.appearance.hides_log_table}
+                is_discussed={needs.is_hands_on || subject.progress || !subject.entries.is_empty()}
+            />
+        }
     }
 }
 
 #[derive(Properties, PartialEq)]
 struct Props {
     area: area::Props,
+    needs: TableNeeds,
     is_collapsed: bool,
-    /// Whether the lesson's current step is about the logs.
+    /// Whether the guide's current text is about the logs.
     is_discussed: bool,
 }
 
@@ -74,7 +78,9 @@ fn GuideLogs(props: &Props) -> Html {
 
     let height = size.1.max(0) as usize;
     let rows = props.area.view.nodes.len();
-    let panel = LogPanel::below_guide(height, rows);
+    let has_table = has_table_below_guide(&props.area, props.needs);
+    let panel = if has_table { LogPanel::below_guide(height, rows) } else { None };
+    let has_priority = has_table && props.is_discussed && !props.is_collapsed;
     let is_frameless = is_too_small_for_frame(height, rows) && !props.is_collapsed;
 
     html! {
@@ -83,7 +89,7 @@ fn GuideLogs(props: &Props) -> Html {
             ref={container}
             data-logs="right"
             data-frameless={is_frameless.then_some("")}
-            data-priority={(props.is_discussed && !props.is_collapsed).then_some("")}
+            data-priority={has_priority.then_some("")}
         >
             if let Some(panel) = panel {
                 <LogTablePanel

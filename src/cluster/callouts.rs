@@ -6,7 +6,7 @@
 //! knows where the messages are in each frame.
 
 use kvorum_playground::view::Shape;
-use kvorum_render::display::callouts::{TIMER_LABEL, TimerCallout};
+use kvorum_render::display::callouts::{Callout, LARGE_FONT_SIZE, TIMER_LABEL, TimerCallout};
 use kvorum_render::display::messages::FlyingMessage;
 use kvorum_render::drawing::colors::hue;
 use kvorum_render::format::decimals::Fixed;
@@ -14,6 +14,7 @@ use kvorum_render::geometry::layout::Rect;
 use web_sys::{Document, Element};
 use yew::{Html, html};
 
+use crate::browser::page;
 use crate::ui::widgets::bar::PANEL_CALLOUT_ID;
 
 const MESSAGE_ID: &str = "message-callout";
@@ -68,10 +69,19 @@ impl Callouts {
     }
 }
 
+/// Returns the callout's place in the cluster view, or `None` if it goes in the lesson's panel.
+fn floating_place(callout: &Callout) -> Option<Rect> {
+    // The back row couldn't read a callout that had to shrink to fit between the cards.
+    if callout.font_size < LARGE_FONT_SIZE && page::has(".page[data-projector]") {
+        return None;
+    }
+    callout.place
+}
+
 /// Builds a message's callout, if it has one in the cluster view.
 fn floating_content(flying: &FlyingMessage<'_>) -> Option<Content> {
     let callout = flying.callout.as_ref()?;
-    let position = position_style(&callout.place?);
+    let position = position_style(&floating_place(callout)?);
     let font_size = Fixed(callout.font_size);
     let style = format!("{position};font-size:{font_size}px;{}", color_style(flying));
     Some(Content { text: callout.lines.join("\n"), style })
@@ -79,7 +89,7 @@ fn floating_content(flying: &FlyingMessage<'_>) -> Option<Content> {
 
 /// Builds a message's callout as a single paragraph, if it has one that needs the lesson's panel.
 fn panel_content(flying: &FlyingMessage<'_>) -> Option<Content> {
-    let callout = flying.callout.as_ref().filter(|callout| callout.place.is_none())?;
+    let callout = flying.callout.as_ref().filter(|callout| floating_place(callout).is_none())?;
     Some(Content { text: callout.lines.join(" · "), style: color_style(flying) })
 }
 

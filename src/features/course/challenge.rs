@@ -312,7 +312,7 @@ fn result(view: &ChallengeView, solved: SolutionPoint, best: Option<BestResult>)
         <>
             <div class="guide-text" role="status" tabindex="-1">
                 <b class="solved">
-                    <span aria-hidden="true">{ "✓ " }</span>
+                    <span class="solved-sign" aria-hidden="true">{ "✓ " }</span>
                     { format!("Solved in {actions}{help}. ") }
                 </b>
                 <p class="guide-best">{ comparison }{ earlier_best }</p>

@@ -104,9 +104,12 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                 if let Some((choices, right)) = wanted.choices.as_ref().zip(played[place].right) {
                     page.shows("region", "Guide", "time is paused").await?;
                     page.press("1").await?;
-                    let verdict = if right == 0 { "Correct:" } else { "Not quite. The answer is" };
-                    let said = format!("{verdict} “{}”.", choices[right].label);
-                    page.fast_forward(page.shows("region", "Guide", &said)).await?;
+                    let verdict = match right {
+                        0 => "Correct.".to_string(),
+                        _ => format!("Not quite. The answer is “{}”.", choices[right].label),
+                    };
+                    page.fast_forward(page.shows("region", "Guide", &verdict)).await?;
+                    page.shows("region", "Guide", &choices[0].label).await?;
                     answered += 1;
                 }
                 page.fast_forward(page.find("button", "Play")).await?;

@@ -4,6 +4,7 @@ mod blackboard;
 mod desk;
 mod gradebook;
 pub(crate) mod homework;
+mod lesson_layout;
 mod lessons;
 mod practice;
 mod practice_homework;

@@ -115,7 +115,7 @@ async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outc
             page.go("?lesson=quorum&step=3&speed=3000").await?;
             page.shows("region", "Guide", "Step 3 of").await?;
             page.click("button", "Oslo, from n3 alone").await?;
-            page.shows("region", "Guide", "Correct: ").await?;
+            page.shows("region", "Guide", "Correct. ").await?;
             page.click("button", "Next").await?;
             page.shows("region", "Guide", "Step 4 of").await?;
             page.reload().await?;

@@ -17,8 +17,11 @@ use crate::geometry::message_path::{self, FULL_SIGN_SCALE, sign_scale};
 
 pub const TIMER_LABEL: &str = "election timer";
 
-/// The font sizes to try, in pixels. The first is only for cards that are read from afar.
-const FONT_SIZES: [f64; 3] = [16.0, 14.0, 12.0];
+/// The font size for cards that are read from afar, in pixels.
+pub const LARGE_FONT_SIZE: f64 = 16.0;
+
+/// The font sizes to try, in pixels.
+const FONT_SIZES: [f64; 3] = [LARGE_FONT_SIZE, 14.0, 12.0];
 
 // These are multiples of the font size, and they match `styles/cluster/callouts.css`.
 const CHAR_WIDTH: f64 = 0.56;

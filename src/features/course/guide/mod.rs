@@ -94,13 +94,14 @@ impl Guide {
         }
     }
 
-    /// The active lesson's demands on the log table. Outside of a lesson, there are none.
+    /// The demands of the current guide on the log table.
     pub(crate) fn table_needs(&self) -> TableNeeds {
         match self.shown {
             Some(GuideContent::Lesson(..) | GuideContent::AfterLesson(..)) => {
                 self.subjects.borrow().needs
             }
-            _ => TableNeeds::default(),
+            Some(_) => TableNeeds { is_hands_on: true, ..TableNeeds::default() },
+            None => TableNeeds::default(),
         }
     }
 

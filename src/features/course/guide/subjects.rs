@@ -28,6 +28,8 @@ pub(crate) struct TableNeeds {
     pub(crate) is_essential: bool,
     /// The largest number of nodes that the lesson is expected to have.
     pub(crate) rows: usize,
+    /// Whether the user acts on the cluster, and so needs the logs in view all the time.
+    pub(crate) is_hands_on: bool,
 }
 
 impl LessonSubjects {
@@ -46,7 +48,8 @@ impl LessonSubjects {
             let is_essential = 2 * about_logs.count() >= subjects.len();
             let named = subjects.iter().flat_map(|it| &it.nodes).map(|node| node.0);
             let rows = named.fold(lesson.cluster_config.nodes, u32::max) as usize;
-            *self = Self { run, subjects, needs: TableNeeds { is_essential, rows }, feedback };
+            let needs = TableNeeds { is_essential, rows, is_hands_on: false };
+            *self = Self { run, subjects, needs, feedback };
         }
         self.subjects.get(number - 1).cloned().unwrap_or_default()
     }

@@ -1,0 +1,124 @@
+//! Where a lesson's panel, its answers, and the log table are in windows of different sizes.
+
+use driver::{Outcome, Page, Window};
+use serde_json::{Value, json};
+use thirtyfour::Key;
+use thirtyfour::error::WebDriverResult;
+
+const SMALL_LAPTOP: Window = Window { width: 1280, height: 720, ..Window::LAPTOP };
+const SHORT_PHONE: Window = Window { height: 664, ..Window::PHONE };
+
+/// A question with three answers, which is asked while RequestVote messages are in flight.
+const QUESTION: &str = "?lesson=split-vote&step=3&speed=2000";
+
+async fn count_visible(page: &Page, selector: &str) -> WebDriverResult<Value> {
+    let elements = format!("[...document.querySelectorAll('{selector}')]");
+    page.script(&format!("return {elements}.filter(it => it.checkVisibility()).length")).await
+}
+
+async fn wait_until_guide_fits(page: &Page) -> WebDriverResult<()> {
+    let fits = "() => { const it = document.querySelector('.guide');
+        return it.scrollHeight <= it.clientHeight + 1 }";
+    page.awaits("a guide that needs no scrolling", fits, &[]).await.map(drop)
+}
+
+#[tokio::test]
+async fn a_question_is_beside_the_cluster_and_above_the_log_table() -> Outcome {
+    let story = async |page: &Page| {
+        let answers = page.area("group", "Answers").await?;
+        let guide = page.area("region", "Guide").await?;
+        let cluster = page.area("main", "Cluster view").await?;
+        let table = page.area("region", "Log table").await?;
+        assert!(guide.x >= cluster.x + cluster.width, "{guide:?}, {cluster:?}");
+        assert!(table.y >= guide.y + guide.height, "{table:?}, {guide:?}");
+
+        // Each answer has its own row, and the other buttons share the row below them.
+        let nobody = page.area("button", "Nobody will be elected in this term").await?;
+        let both = page.area("button", "Both n1 and n2").await?;
+        assert_eq!([nobody.width, both.width], [answers.width; 2]);
+        let back = page.area("button", "Back").await?;
+        assert!(back.y >= answers.y + answers.height, "{back:?}, {answers:?}");
+        assert_eq!(page.area("button", "Show me").await?.y, back.y);
+
+        // There's one callout, and no control that the step doesn't use.
+        page.sees("lastLogIndex").await?;
+        assert_eq!(count_visible(page, ".message-callout, .panel-callout").await?, json!(1));
+        assert_eq!(count_visible(page, ".stage-button, .client").await?, json!(0));
+
+        // The chosen answer stays, and the cluster doesn't move.
+        page.click("button", "Both n1 and n2").await?;
+        page.fast_forward(page.shows("region", "Guide", "Not quite.")).await?;
+        page.shows("region", "Guide", "Both n1 and n2").await?;
+        let later = page.area("main", "Cluster view").await?;
+        assert_eq!(
+            (later.y, later.width, later.height),
+            (cluster.y, cluster.width, cluster.height)
+        );
+        Ok(())
+    };
+    Window::LAPTOP.open(QUESTION, story).await
+}
+
+#[tokio::test]
+async fn a_short_window_keeps_the_table_only_for_steps_about_the_logs() -> Outcome {
+    let story = async |page: &Page| {
+        page.find("group", "Answers").await?;
+        page.find("table", "Logs of all nodes").await?;
+        wait_until_guide_fits(page).await?;
+
+        page.go("?lesson=first-election&step=8&projector&speed=2000").await?;
+        page.find("group", "Answers").await?;
+        page.wait_until_gone("table", "Logs of all nodes").await?;
+        Ok(wait_until_guide_fits(page).await?)
+    };
+    SMALL_LAPTOP.open("?lesson=log-repair&step=7&projector&speed=2000", story).await
+}
+
+#[tokio::test]
+async fn a_phone_shows_the_callout_in_the_panel() -> Outcome {
+    let story = async |page: &Page| {
+        page.shows("region", "Guide", "lastLogIndex").await?;
+        assert_eq!(count_visible(page, ".message-callout").await?, json!(0));
+        Ok(wait_until_guide_fits(page).await?)
+    };
+    SHORT_PHONE.open(QUESTION, story).await
+}
+
+#[tokio::test]
+async fn a_phone_lists_the_first_lesson_in_the_upper_half() -> Outcome {
+    let story = async |page: &Page| {
+        page.click("button", "Lessons").await?;
+
+        let first_lesson = page.area("button", kvorum_course::LESSONS[0].title()).await?;
+        assert!(first_lesson.y < 664.0 / 2.0, "{first_lesson:?}");
+        Ok(())
+    };
+    SHORT_PHONE.open("?seed=1&paused", story).await
+}
+
+#[tokio::test]
+async fn a_solved_challenge_states_its_result_once() -> Outcome {
+    let story = async |page: &Page| {
+        page.find("region", "Challenge").await?;
+        page.find("group", "n2").await?.focus().await?;
+        page.press("l").await?;
+        page.click("button", "Play").await?;
+
+        page.shows("region", "Challenge", "Solved in 1 action, without hints.").await?;
+        assert!(!page.text("region", "Challenge").await?.contains("Your best"));
+        Ok(())
+    };
+    Window::LAPTOP.open("?challenge=quiet-election&speed=2000", story).await
+}
+
+#[tokio::test]
+async fn the_question_about_the_solution_takes_and_returns_the_focus() -> Outcome {
+    let story = async |page: &Page| {
+        page.click("button", "Show the solution").await?;
+        page.wait_for_focus("button", "No, keep trying").await?;
+
+        page.press(Key::Enter + "").await?;
+        Ok(page.wait_for_focus("button", "Show the solution").await?)
+    };
+    Window::LAPTOP.open("?challenge=quiet-election", story).await
+}
