@@ -75,7 +75,7 @@ pub(super) fn Search(props: &Props) -> Html {
         <div class="row workbench-search">
             <button
                 type="button"
-                class="button primary"
+                class="button compact primary"
                 disabled={!props.is_valid}
                 onclick={find.reform(move |_| trials.clone())}
                 title="Inject random faults until a property is violated, then shrink the failing \
@@ -83,7 +83,7 @@ pub(super) fn Search(props: &Props) -> Html {
             >
                 { if status.is_busy() { "Stop" } else { "Find a counterexample" } }
             </button>
-            <select aria-label="What to search for" {onchange}>
+            <select class="compact" aria-label="What to search for" {onchange}>
                 { for aims.iter().enumerate().map(option) }
             </select>
             <span class="quiet" role="status" aria-busy={status.is_busy().to_string()}>
@@ -92,7 +92,7 @@ pub(super) fn Search(props: &Props) -> Html {
             if is_current && is_vote {
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     onclick={find.reform(|_| trials_for(Some(Property::ElectionSafety)))}
                     title="Search for a run in which the second vote decides an election"
                 >

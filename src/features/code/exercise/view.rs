@@ -112,8 +112,15 @@ impl ExerciseState {
                 aria-label="Show the solution?"
             >
                 <span>{ question }</span>
-                <button type="button" class="button" onclick={on_show}>{ "Show it" }</button>
-                <button type="button" class="button" id="stage-solution" onclick={on_cancel}>
+                <button type="button" class="button compact" onclick={on_show}>
+                    { "Show it" }
+                </button>
+                <button
+                    type="button"
+                    class="button compact"
+                    id="stage-solution"
+                    onclick={on_cancel}
+                >
                     { "No, keep trying" }
                 </button>
             </div>
@@ -154,7 +161,7 @@ impl ExerciseState {
                 <button
                     type="button"
                     id="run-tests"
-                    class={if has_passed { "button" } else { "button primary" }}
+                    class={if has_passed { "button compact" } else { "button compact primary" }}
                     disabled={!is_valid}
                     onclick={on(|| ExerciseMessage::Test)}
                 >
@@ -162,7 +169,7 @@ impl ExerciseState {
                 </button>
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     aria-disabled={(left == 0).then_some("true")}
                     onclick={on(|| ExerciseMessage::Hint)}
                 >
@@ -170,7 +177,7 @@ impl ExerciseState {
                 </button>
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     id="stage-solution"
                     disabled={is_locked}
                     onclick={on(step)}
@@ -179,7 +186,7 @@ impl ExerciseState {
                 </button>
                 <button
                     type="button"
-                    class="button"
+                    class="button compact"
                     aria-haspopup="dialog"
                     onclick={on(|| ExerciseMessage::HandIn)}
                 >

@@ -9,8 +9,8 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 use yew::{Html, html};
 
-use super::Class;
 use super::choices::OpenedSheet;
+use super::{Class, warning_box};
 use crate::browser::download::download;
 use crate::browser::files::{UNREADABLE, read_bytes};
 use crate::features::course::homework::parts::{choice, file_name};
@@ -35,7 +35,9 @@ pub(super) fn section(class: &Class, gradebook: &Rc<Gradebook>, assignment_title
         <>
             <div class="group" role="group" aria-labelledby="points-title">
                 <h3 id="points-title">{ "Points for each task" }</h3>
-                <div class="field-grid">{ for tasks.iter().map(|task| points_field(class, task)) }</div>
+                <div class="field-grid">
+                    { for tasks.iter().map(|task| points_field(class, task)) }
+                </div>
                 { problem_alert(points_error.as_deref()) }
             </div>
             <div class="group desk-export">
@@ -150,9 +152,11 @@ fn filled_sheet(FilledSheet { text, filled, warnings }: FilledSheet, original_na
             <p role="status">
                 { format!("Filled in {}.", counted(filled as u64, "grade", "grades")) }
             </p>
-            for warning in warnings.iter() { <p class="message-box" data-tone="warning">{ warning }</p> }
+            { for warnings.into_iter().map(warning_box) }
             <div class="row">
-                <button type="button" class="button primary" {onclick}>{ "Save filled-in sheet" }</button>
+                <button type="button" class="button primary" {onclick}>
+                    { "Save filled-in sheet" }
+                </button>
             </div>
         </>
     }

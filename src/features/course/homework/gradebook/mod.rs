@@ -215,6 +215,10 @@ impl Class {
     }
 }
 
+fn warning_box(warning: String) -> Html {
+    html! { <p class="message-box" data-tone="warning">{ warning }</p> }
+}
+
 /// A button that repeats down a list. `full_label` tells screen readers which item it's for.
 fn item_button(label: &str, full_label: String, onclick: Option<Callback<MouseEvent>>) -> Html {
     html! {

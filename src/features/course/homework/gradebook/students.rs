@@ -4,7 +4,7 @@ use kvorum_course::{Gradebook, GradedSubmission, Mark, Student, StudentRecord, T
 use kvorum_sim::counts::counted;
 use yew::{Html, classes, html};
 
-use super::Class;
+use super::{Class, warning_box};
 
 pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     let task_titles = gradebook.overview.tasks.iter().map(|task| task.title.as_str());
@@ -14,11 +14,18 @@ pub(super) fn section(class: &Class, gradebook: &Gradebook) -> Html {
     html! {
         <div class="group">
             <h3>{ counted(gradebook.records.len() as u64, "student", "students") }</h3>
-            for warning in gradebook.warnings() { <p class="message-box" data-tone="warning">{ warning }</p> }
-            <div class="gradebook-table desk-students" tabindex="0" role="group" aria-label="Students">
+            { for gradebook.warnings().into_iter().map(warning_box) }
+            <div
+                class="gradebook-table desk-students"
+                tabindex="0"
+                role="group"
+                aria-label="Students"
+            >
                 <table class="table">
                     <thead>
-                        <tr>{ for headings.map(|heading| html! { <th scope="col">{ heading }</th> }) }</tr>
+                        <tr>
+                            { for headings.map(|heading| html! { <th scope="col">{ heading }</th> }) }
+                        </tr>
                     </thead>
                     <tbody>{ for rows }</tbody>
                 </table>
@@ -69,12 +76,9 @@ fn name_cell(student: &Student, record: &StudentRecord) -> Html {
     html! {
         <th scope="row">
             { &student.name }
+            if record.is_late { { " " }<span class="tag">{ "Late" }</span> }
             if !contact.is_empty() && contact != student.name {
                 <small translate="no">{ &contact }</small>
-            }
-            if record.is_late {
-                { " " }
-                <span class="tag">{ "Late" }</span>
             }
             if !unreadable.is_empty() {
                 <small title={unreadable.join("\n")}>
@@ -84,7 +88,9 @@ fn name_cell(student: &Student, record: &StudentRecord) -> Html {
             if !flagged.is_empty() {
                 <small>{ format!("{} flagged", submissions(flagged.len())) }</small>
             }
-            if uncounted > 0 { <small>{ format!("{} not counted", submissions(uncounted)) }</small> }
+            if uncounted > 0 {
+                <small>{ format!("{} not counted", submissions(uncounted)) }</small>
+            }
             { for remarks.iter().map(|remark| html! { <small>{ remark }</small> }) }
         </th>
     }
