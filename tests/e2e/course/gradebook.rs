@@ -89,6 +89,9 @@ async fn an_accepted_late_submission_gets_its_points_in_the_teachers_sheet() -> 
 
         click_first(page, "[aria-label^='Accept:']").await?;
         page.shows("group", "Students", "Points: 60 of 60").await?;
+        let remark = format!("{}: accepted by the teacher", set().title());
+        page.shows("group", "Students", &remark).await?;
+        assert!(!page.text("group", "Students").await?.contains("answer.txt"));
 
         open_sheet(page, "canvas-sheet.csv", CANVAS_SHEET).await?;
         page.shows("group", "Your sheet", "can't tell which column").await?;

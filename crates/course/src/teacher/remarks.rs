@@ -19,7 +19,7 @@ pub(super) enum Remark<'a> {
         typed_name: &'a str,
     },
     Accepted {
-        source: &'a str,
+        task: &'a str,
     },
     SeveralAttempts {
         task: &'a str,
@@ -47,7 +47,7 @@ impl fmt::Display for Remark<'_> {
                 "{source}: the name “{typed_name}” couldn't be verified because your class list \
                  uses a different writing system"
             ),
-            Self::Accepted { source } => write!(f, "{source}: accepted by the teacher"),
+            Self::Accepted { task } => write!(f, "{}: accepted by the teacher", task_title(task)),
             Self::SeveralAttempts { task, count } => {
                 write!(f, "{}: the best of {count} attempts counts", task_title(task))
             }
@@ -66,7 +66,7 @@ pub(super) fn remarks<'a>(work: &[&'a GradedSubmission]) -> Vec<Remark<'a>> {
         match practice.authorship {
             Authorship::Flagged(_) => continue,
             Authorship::Plausible => {}
-            Authorship::Accepted => remarks.push(Remark::Accepted { source }),
+            Authorship::Accepted => remarks.push(Remark::Accepted { task: &submission.task }),
             Authorship::DifferentScript => {
                 remarks.push(Remark::UncheckedName { source, typed_name: &practice.typed_name });
             }
