@@ -37,7 +37,7 @@ impl HeldMessages {
         if self.has_caught && is_list && (!had_caught || page::has(".stage:focus")) {
             // The list was empty, or the message that had the focus has arrived. The held ones are
             // the oldest, and come first.
-            focus::set(".message-list button");
+            focus::set(".message-list .menu-item");
         }
         let (read, hold) = match opened {
             Some(Popup::Messages) if !is_same || (!self.has_caught && flying.is_empty()) => {

@@ -17,7 +17,7 @@ use crate::features::course::homework::student_work::{StudentWork, practice_in};
 use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::keys::Shortcut;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, closer, status_line};
 use crate::ui::widgets::events::{callback, set_state};
 use crate::ui::widgets::link::{Audience, Link, copy, select_all};
 
@@ -265,6 +265,7 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
             <label class="field">
                 <span>{ "Links to your submissions" }</span>
                 <textarea
+                    class="copyable"
                     ref={field}
                     id="answer-link"
                     rows="2"
@@ -274,7 +275,7 @@ fn LinkList(LinkListProps { links, file }: &LinkListProps) -> Html {
                     onfocus={select_all()}
                 />
             </label>
-            <p role="status">{ status.as_str() }</p>
+            { status_line(&status) }
         </div>
     }
 }

@@ -12,7 +12,7 @@ use crate::features::course::storage::StoredProgress;
 use crate::features::practice::state::PracticeEvent;
 use crate::model::startup::StorageKey;
 use crate::ui::practice_responses::PracticeResponses;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, closer, status_line};
 use crate::ui::widgets::events::{callback, toggle};
 use crate::ui::widgets::fields::open_file;
 
@@ -62,7 +62,7 @@ pub(crate) fn ProgressFile(props: &StudentProps) -> Html {
                 </button>
             </div>
             if *is_confirming { { confirmation(forget, toggle(&is_confirming)) } }
-            <p role="status">{ status.as_str() }</p>
+            { status_line(&status) }
             <div class="dialog-foot">
                 { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
                 <button type="button" class="button primary" onclick={save}>

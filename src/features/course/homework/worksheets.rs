@@ -11,7 +11,7 @@ use crate::features::course::homework::parts::{MAX_FILE_BYTES, choice, file_name
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::program_loader::await_engine;
 use crate::ui::session::SessionProps;
-use crate::ui::widgets::dialog::{Dialog, closer};
+use crate::ui::widgets::dialog::{Dialog, closer, status_line};
 use crate::ui::widgets::events::set_state;
 use crate::ui::widgets::fields::open_file;
 
@@ -82,7 +82,7 @@ pub(crate) fn WorksheetDialog(props: &SessionProps) -> Html {
                 { "To print practice problems instead, choose “Make an assignment”, add a practice \
                    set, and save its worksheet." }
             </small>
-            <p role="status">{ status.as_str() }</p>
+            { status_line(&status) }
             <div class="dialog-foot">
                 <button type="button" class="button" onclick={on_save(Reader::Teacher)}>
                     { "Save with answer key" }
