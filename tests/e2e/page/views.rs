@@ -1,6 +1,8 @@
 //! The views of an instant: each opens, shows all nodes, and leads to another instant.
 
+use driver::states::fit;
 use driver::{Outcome, Window};
+use serde_json::json;
 
 const FAST: &str = "?seed=42&speed=1000";
 
@@ -184,6 +186,68 @@ async fn the_charts_tell_an_interval_and_lead_to_it() -> Outcome {
                 Ok((page.text("timer", "Cluster time").await? != before).then_some(()))
             })
             .await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_charts_keep_their_time_axis_in_a_short_window() -> Outcome {
+    const IS_AXIS_VISIBLE: &str = "const bottom = selector =>
+            document.querySelector(selector).getBoundingClientRect().bottom;
+        return bottom('.charts-axis') <= bottom('.charts') + 1";
+    Window::LAPTOP
+        .open("?seed=42&paused", async |page| {
+            page.press("]").await?;
+            page.leader(&[]).await?;
+            page.press("C").await?;
+
+            // The no-op entry is still on its way, so there's no latency to report.
+            page.sees("median –").await?;
+            for size in [(1366, 650), (390, 664)] {
+                fit(page, size).await?;
+                assert_eq!(page.script(IS_AXIS_VISIBLE).await?, json!(true), "{size:?}");
+            }
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn two_branches_offers_to_start_the_second_one() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=1000&paused", async |page| {
+            page.press("y").await?;
+            page.click("button", "Start the run").await?;
+            page.leader(&[]).await?;
+
+            page.click("button", "Rewind and branch").await?;
+            page.shows("region", "Where they differ", "identical so far").await?;
+
+            page.click("button", "Kill n1").await?;
+            page.shows("region", "Where they differ", "The branches first differ at").await?;
+            page.find("group", "n1 in A").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn two_states_compares_with_the_leader_until_a_moment_is_pinned() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=42&speed=1000&paused", async |page| {
+            page.press("]").await?;
+            let leader = page.leader(&[]).await?;
+
+            page.press("D").await?;
+            page.sees("4 nodes differ").await?;
+            let base = page.find("combobox", "Compare with").await?.prop("value").await?;
+            assert_eq!(base, Some(leader.to_string()));
+
+            page.click("button", "Pin this moment").await?;
+            page.sees("You're at the pinned moment").await?;
+            page.click("button", "Continue the run").await?;
+            page.sees("5 nodes differ").await?;
             Ok(())
         })
         .await
