@@ -118,6 +118,7 @@ fn logs_view(
                 sides={view_cache.view.sides.clone()}
                 failed_checks={view_cache.failed_checks.clone()}
                 initial_size={state.shown().initial_size()}
+                is_projector={state.appearance.screen.projector}
             />
         },
     };

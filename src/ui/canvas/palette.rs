@@ -102,8 +102,8 @@ impl Probes {
         let (sans, mono) = (family("--sans"), family("--mono"));
         Fonts {
             label: format!("600 11px {sans}"),
-            ticks: format!("11px {mono}"),
-            term: format!("600 11px {sans}"),
+            ticks: format!("12px {sans}"),
+            term: format!("600 12px {sans}"),
             axis: format!("12px {mono}"),
             name: format!("600 13px {sans}"),
         }
