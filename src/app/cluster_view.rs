@@ -26,7 +26,6 @@ pub(super) struct Props {
     /// What the current lesson needs from the table.
     pub(super) table_needs: TableNeeds,
     /// Whether a guide is to the right of this view in a wide window.
-    #[prop_or_default]
     pub(super) has_guide_beside: bool,
 }
 

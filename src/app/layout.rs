@@ -85,6 +85,7 @@ impl App {
                 data-view={view_mode.is_cluster().then_some("stage")}
                 data-embed={screen.embed.clone()}
                 data-guided={guide_kind}
+                data-guide-beside={self.has_guide_beside(state).then_some("")}
                 data-tour={guide::act(guide_content)}
                 data-follows={follows_host.then_some("")}
                 data-observed={observed_attribute(state)}
@@ -98,7 +99,7 @@ impl App {
                 { self.header(state, menu) }
                 { controls }
                 if self.has_editor { { self.code_panel(state) } } else { <div hidden=true /> }
-                { self.guide_bar(state) }
+                { self.guide_column(state) }
                 <ViewSwitcher session={session.clone()} observed={state.observed()} {view_mode} />
                 { self.main_view(state) }
                 { note(session, &state.main_view.note) }
@@ -253,12 +254,13 @@ impl App {
                 is_table_collapsed={state.appearance.hides_log_table}
                 allows_table_below={state.appearance.screen.shows_only_the_stage()}
                 table_needs={self.guide.table_needs()}
+                has_guide_beside={self.has_guide_beside(state)}
             />
         }
     }
 
     /// Builds the properties for the area that shows the node cards and their messages.
-    fn cluster_area_props(&self, state: &AppState) -> area::Props {
+    pub(super) fn cluster_area_props(&self, state: &AppState) -> area::Props {
         let ViewCache { view, nodes, requests, card_keys, failed_checks, .. } = &self.view_cache;
         let screen = &state.appearance.screen;
         let subject = self.subject(state);

@@ -12,6 +12,7 @@ mod class;
 mod cluster_view;
 pub(crate) mod commands;
 mod dialogs;
+mod guide_column;
 pub(crate) mod header;
 mod keyboard;
 mod layout;

@@ -18,6 +18,7 @@ use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::{Dialog, close_then, closer};
 use crate::ui::widgets::figures::figures;
+use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::thumbnail::Thumbnail;
 
 #[derive(Properties, PartialEq)]
@@ -269,7 +270,7 @@ fn begin(
     item(
         (sign, list.picture(Scene::Course(entry))),
         entry.title(),
-        (kind, entry.about()),
+        (kind, &with_section_signs(entry.about())),
         &state,
         onclick,
     )

@@ -4,6 +4,7 @@ use kvorum_course::{Entry, LESSONS, LessonProgress, Progress};
 use yew::{Callback, Html, html};
 
 use crate::model::guide::request::GuideRequest;
+use crate::ui::widgets::text::citation::with_section_signs;
 
 #[derive(Debug, PartialEq, Eq)]
 struct NextLesson {
@@ -27,7 +28,11 @@ pub(super) fn banner(progress: &Progress, on_ask: &Callback<GuideRequest>) -> Op
 
     Some(html! {
         <div class="next-lesson message-box">
-            <p id="next-lesson"><b>{ lesson.title() }</b>{ " " }<span>{ lesson.about() }</span></p>
+            <p id="next-lesson">
+                <b>{ lesson.title() }</b>
+                { " " }
+                <span>{ with_section_signs(lesson.about()) }</span>
+            </p>
             <button type="button" class="button primary" aria-describedby="next-lesson" {onclick}>
                 { label }
             </button>
