@@ -125,12 +125,7 @@ fn logs_view(
 
     // In a lesson or an embedded app, offering to open the blackboard would be a distraction.
     let is_exploring = !state.activity.is_course() && state.appearance.screen.embed.is_none();
-    let shows_toolbar = state.offers_blackboard() && (is_exploring || is_board_open);
+    let shows_toolbar = state.offers_blackboard() && is_exploring && !is_board_open;
 
-    html! {
-        <>
-            if shows_toolbar { { blackboard::tools(&session, &state.blackboard, is_board_open) } }
-            { content }
-        </>
-    }
+    html! { <>if shows_toolbar { { blackboard::examples::open_buttons(&session) } }{ content }</> }
 }

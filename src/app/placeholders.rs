@@ -26,11 +26,7 @@ pub(super) fn side_placeholder(panels: &Panels) -> Html {
 
     html! {
         <div class="side">
-            <section
-                class="panel tabs"
-                aria-label="Details"
-                data-open={is_open.to_string()}
-            >
+            <section class="panel tabs" aria-label="Details" data-open={is_open.to_string()}>
                 { placeholder() }
             </section>
         </div>

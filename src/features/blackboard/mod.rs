@@ -19,7 +19,7 @@ use yew::{Callback, Html, MouseEvent, Properties, component, html, use_memo, use
 use self::answers::Answers;
 use self::examples::examples;
 use self::squares::{Marks, fixed_squares, squares};
-use crate::features::blackboard::state::{Blackboard, BoardEvent, BoardView, POSSIBLE_ANSWER};
+use crate::features::blackboard::state::{BoardEvent, BoardView, POSSIBLE_ANSWER};
 use crate::ui::session::Session;
 use crate::ui::widgets::dialog::Dialog;
 use crate::ui::widgets::events::{field_value, switch_off, toggle};
@@ -217,9 +217,4 @@ pub(crate) fn FollowedBoard(props: &FollowedProps) -> Html {
             </div>
         </div>
     }
-}
-
-/// The buttons above the cluster's logs.
-pub(crate) fn tools(session: &Session, _: &Blackboard, is_open: bool) -> Html {
-    html! { if !is_open { { examples::open_buttons(session) } } }
 }

@@ -75,7 +75,8 @@ async fn next_practice_problem() {
         app.find(".practice-kinds li:last-child button").await.click();
         // Any complete answer will do, such as the first radio button or "None of them".
         while app.until("a problem or the summary", || is_on_problem(&app)).await {
-            let inputs = [".practice .segment input", ".practice-answer > .practice-checkbox input"];
+            let inputs =
+                [".practice .segment input", ".practice-answer > .practice-checkbox input"];
             inputs.iter().find_map(|input| app.all(input).into_iter().next()).unwrap().click();
             app.click("Check answer").await;
             app.find("#practice-feedback").await;

@@ -170,7 +170,7 @@ async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
             page.click("button", "Show QR code").await?;
             let code = page.find("img", "QR code for this link").await?;
             let area = code.rect().await?;
-            assert!(area.width >= 800.0, "it fills the screen: {area:?}");
+            assert!(area.width.min(area.height) >= 800.0, "it fills the screen: {area:?}");
             page.press(Key::Escape + "").await?;
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("dialog", "Share this run").await?;
