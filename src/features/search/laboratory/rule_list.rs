@@ -14,6 +14,7 @@ use crate::model::keys::Shortcut;
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::switch;
 use crate::ui::widgets::events::callback;
+use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::marked_text::{problem_alert, text_with_marks};
 
 #[derive(Properties, PartialEq)]
@@ -118,7 +119,7 @@ fn description(rule: RuleView) -> Html {
             </p>
             <p>
                 <b>{ format!("Counterexample: {}. ", counterexample.title()) }</b>
-                { text_with_marks(&counterexample.description()) }
+                { text_with_marks(&with_section_signs(&counterexample.description())) }
             </p>
         </>
     }
