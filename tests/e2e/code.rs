@@ -45,7 +45,7 @@ async fn a_newcomer_deletes_the_vote_rule_sees_two_leaders_and_puts_it_back() ->
             page.click("button", "Find two leaders").await?;
             page.shows("list", "The cluster now", "Leaders").await?;
             page.reports("has already voted for").await?;
-            page.reports("paper 5.2").await?;
+            page.reports("paper §5.2").await?;
             page.reports("These facts contradict each other").await?;
             page.marks_line("wrong", "this.votedFor = from").await?;
             fits(page).await?;

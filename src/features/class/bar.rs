@@ -115,9 +115,13 @@ fn buttons(view: &ParticipantView, session: &Session) -> Html {
         && view.host.board.is_none();
     let buttons = match &view.status {
         _ if view.is_window => return html! { <div hidden=true /> },
-        Connection::Over => button(ParticipantEvent::Dismiss, "Continue", "button primary"),
-        Connection::Refused(_) => button(ParticipantEvent::GoBack, "Try again", "button primary"),
-        _ if view.has_copy => button(ParticipantEvent::GoBack, "Back to class", "button primary"),
+        Connection::Over => button(ParticipantEvent::Dismiss, "Continue", "button primary end"),
+        Connection::Refused(_) => {
+            button(ParticipantEvent::GoBack, "Try again", "button primary end")
+        }
+        _ if view.has_copy => {
+            button(ParticipantEvent::GoBack, "Back to class", "button primary end")
+        }
         _ => html! {
             <>
                 { button(ParticipantEvent::TakeCopy, "Make my own copy", "button") }
@@ -139,7 +143,7 @@ fn request_button(view: &ParticipantView, session: &Session) -> Html {
         <button
             key="request"
             type="button"
-            class="button primary"
+            class="button primary end"
             disabled={view.host.refuses_requests}
             {title}
             {onclick}
@@ -188,7 +192,7 @@ pub(super) fn question_buttons(put: &ClassQuestion, on_command: &Callback<Comman
         <>
             { button(Command::Withdraw, "Remove the question", "button") }
             if put.tally.is_none() {
-                { button(Command::Reveal, "Show all answers", "button primary") }
+                { button(Command::Reveal, "Show all answers", "button primary end") }
             }
         </>
     }

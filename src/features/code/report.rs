@@ -23,6 +23,7 @@ use crate::model::Event;
 use crate::model::keys::Shortcut;
 use crate::model::layout::main_view::ViewMode;
 use crate::ui::session::Session;
+use crate::ui::widgets::text::citation::with_section_signs;
 use crate::ui::widgets::text::marked_text::text_with_marks;
 
 /// Limits on the listed actions, differences per node, and lines of `node.log`.
@@ -292,7 +293,7 @@ impl<'a> Report<'a> {
                     { ", at " }
                     { self.time(step.at) }
                     { ": " }
-                    { text_with_marks(&format!("{step}.")) }
+                    { text_with_marks(&with_section_signs(&format!("{step}."))) }
                 </p>
                 <>{ for step.lines.iter().enumerate().map(line) }</>
                 <p hidden={step.handled.is_empty()}>

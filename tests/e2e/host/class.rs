@@ -319,7 +319,8 @@ async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> 
                     host.shows("region", "Guide", "Step 3 of").await?;
                     host.find("button", "Class 1 of 1 answered").await?;
                     host.click("button", "The city is Rome").await?;
-                    host.shows("region", "Guide", "Correct: “The city is Rome”").await?;
+                    host.shows("region", "Guide", "Correct.").await?;
+                    host.shows("region", "Guide", "The city is Rome").await?;
                     Ok(())
                 })
                 .await

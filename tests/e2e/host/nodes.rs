@@ -147,7 +147,7 @@ async fn opens_gossip(page: &Page) -> Outcome {
         else if (named('.message-list small', 'No message'))
             named('.request-bar button', 'Get').click();
         return false;";
-    page.choose("Send to", "n1").await?;
+    page.send_to("n1").await?;
     let is_held = async || {
         page.script(super::etcd::CLOSE_IF_LATE).await?;
         Ok((page.script(OPEN).await? == Value::Bool(true)).then_some(()))
