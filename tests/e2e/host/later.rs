@@ -255,3 +255,27 @@ async fn a_reload_before_the_rest_is_there_says_that_actions_were_not_saved() ->
         })
         .await
 }
+
+#[tokio::test]
+async fn text_typed_before_search_has_loaded_goes_into_its_field() -> Outcome {
+    let site = Site::open_holding("kvorum-later", HoldMode::Back).await;
+    Window::LAPTOP
+        .visit(&site.blank(), async |page| {
+            first_visit(page, &site).await?;
+
+            // As shortcuts, these keys would press *Close* and then add a node.
+            page.press(":").await?;
+            page.wait_for_focus("textbox", "Question or command").await?;
+            page.press("what is a").await?;
+
+            site.hold(HoldMode::Not);
+            page.wait_for_focus("combobox", "Question or command").await?;
+            page.press(" term").await?;
+
+            let field = page.find("combobox", "Question or command").await?;
+            assert_eq!(field.prop("value").await?.as_deref(), Some("what is a term"));
+            assert_eq!(page.script("return document.querySelectorAll('.card').length").await?, 5);
+            Ok(())
+        })
+        .await
+}

@@ -1,6 +1,6 @@
-//! The help dialog, the examples in *Search*, and typing into *Search* before it has loaded.
+//! The help dialog and the examples in *Search*.
 
-use driver::{HoldMode, Outcome, Site, Window};
+use driver::{Outcome, Window};
 use thirtyfour::Key;
 
 #[tokio::test]
@@ -55,30 +55,6 @@ async fn an_example_question_in_search_shows_its_answer() -> Outcome {
 
             page.press(Key::Down + (Key::Down + (Key::Enter + ""))).await?;
             page.shows("listbox", "Results", "Three nodes can tolerate one failure").await?;
-            Ok(())
-        })
-        .await
-}
-
-#[tokio::test]
-async fn text_typed_before_search_has_loaded_goes_into_its_field() -> Outcome {
-    let site = Site::open_holding("kvorum-later", HoldMode::Back).await;
-    Window::LAPTOP
-        .visit(&site.url(), async |page| {
-            page.find("group", "n1").await?;
-
-            // As shortcuts, these keys would press *Close* and then add a node.
-            page.press(":").await?;
-            page.wait_for_focus("textbox", "Question or command").await?;
-            page.press("what is a").await?;
-
-            site.hold(HoldMode::Not);
-            page.wait_for_focus("combobox", "Question or command").await?;
-            page.press(" term").await?;
-
-            let field = page.find("combobox", "Question or command").await?;
-            assert_eq!(field.prop("value").await?.as_deref(), Some("what is a term"));
-            assert_eq!(page.script("return document.querySelectorAll('.card').length").await?, 5);
             Ok(())
         })
         .await

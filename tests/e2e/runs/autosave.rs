@@ -250,7 +250,8 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
                 page.reload().await?;
                 page.shows("timer", "Cluster time", "9.400").await?;
             }
-            page.choose("Branch", "A").await?;
+            page.click("tab", "Branches").await?;
+            page.click("button", "Show branch A").await?;
             page.sees("replays the branch differently, starting at event").await?;
             page.press_on(1, "Kill").await?;
             page.reload().await?;
