@@ -53,7 +53,8 @@ pub const STATES: &[State] = &[
     of(
         Run::Parted,
         "a dead and a paused node",
-        "named('Kill n4')?.click(); press('p', one('#card-5[data-status=running]'));
+        "await until(() => one('#card-5'));
+        named('Kill n4')?.click(); press('p', one('#card-5[data-status=running]'));
         await frames(2)",
         ".card[data-status=paused]",
     ),
