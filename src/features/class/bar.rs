@@ -100,6 +100,9 @@ fn text(view: &ParticipantView) -> Html {
         }
         _ if view.has_copy => "Try anything you like. The class can't see your copy.",
         Connection::Joining => "Waiting for the host's cluster…",
+        _ if view.host.sentence.is_empty() && view.host.board.is_none() && !view.is_window => {
+            "The host's captions and questions will appear here."
+        }
         _ => return text_with_marks(&view.host.sentence),
     };
     html! { { words } }

@@ -175,7 +175,7 @@ fn Address(props: &AddressProps) -> Html {
     };
     html! {
         <>
-            <div class="item-row">
+            <div class="row">
                 <p class="class-address" translate="no">{ address }</p>
                 <button type="button" class="button" onclick={toggle(&is_code_open)}>
                     { "Show QR code" }
@@ -184,7 +184,9 @@ fn Address(props: &AddressProps) -> Html {
             if LinkScope::of(address) == LinkScope::ThisComputer {
                 <p class="message-box" data-tone="warning">
                     { "This address works only on this computer. To let students join, start \
-                       Kvorum without --listen." }
+                           Kvorum without " }
+                    <code translate="no">{ "--listen" }</code>
+                    { "." }
                 </p>
             }
             if *is_code_open {
