@@ -17,6 +17,9 @@ use crate::model::class::participant::Connection;
 use crate::model::layout::main_view::ViewMode;
 use crate::ui::widgets::size::use_size;
 
+/// The height that the headings gain in pixels when those of `nextIndex` and `matchIndex` wrap.
+const WRAPPED_HEADING_HEIGHT: usize = 16;
+
 impl App {
     /// Whether there's a guide that belongs beside the main view, if the window is wide enough.
     pub(super) fn has_guide_beside(&self, state: &AppState) -> bool {
@@ -76,7 +79,8 @@ fn GuideLogs(props: &Props) -> Html {
     let size = use_state_eq(|| (0, 0));
     use_size(&container, size.setter());
 
-    let height = size.1.max(0) as usize;
+    let extra_height = if props.area.view.subject.progress { WRAPPED_HEADING_HEIGHT } else { 0 };
+    let height = (size.1.max(0) as usize).saturating_sub(extra_height);
     let rows = props.area.view.nodes.len();
     let has_table = has_table_below_guide(&props.area, props.needs);
     let panel = if has_table { LogPanel::below_guide(height, rows) } else { None };
@@ -87,6 +91,7 @@ fn GuideLogs(props: &Props) -> Html {
         <div
             class="guide-logs"
             ref={container}
+            style={format!("--extra-height:{extra_height}px")}
             data-logs="right"
             data-frameless={is_frameless.then_some("")}
             data-priority={has_priority.then_some("")}

@@ -9,7 +9,7 @@ const SMALL_LAPTOP: Window = Window { width: 1280, height: 720, ..Window::LAPTOP
 const SHORT_PHONE: Window = Window { height: 664, ..Window::PHONE };
 
 /// A question with three answers, which is asked while RequestVote messages are in flight.
-const QUESTION: &str = "?lesson=split-vote&step=3&speed=2000";
+const QUESTION: &str = "?lesson=split-vote&step=3&speed=2000&mode=watch";
 
 async fn count_visible(page: &Page, selector: &str) -> WebDriverResult<Value> {
     let elements = format!("[...document.querySelectorAll('{selector}')]");
@@ -66,12 +66,12 @@ async fn a_short_window_keeps_the_table_only_for_steps_about_the_logs() -> Outco
         page.find("table", "Logs of all nodes").await?;
         wait_until_guide_fits(page).await?;
 
-        page.go("?lesson=first-election&step=8&projector&speed=2000").await?;
+        page.go("?lesson=first-election&step=8&projector&speed=2000&mode=watch").await?;
         page.find("group", "Answers").await?;
         page.wait_until_gone("table", "Logs of all nodes").await?;
         Ok(wait_until_guide_fits(page).await?)
     };
-    SMALL_LAPTOP.open("?lesson=log-repair&step=7&projector&speed=2000", story).await
+    SMALL_LAPTOP.open("?lesson=log-repair&step=7&projector&speed=2000&mode=watch", story).await
 }
 
 #[tokio::test]
@@ -93,7 +93,7 @@ async fn a_phone_lists_the_first_lesson_in_the_upper_half() -> Outcome {
         assert!(first_lesson.y < 664.0 / 2.0, "{first_lesson:?}");
         Ok(())
     };
-    SHORT_PHONE.open("?seed=1&paused", story).await
+    SHORT_PHONE.open("?seed=1&paused&mode=watch", story).await
 }
 
 #[tokio::test]
@@ -108,7 +108,7 @@ async fn a_solved_challenge_states_its_result_once() -> Outcome {
         assert!(!page.text("region", "Challenge").await?.contains("Your best"));
         Ok(())
     };
-    Window::LAPTOP.open("?challenge=quiet-election&speed=2000", story).await
+    Window::LAPTOP.open("?challenge=quiet-election&speed=2000&mode=watch", story).await
 }
 
 #[tokio::test]
@@ -120,5 +120,5 @@ async fn the_question_about_the_solution_takes_and_returns_the_focus() -> Outcom
         page.press(Key::Enter + "").await?;
         Ok(page.wait_for_focus("button", "Show the solution").await?)
     };
-    Window::LAPTOP.open("?challenge=quiet-election", story).await
+    Window::LAPTOP.open("?challenge=quiet-election&mode=watch", story).await
 }
