@@ -209,6 +209,8 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
             page.press_with_control("k").await?;
             page.wait_for_focus("combobox", "Question or command").await?;
             page.press("play or" + Key::Enter).await?;
+            // The request bar shows only the latest request, which is the demotion.
+            page.click("tab", "Requests").await?;
             page.answered("as c2 set city Oslo", "success").await?;
             page.shows("group", &format!("n{voter}"), "Learner").await?;
             Ok(())

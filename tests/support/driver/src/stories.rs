@@ -88,7 +88,10 @@ async fn minority_waits(page: &Page) -> WebDriverResult<()> {
     page.set("color", "red", old).await?;
     page.set("color", "green", new).await?;
     page.answered("set color green", "success").await?;
+    // The request bar shows only the latest request.
+    page.click("tab", "Requests").await?;
     page.answered("set color red", "no answer: it may or may not have happened").await?;
+    page.click("tab", "Events").await?;
     let blue = page.agree(&minority).await?;
     let majority: Vec<u32> = ALL.into_iter().filter(|node| !minority.contains(node)).collect();
     assert_ne!(page.agree(&majority).await?, blue, "only the majority has changed");
