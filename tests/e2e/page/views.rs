@@ -203,7 +203,7 @@ async fn the_charts_keep_their_time_axis_in_a_short_window() -> Outcome {
             page.press("C").await?;
 
             // The no-op entry is still on its way, so there's no latency to report.
-            page.sees("median –").await?;
+            page.sees("median–").await?;
             for size in [(1366, 650), (390, 664)] {
                 fit(page, size).await?;
                 assert_eq!(page.script(IS_AXIS_VISIBLE).await?, json!(true), "{size:?}");

@@ -36,6 +36,8 @@ pub(crate) struct Comparison {
     /// Whether `playback` has reached the time on screen, or the end of its branch.
     is_caught_up: bool,
     search: DivergenceSearch,
+    /// How many actions our branch had when the search started.
+    searched_action_count: usize,
 }
 
 /// The state of the search for the first step at which two branches differ.
@@ -80,6 +82,7 @@ impl Comparison {
             playback: run.branches[other].history.start_seek(shown_time, None),
             is_caught_up: false,
             search: DivergenceSearch::new(run, run.current, other),
+            searched_action_count: run.branches[run.current].history.recording.actions.len(),
         }
     }
 
@@ -91,8 +94,26 @@ impl Comparison {
     /// Runs one slice of the comparison. Returns true if its view may have changed.
     pub(crate) fn advance(&mut self, run: &mut ShownRun) -> bool {
         let playback_changed = self.follow_shown_time(run);
+        self.restart_outdated_search(run);
         let search_advanced = self.advance_search(run);
         playback_changed || search_advanced
+    }
+
+    /// Searches again if our branch has a new action, which may be its first difference.
+    fn restart_outdated_search(&mut self, run: &ShownRun) {
+        let actions = &run.branches[self.ours].history.recording.actions;
+        if actions.len() == self.searched_action_count {
+            return;
+        }
+
+        // Let a running search finish, or a steady stream of requests would keep restarting it.
+        let Some(divergence) = self.divergence() else { return };
+
+        let has_diverged_earlier = divergence.at().is_some_and(|at| at < run.playback.instant().at);
+        if !has_diverged_earlier {
+            self.search = DivergenceSearch::new(run, self.ours, self.theirs);
+        }
+        self.searched_action_count = actions.len();
     }
 
     /// Moves the other branch toward the time on screen. Returns true if its state has changed.
