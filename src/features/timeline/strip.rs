@@ -78,6 +78,7 @@ struct StripKey {
     end: i64,
     span: Span,
     has_simple_timeline: bool,
+    is_projector: bool,
     terms: usize,
     marks: usize,
     parting: Option<Time>,
@@ -100,9 +101,13 @@ const MARK_MARGIN: f64 = 6.0;
 const TRACK_OPACITY: f64 = 0.12;
 const TERM_OPACITY: f64 = 0.2;
 
-/// The width of a letter of the font for ticks, and at most of the one for terms.
-const TICK_LETTER: f64 = 6.6;
-const TERM_LETTER: f64 = 7.5;
+// The estimated width of a character, as a share of the font's size.
+const TICK_CHAR_WIDTH: f64 = 0.55;
+const TERM_CHAR_WIDTH: f64 = 0.625;
+
+// In pixels. The first is the size of the palette's fonts for the timeline.
+const FONT_SIZE: u8 = 12;
+const PROJECTOR_FONT_SIZE: u8 = 16;
 
 /// The room of the sentence that says where rewinding ends.
 const REWIND_END_WIDTH: f64 = 310.0;
@@ -124,10 +129,12 @@ impl Strip {
         // At most a few thousand, so the cast is safe.
         let half_pixels =
             |at, size| (to_f64(of.squeeze.apply(at).since(Time::ZERO)) * scale(size) * 2.0) as i64;
+        let is_projector = state.appearance.screen.projector;
         let wanted = |size| StripKey {
             now: half_pixels(now, size),
             end: half_pixels(end, size),
             has_simple_timeline: of.has_simple_timeline,
+            is_projector,
             span,
             terms: timeline.terms.len(),
             marks: timeline.marks().len(),
@@ -149,7 +156,9 @@ impl Strip {
         } else {
             span
         };
-        let sheet = StripPainter { ctx, ratio, palette, scale, span, of, now, end, width: size.0 };
+        let width = size.0;
+        let sheet =
+            StripPainter { ctx, ratio, palette, scale, span, of, now, end, width, is_projector };
         sheet.draw_axis();
         let mut above = sheet.label_row(timeline, parting);
         if state.playground.base().is_some() {
@@ -188,11 +197,26 @@ struct StripPainter<'a> {
     now: Time,
     end: Time,
     width: f64,
+    is_projector: bool,
 }
 
 impl StripPainter<'_> {
     fn x(&self, at: Time) -> f64 {
         (to_f64(self.of.squeeze.apply(at).since(self.span.from)) * self.scale).min(self.width)
+    }
+
+    fn font_size(&self) -> u8 {
+        if self.is_projector { PROJECTOR_FONT_SIZE } else { FONT_SIZE }
+    }
+
+    /// Selects one of the palette's fonts, at the size for this screen.
+    fn set_font(&self, font: &str) {
+        let size = format!("{}px", self.font_size());
+        self.ctx.set_font(&font.replacen(&format!("{FONT_SIZE}px"), &size, 1));
+    }
+
+    fn text_width(&self, text: &str, char_width: f64) -> f64 {
+        columns(text) as f64 * char_width * f64::from(self.font_size())
     }
 
     fn mark_x(&self, at: Time) -> f64 {
@@ -232,7 +256,7 @@ impl StripPainter<'_> {
         let ctx = &self.ctx;
         self.fill_bar(0.0, self.width, self.palette.get(Color::Faint), TRACK_OPACITY);
 
-        ctx.set_font(&self.palette.fonts.ticks);
+        self.set_font(&self.palette.fonts.ticks);
         ctx.set_text_align("left");
         ctx.set_text_baseline("top");
     }
@@ -241,7 +265,7 @@ impl StripPainter<'_> {
     fn draw_ticks(&self, mut row: LabelRow) {
         for (part, anchor) in [(0_u32, 0.0), (4, 1.0), (2, 0.5), (1, 0.5), (3, 0.5)] {
             let label = seconds(self.span.from + self.span.width / 4 * u64::from(part));
-            let width = columns(&label) as f64 * TICK_LETTER;
+            let width = self.text_width(&label, TICK_CHAR_WIDTH);
             let x = self.width * f64::from(part) / 4.0;
             if let Some(left) = row.place(&[x - anchor * width], width) {
                 let _ = self.ctx.fill_text(&label, left, LABEL_TOP);
@@ -254,7 +278,7 @@ impl StripPainter<'_> {
         let ctx = &self.ctx;
         ctx.set_fill_style_str(self.palette.get(Color::Ink));
         for (at, name) in names.iter().rev() {
-            let (x, width) = (self.x(*at), columns(name) as f64 * TICK_LETTER);
+            let (x, width) = (self.x(*at), self.text_width(name, TICK_CHAR_WIDTH));
             // A name may lie anywhere above its tick.
             if let Some(left) = row.place(&[x, x - width / 2.0, (x - width).max(0.0)], width) {
                 ctx.fill_rect(x - 0.5, BAR_TOP - CURSOR_OVERHANG - 3.0, 1.0, 2.0);
@@ -267,7 +291,7 @@ impl StripPainter<'_> {
         let ctx = &self.ctx;
         row.reserve(self.x(self.now), self.x(self.now));
         ctx.set_text_baseline("middle");
-        ctx.set_font(&self.palette.fonts.term);
+        self.set_font(&self.palette.fonts.term);
         for (number, term) in timeline.terms.iter().enumerate() {
             let end = timeline.terms.get(number + 1).map_or(self.end, |next| next.from);
             if end < self.span.from || term.from > self.span.to() {
@@ -278,9 +302,11 @@ impl StripPainter<'_> {
             ctx.clear_rect(left, BAR_TOP, right - left, BAR_HEIGHT);
             self.fill_bar(left, width, self.palette.term(term.term), TERM_OPACITY);
 
-            let label =
-                if width > 62.0 { format!("term {}", term.term) } else { term.term.to_string() };
-            let room = label.len() as f64 * TERM_LETTER;
+            let mut label = format!("term {}", term.term);
+            if width < self.text_width(&label, TERM_CHAR_WIDTH) + 17.0 {
+                label = term.term.to_string();
+            }
+            let room = self.text_width(&label, TERM_CHAR_WIDTH);
             if width >= room + 9.0
                 && let Some(x) = row.place(&[left + 8.0, right - room - 5.0], room)
             {
