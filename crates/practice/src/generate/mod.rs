@@ -74,7 +74,7 @@ pub(crate) fn problem(id: ProblemId) -> Option<(Question, Response, Watch)> {
     Some((question, key, watch))
 }
 
-/// A board for the blackboard's *Another one*, in the blackboard's notation. Of any three
+/// A board for the blackboard's *Random exercise*, in the blackboard's notation. Of any three
 /// consecutive seeds, one gives Figure 8's trap and one gives impossible logs.
 pub fn blackboard_exercise(seed: u64) -> String {
     let mut random = Random::new(&[seed]);

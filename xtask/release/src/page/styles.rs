@@ -1,5 +1,5 @@
-//! Merges the style sheets of a release: thirty files would need thirty requests, and compress
-//! worse separately.
+//! Merges the style sheets of a release: dozens of files would need as many requests, and would
+//! compress worse separately.
 //!
 //! A page whose module is split (`split`) starts with one file that has only the styles of the
 //! first part. The later files contain all styles, so that the rules keep their order, and replace
@@ -12,35 +12,54 @@ use anyhow::{Context, Result, ensure};
 use xtask::content::{fingerprint, linked_files};
 
 /// The file stems of the styles that only the second part of the module needs.
-const LATER: [&str; 28] = [
+const LATER: &[&str] = &[
+    "answers",
     "blackboard",
+    "board-squares",
     "branches",
     "charts",
+    "checks",
     "choices",
     "class",
     "clients",
     "code",
+    "code-layout",
     "commands",
+    "console",
+    "contents",
     "data",
-    "dialog-contents",
     "difference",
     "embed",
     "events",
     "explore",
+    "faults",
+    "forms",
+    "gradebook",
+    "guide",
+    "help",
     "homework",
-    "laboratory",
+    "inspector",
     "lesson-layout",
-    "lessons",
+    "lists",
+    "manual-mode",
     "observed",
+    "played-board",
+    "popup-cards",
     "practice",
-    "programs",
-    "request",
+    "practice-logs",
+    "practice-problem",
+    "request-traces",
+    "runs",
+    "search",
+    "settings",
+    "sharing",
     "sheets",
     "split-view",
+    "summary",
     "tabs",
-    "talk",
-    "verdicts",
+    "view-switcher",
     "views",
+    "walkthrough",
 ];
 
 /// The maximum size of each later file, before minifying. A browser parses a file in one task,
@@ -111,6 +130,26 @@ mod tests {
             let styles = fs::read_to_string(&file).unwrap();
             let rule = styles.lines().find(|line| line.contains(".page:has("));
             assert_eq!(rule, None, "in {}", file.display());
+        }
+    }
+
+    /// A release tells stylesheets apart by their names alone, and a stale entry in [`LATER`] would
+    /// silently add a renamed file to the first download.
+    #[test]
+    fn stylesheets_have_unique_names_and_are_all_linked() {
+        let root = xtask::repository().unwrap();
+        let page = fs::read_to_string(root.join("index.html")).unwrap();
+
+        let mut stems = Vec::new();
+        for file in test_support::folder::files_below(root.join("styles")) {
+            let stem = file.file_stem().unwrap().to_string_lossy().into_owned();
+            assert!(page.contains(&format!("/{stem}.css\"")), "link {stem}.css in index.html");
+            assert!(!stems.contains(&stem), "two stylesheets are called {stem}.css");
+            stems.push(stem);
+        }
+
+        for later in LATER {
+            assert!(stems.iter().any(|stem| stem == later), "remove {later} from LATER");
         }
     }
 
