@@ -53,7 +53,7 @@ pub mod cluster {
 
 /// Numbers with their nouns.
 pub mod counts {
-    pub use kvorum_sim::counts::{counted, grouped, noun};
+    pub use kvorum_determinism::text::counts::{counted, grouped, noun};
 }
 
 /// Lessons, challenges, exercises and grading.

@@ -1,6 +1,6 @@
 //! The rules that a board can break in plain sight.
 
-use kvorum_determinism::lists::and_list_without_serial_comma;
+use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
 use crate::model::{Log, Term, branch_ends, common_length, majority, rank, through};
 use crate::words::{form, terms};

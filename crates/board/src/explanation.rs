@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use kvorum_determinism::lists::and_list_without_serial_comma;
+use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
 use crate::contradiction::{self, Contradiction};
 use crate::history::{self, Possibility};

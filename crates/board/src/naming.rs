@@ -1,6 +1,6 @@
 //! The teacher's names of the nodes, and numbers of the entries.
 
-use kvorum_determinism::lists::and_list_without_serial_comma;
+use kvorum_determinism::text::lists::and_list_without_serial_comma;
 
 use crate::words::name;
 

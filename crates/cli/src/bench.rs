@@ -4,13 +4,13 @@
 use std::process::ExitCode;
 use std::time::Instant;
 
+use kvorum_determinism::text::counts::grouped;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::Rule;
 use kvorum_script::{Failure, Runner, spin};
 use kvorum_search::{Finding, Search};
 use kvorum_sim::check::Run;
-use kvorum_sim::counts::grouped;
 use serde_json::{Value, json};
 
 use super::output::{note, report_error, say};

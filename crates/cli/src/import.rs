@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use kvorum_sim::counts::{counted, grouped};
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_trace::readers::{
     Import, ImportError, LogFile, ONE_OBJECT_A_LINE, Omissions, Options, Patterns, WHOLE_SECONDS,
 };

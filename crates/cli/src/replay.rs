@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use kvorum_course::{ANSWER_MARK, Answer};
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::Time;
 use kvorum_playground::history::operation_history::Bar;
 use kvorum_playground::view::{
@@ -15,7 +16,6 @@ use kvorum_playground::{
 use kvorum_script::{Failure, Question, Runner, parse_script};
 use kvorum_search::{Explanation, explain_stall};
 use kvorum_sim::check::{Judgments, Property, WrongStep};
-use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::Observation;
 use kvorum_trace::readers::is_trace;
 use kvorum_trace::simulated::embedded_trace;

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::{panic, thread};
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::Bookmark;
 use kvorum_process::ticks::{self, ProcessEngine};
@@ -15,7 +16,6 @@ use kvorum_search::{
     shrink_until,
 };
 use kvorum_sim::cluster::Action;
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::Source;
 use kvorum_sim::program::layout::{Layout, StateField};
 use kvorum_sim::program::module::ModuleRef;

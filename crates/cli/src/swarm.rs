@@ -8,6 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use clap::Args;
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Archive;
 use kvorum_process::ticks::ProcessEngine;
@@ -20,7 +21,6 @@ use kvorum_search::{
 };
 use kvorum_sim::check::{MissingEvidence, Property};
 use kvorum_sim::cluster::{Action, FaultKind};
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::layout::Layout;
 use serde_json::{Value, json};
 

@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_determinism::lists::and_list_without_serial_comma;
+use kvorum_determinism::text::counts::noun;
+use kvorum_determinism::text::lists::and_list_without_serial_comma;
 use kvorum_playground::LogLine;
 use kvorum_playground::view::Sentence;
 use kvorum_raft::{Config, NodeId, Note, StepDown};
 use kvorum_sim::cluster::{BlockedOn, FactKind, Fault, Topic};
-use kvorum_sim::counts::noun;
 
 /// How many sentences of a step's first instant a summary has.
 const MAX_OPENING_SENTENCES: usize = 2;

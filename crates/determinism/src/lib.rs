@@ -12,12 +12,12 @@
 //! * [`bounded`] limits how much memory a long run uses. The limits are item counts, so every
 //!   machine discards the same items.
 //!
-//! [`lists`] joins words into an English list. It lives here because this is the only crate that
-//! all of its users share.
+//! [`text`] formats counts and lists, and shortens long text. It lives here because this is the
+//! only crate that all of its users share.
 
 pub mod bounded;
 pub mod digest;
-pub mod lists;
 pub mod rng;
 pub mod sorted;
+pub mod text;
 pub mod time;

@@ -1,9 +1,9 @@
 //! The limits of the store. At a limit, only writes that add data are refused.
 
+use kvorum_determinism::text::counts::grouped;
 use kvorum_raft::store::{Command, Store};
 use kvorum_script::{CurlAnswer, served_store};
 use kvorum_sim::cluster::{Cluster, Operation};
-use kvorum_sim::counts::grouped;
 
 pub const MAX_STORE_KEYS: usize = 200_000;
 

@@ -10,8 +10,8 @@ use boa_engine::{
     Context as Engine, JsArgs, JsError, JsNativeError, JsResult, JsValue, NativeFunction, js_string,
 };
 use kvorum_determinism::rng::Rng;
+use kvorum_determinism::text::shortened;
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_program::shortened;
 use kvorum_program::{ClientOp, Context, Effect, EffectKind, ProgramValue};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use kvorum_determinism::lists::and_list;
+use kvorum_determinism::text::lists::and_list;
 
 use crate::{Kind, MAX_COUNT, MAX_HOMEWORK_COUNT, VERSION};
 

@@ -1,6 +1,6 @@
 //! Small pieces of English that the problems and the feedback share.
 
-use kvorum_determinism::lists::and_list;
+use kvorum_determinism::text::lists::and_list;
 
 use crate::{EntryId, Index, NodeId};
 

@@ -384,12 +384,3 @@ pub fn try_step(
     let output = engine.step(source, memory, context, event);
     output.failed.is_none().then_some(output)
 }
-
-/// The first `max_chars` characters of a text, and `…` if it has more.
-pub fn shortened(mut text: String, max_chars: usize) -> String {
-    if let Some((end, _)) = text.char_indices().nth(max_chars) {
-        text.truncate(end);
-        text.push('…');
-    }
-    text
-}

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use kvorum_sim::counts::shortened;
+use kvorum_determinism::text::shortened;
 use winnow::error::{ContextError, StrContext, StrContextValue};
 
 use super::parse::logs::{self, REACHABLE_LOGS};

@@ -2,12 +2,12 @@
 
 use std::fmt;
 
+use kvorum_determinism::text::shortened;
 use kvorum_determinism::time::Time;
 use kvorum_sim::check::{Run, Violation};
 use kvorum_sim::cluster::{
     Action, ActionError, Answer, ClusterConfig, Fact, RequestId, warning_after,
 };
-use kvorum_sim::counts::shortened;
 use kvorum_sim::program::Source;
 
 use super::answers::Answers;

@@ -14,6 +14,5 @@
 
 pub mod check;
 pub mod cluster;
-pub mod counts;
 
 pub use kvorum_program as program;

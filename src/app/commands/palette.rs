@@ -7,9 +7,9 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Input;
 use kvorum_playground::view::NodeView;
-use kvorum_sim::counts::counted;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::{
     Callback, Html, NodeRef, Properties, UseForceUpdateHandle, component, html, use_effect_with,

@@ -1,7 +1,7 @@
 //! The dialog that asks for confirmation before discarding acknowledged writes or leaving a live
 //! store without a majority.
 
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use yew::{Html, Properties, component, html};
 
 use crate::model::Event;

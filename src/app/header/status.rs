@@ -3,12 +3,12 @@
 //! The line must not wrap, or the cards below it would move whenever something goes wrong. So the
 //! more chips there are, the less each of them says (`styles/app/status.css`).
 
+use kvorum_determinism::text::counts::noun;
 use kvorum_playground::ServedStore;
 use kvorum_playground::director::raft_words;
 use kvorum_playground::view::{Part, RaftDeviation, Summary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::quorum_size;
-use kvorum_sim::counts::noun;
 use yew::{Html, html};
 
 use crate::app::header::bar::Props;

@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{EntryText, EntryView, NodeView};
 use kvorum_raft::Payload;
 use kvorum_render::data::log_marks::LogMarks;
 use kvorum_render::data::term_digits;
 use kvorum_render::format::words::{empty_log_words, safety_key};
-use kvorum_sim::counts::counted;
 use web_sys::Element;
 use yew::{Callback, Html, MouseEvent, TargetCast, html};
 

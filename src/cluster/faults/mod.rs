@@ -8,13 +8,13 @@ pub(crate) mod held;
 pub(crate) mod partition;
 
 use kvorum_determinism::rng::Chance;
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Input;
 use kvorum_playground::view::NetworkView;
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, Consistency, LinkChange, Timing, Workload, timing_warning};
-use kvorum_sim::counts::counted;
 use yew::{Callback, Html, Properties, UseStateSetter, component, html, use_state};
 
 use crate::cluster::faults::chaos::Chaos;

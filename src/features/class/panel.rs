@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_hub_protocol::{
     ClassQuestion, Command, HostView, Person, PreparedQuestion, RequestPolicy,
 };
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::counts::counted;
 use web_sys::{HtmlTextAreaElement, SubmitEvent};
 use yew::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 

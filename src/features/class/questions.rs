@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use kvorum_course::Tallies;
 use kvorum_determinism::digest::Digest;
+use kvorum_determinism::text::counts::counted;
 use kvorum_hub_protocol::{Command, HostView, MAX_QUESTIONS_CHARS, PreparedQuestion};
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::counts::counted;
 use yew::{
     Callback, Html, Properties, UseForceUpdateHandle, component, html, use_memo, use_state_eq,
 };

@@ -1,8 +1,8 @@
 //! The dialog that asks for consent before a shared program runs.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Input;
 use kvorum_playground::history::program::author;
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::Source;
 use yew::{Callback, Html, component, html};
 

@@ -2,6 +2,7 @@
 //! actions, or the effect of the last edit.
 
 use kvorum_course::{Clue, Weakness};
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Input, Playground, ProgramChange};
 use kvorum_raft::NodeId;
@@ -12,7 +13,6 @@ use kvorum_script::examples::Example;
 use kvorum_script::recording::TimedAction;
 use kvorum_sim::check::{Property, WrongStep};
 use kvorum_sim::cluster::Action;
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::Failure;
 use yew::{Callback, Html, MouseEvent, html};
 

@@ -1,11 +1,11 @@
 //! The search for a trial that breaks the program in the editor.
 
 use kvorum_course::Weakness;
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Program;
 use kvorum_playground::search::coordinator::{SearchPhase, Status};
 use kvorum_playground::search::shard::Search as Trials;
 use kvorum_sim::check::Property;
-use kvorum_sim::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
 use crate::browser::focus;

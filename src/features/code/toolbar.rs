@@ -1,10 +1,10 @@
 //! The toolbar above the editor: the program's name, the nodes that run it, and buttons to open and
 //! save.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Program;
 use kvorum_raft::NodeId;
 use kvorum_script::examples::{EXAMPLES, Example};
-use kvorum_sim::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
 use crate::browser::download::download;

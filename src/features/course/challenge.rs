@@ -3,10 +3,10 @@
 use std::cmp::Ordering;
 
 use kvorum_course::{BestResult, Challenge, ChallengeView, Goal, GoalTiming, SolutionPoint};
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Permission;
 use kvorum_render::format::durations::span;
 use kvorum_script::GRAMMAR;
-use kvorum_sim::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
 use crate::browser::{focus, page};

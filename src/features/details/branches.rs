@@ -1,11 +1,11 @@
 //! The branches of the run: their tree, and a comparison of two of them.
 
+use kvorum_determinism::text::counts::grouped;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
 use kvorum_playground::view::{BranchDivergence, BranchView, ComparisonView, DivergentStep};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::abridged;
-use kvorum_sim::counts::grouped;
 use yew::{Callback, Html, Properties, UseStateHandle, component, html, use_state};
 
 use crate::model::keys::Shortcut;

@@ -8,6 +8,7 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::{counted, noun};
 use kvorum_determinism::time::Time;
 use kvorum_playground::Input;
 use kvorum_playground::view::{
@@ -16,7 +17,6 @@ use kvorum_playground::view::{
 use kvorum_render::format::sentences::{abridged, sentence};
 use kvorum_script::Question;
 use kvorum_sim::check::{Judgment, Judgments, Property, evidence_of};
-use kvorum_sim::counts::{counted, noun};
 use yew::{Callback, Html, Properties, component, html, use_effect_with, use_state_eq};
 
 use crate::features::details::causes::{CauseList, go_to_cause};

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{
     EntryView, Explanation, FollowerView, NodeView, Part, ProgressStateView,
 };
@@ -9,7 +10,6 @@ use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
 use kvorum_render::format::words::{empty_log_words, safety_key, safety_words};
 use kvorum_script::Question;
-use kvorum_sim::counts::counted;
 use yew::{Html, Properties, component, html};
 
 use crate::features::details::causes::{CauseList, why};

@@ -1,13 +1,13 @@
 //! The inspector's list of a node's fields. Raft's own fields have the names that they have in
 //! Figure 2 of the paper.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{NodeView, Part, Status};
 use kvorum_raft::NodeId;
 use kvorum_render::format::durations::span;
 use kvorum_render::format::words::{role_words, vote_count};
 use kvorum_script::Question;
-use kvorum_sim::counts::counted;
 use yew::{Html, html};
 
 use crate::features::details::causes::why;

@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{NodeView, ProgramView, excerpt, fields};
 use kvorum_render::format::clock::clock_text;
 use kvorum_script::Question;
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::ProgramValue;
 use yew::{Html, html};
 

@@ -5,6 +5,7 @@
 //! it. Each series is one path, which is redrawn only when there is new data. A chart's heading has
 //! the numbers of the hovered or the current interval, and a table has all numbers.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
 use kvorum_playground::history::charts::{Charts, Interval, Reign};
@@ -16,7 +17,6 @@ use kvorum_render::geometry::plots::{BANDS, Plots, WIDTH, along};
 use kvorum_render::geometry::scale::{Decades, HEIGHT, scale_max};
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::span::Span;
-use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, Element, HtmlElement};
 use yew::{Callback, Html, Properties, TargetCast, component, html, use_state, use_state_eq};

@@ -3,11 +3,11 @@
 //! Equal values are left out. The chosen nodes are stored in the view choices, so that they survive
 //! a switch to another view.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{NodeDifference, PinView};
 use kvorum_playground::{DiffBase, Input};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
-use kvorum_sim::counts::counted;
 use yew::{Callback, Event, Html, Properties, component, html, use_force_update};
 
 use crate::ui::session::Session;

@@ -5,6 +5,7 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
 use kvorum_playground::history::message_trace::{Fate, MessageTrace, Spacetime};
@@ -17,7 +18,6 @@ use kvorum_render::format::words::MESSAGES;
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::axis::zoomed;
 use kvorum_render::geometry::spacetime::{Chart, LEFT};
-use kvorum_sim::counts::counted;
 use web_sys::Document;
 use yew::{Html, component, html};
 

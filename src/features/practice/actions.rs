@@ -1,7 +1,7 @@
 //! The buttons below a problem that the student is solving.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_practice::{Feedback, Link, Watch};
-use kvorum_sim::counts::counted;
 use yew::{Callback, Html, MouseEvent, html};
 
 use super::button;

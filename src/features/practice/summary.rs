@@ -1,8 +1,8 @@
 //! The results at the end of a set.
 
 use kvorum_course::Score;
+use kvorum_determinism::text::counts::counted;
 use kvorum_practice::{Kind, Link, ProblemSet, Progress};
-use kvorum_sim::counts::counted;
 use yew::{Html, html};
 
 use super::button;

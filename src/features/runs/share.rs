@@ -3,11 +3,11 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_handout::Content;
 use kvorum_playground::{Chain, LinkStart, demonstrations};
 use kvorum_render::format::clock::clock_text;
 use kvorum_script::recording::LIMITS;
-use kvorum_sim::counts::counted;
 use web_sys::MouseEvent;
 use yew::{
     Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_memo,

@@ -1,8 +1,8 @@
 //! The *Share* dialog for a recording or a live cluster. It offers a link, the trace as a file, and
 //! exports for other tools.
 
+use kvorum_determinism::text::counts::grouped;
 use kvorum_render::format::clock::clock_text;
-use kvorum_sim::counts::grouped;
 use yew::{Html, Properties, classes, component, html, use_memo, use_state};
 
 use crate::browser::download::file_name;

@@ -3,13 +3,13 @@
 //! Yew renders the slider. Its value, its maximum and its spoken text change with every event, so
 //! only the painter writes them.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MarkKind;
 use kvorum_playground::{Input, ViewSource};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::span::Span;
-use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, HtmlInputElement, InputEvent, KeyboardEvent, Node};
 use yew::{Callback, Html, Properties, TargetCast, component, html};

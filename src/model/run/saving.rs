@@ -7,11 +7,11 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_hub_protocol::{LiveRun, StorageEntry};
 use kvorum_playground::formats::entry::{Entry, StorageEntries};
 use kvorum_playground::{Archive, Chain, Playground, RunId, SavedRun};
 use kvorum_render::format::clock::clock_text;
-use kvorum_sim::counts::counted;
 
 use crate::model::event::Visibility;
 use crate::model::layout::screen::Screen;

@@ -5,6 +5,7 @@ use crate::model::{AppState, Event};
 use std::rc::Rc;
 
 use kvorum_course::{CHALLENGES, LESSONS};
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::{
     AnswerKind, AnswerView, MessageEnd, NodeView, RequestTraceView, RoleView, Sentence, Status,
@@ -13,7 +14,6 @@ use kvorum_playground::view::{
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
-use kvorum_sim::counts::counted;
 
 use crate::app::announcer::Announcer;
 use crate::app::commands::list::{CommandAction, commands, completion_rows, matching_commands};

@@ -1,8 +1,8 @@
 //! A link that can be copied, shown as a QR code, and saved as a file.
 
 use kvorum_course::MAX_FORM_FIELD_CHARS;
+use kvorum_determinism::text::counts::counted;
 use kvorum_handout::Content;
-use kvorum_sim::counts::counted;
 use qrcodegen::{QrCode, QrCodeEcc};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};

@@ -5,7 +5,7 @@ use std::path::Path;
 use driver::states::{TEST, built, link_of};
 use driver::{Outcome, Page, Window};
 use kvorum_course::{Answer, Assignment, EXERCISES, ExerciseProgram, Part};
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 use test_support::sweep;

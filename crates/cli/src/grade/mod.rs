@@ -17,8 +17,8 @@ use kvorum_course::{
     Part, PointValues, SubmissionGrader, Submissions, assigned_tasks, gradescope_results,
     listed_answers, submissions_as_csv, submissions_as_json,
 };
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_process::{interrupt, worker};
-use kvorum_sim::counts::{counted, grouped};
 
 use self::adjustments::Adjustments;
 use self::sheet::TargetSheet;

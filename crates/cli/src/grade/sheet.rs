@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use kvorum_course::{GradeSheet, Gradebook};
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 
 use super::warn;
 use crate::files;

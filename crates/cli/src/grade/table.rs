@@ -6,8 +6,8 @@ use kvorum_course::{
     Gradebook, GradedSubmission, ListedAnswer, Score, Student, StudentRecord, TRIALS_PER_EXERCISE,
     TaskResult, cell,
 };
+use kvorum_determinism::text::counts::counted;
 use kvorum_render::format::columns::{columns, fitted};
-use kvorum_sim::counts::counted;
 
 const MAX_COLUMNS: usize = 100;
 

@@ -8,10 +8,10 @@ use std::process::ExitCode;
 
 use axum::http::Method;
 use futures_util::{StreamExt, stream};
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_playground::view::excerpt;
 use kvorum_process::interrupt;
 use kvorum_raft::store::{Key, Value};
-use kvorum_sim::counts::{counted, grouped};
 use serde_json::json;
 
 use super::TokenArgs;

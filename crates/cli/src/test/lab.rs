@@ -4,7 +4,8 @@
 use std::path::Path;
 
 use anyhow::{Error, Result, bail};
-use kvorum_determinism::lists::and_list;
+use kvorum_determinism::text::counts::counted;
+use kvorum_determinism::text::lists::and_list;
 use kvorum_determinism::time::Time;
 use kvorum_go::{FailureKind, waiting_places};
 use kvorum_process::interrupt;
@@ -13,7 +14,6 @@ use kvorum_script::recording::replay::step_to_instant;
 use kvorum_search::{Fault, MAX_SWARM_NODES, Search, ShrunkRun, lab};
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{FactKind, Server};
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::Failure as ProgramFailure;
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::module::{ModuleRef, Numbering, Part};

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kvorum_determinism::text::counts::counted;
+use kvorum_determinism::text::shortened;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{NodeId, count};
 use kvorum_script::recording::replay::step_to_instant;
@@ -12,7 +14,6 @@ use kvorum_sim::cluster::{
     Action, Body, Cluster, Flight, MessageAction, MessageId, MessageRef, ProgramStep, Server,
     Status,
 };
-use kvorum_sim::counts::{counted, shortened};
 use kvorum_sim::program::{Event, ProgramValue};
 
 /// How long before the end of a stalled run its messages are counted.

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 
 use anyhow::{Result, ensure};
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::Time;
 use kvorum_process::interrupt;
 use kvorum_process::live::{Journal, span};
@@ -10,7 +11,6 @@ use kvorum_process::nodes::{MessageLog, NodeNames};
 use kvorum_process::scratch::Scratch;
 use kvorum_process::storm::{self, Counts, Plan};
 use kvorum_sim::check::{Judgment, Judgments, Property, judgment_of};
-use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::{TraceEventKind, trace};
 use tokio::time::Instant;
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use anyhow::{Error, Result, anyhow};
 use kvorum_determinism::rng::Chance;
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::Contradiction;
 use kvorum_playground::{Archive, Bookmark, ViewSource};
@@ -19,7 +20,6 @@ use kvorum_search::{
 };
 use kvorum_sim::check::{Judgment, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, FaultKind, Workload};
-use kvorum_sim::counts::{counted, grouped};
 use kvorum_sim::program::Source;
 use kvorum_trace::simulated::with_trace;
 use kvorum_trace::{Observation, trace};

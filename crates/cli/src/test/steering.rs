@@ -2,9 +2,9 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_process::interrupt;
 use kvorum_search::{Activity, SearchJudgments, SteeredProgress, SteeredRun, SteeredSearch};
-use kvorum_sim::counts::counted;
 use tokio::time::Instant;
 
 use super::TestArgs;

@@ -1,8 +1,8 @@
 //! The report as people read it: the verdict first, the commands for the next step last.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_process::storm::faults_in_words;
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property};
-use kvorum_sim::counts::counted;
 
 use super::narration::{LAST_STRETCH, RepeatedMessage, Stall};
 use super::report::{Clock, Failure, KeyEvent, TestReport};

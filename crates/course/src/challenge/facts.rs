@@ -1,11 +1,11 @@
 //! Facts about an instant of a run, from which a teacher chooses the goal of a challenge.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::Playground;
 use kvorum_playground::view::{RoleView, Status, View};
 use kvorum_raft::store::Word;
 use kvorum_script::Claim;
 use kvorum_sim::check::Metric;
-use kvorum_sim::counts::counted;
 
 use crate::challenge::GoalTiming;
 use crate::challenge::builder::DraftStart;

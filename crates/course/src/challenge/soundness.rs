@@ -45,7 +45,8 @@ impl fmt::Display for SoundnessError {
                 write!(f, "the solution misses these goals: {}", goals.join("; "))
             }
             Self::OverLimits(actions, time) => {
-                let actions = kvorum_sim::counts::counted(*actions as u64, "action", "actions");
+                let actions =
+                    kvorum_determinism::text::counts::counted(*actions as u64, "action", "actions");
                 write!(f, "the solution needs {actions} and {time}, which exceeds the limits")
             }
         }

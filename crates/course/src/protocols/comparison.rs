@@ -5,6 +5,7 @@
 
 use std::fmt;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_playground::Speed;
 use kvorum_playground::formats::{Archive, Bookmark};
@@ -13,7 +14,6 @@ use kvorum_script::recording::{Instant, Recording};
 use kvorum_script::{Failure, Runner};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Status;
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::{EffectKind, Event, ProgramValue};
 
 use crate::Protocol;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 
 use crate::homework::Assignment;
 use crate::submissions::account::Account;

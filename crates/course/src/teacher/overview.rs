@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 
 use crate::catalog::{CHALLENGES, Entry};
 use crate::exercises::{EXERCISES, Exercise};

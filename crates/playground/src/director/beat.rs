@@ -1,6 +1,6 @@
 //! Defines a beat, which is a single caption together with what it highlights.
 
-use kvorum_determinism::lists::and_list;
+use kvorum_determinism::text::lists::and_list;
 use kvorum_raft::{NodeId, Position};
 use kvorum_script::Question;
 use kvorum_sim::cluster::RequestId;

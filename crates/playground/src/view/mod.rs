@@ -24,9 +24,9 @@ mod verdict;
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::text::shortened;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
-use kvorum_sim::counts::shortened;
 
 pub use branch::{
     BranchDivergence, BranchView, ComparisonView, DivergentStep, JobProgress, MarkKind, MarkView,

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use kvorum_determinism::lists::and_list;
+use kvorum_determinism::text::lists::and_list;
 
 use super::{Rule, Walkthrough};
 use crate::analysis::majority;

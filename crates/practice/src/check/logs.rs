@@ -1,6 +1,6 @@
 //! Walks through the three questions about whole logs.
 
-use kvorum_determinism::lists::and_list;
+use kvorum_determinism::text::lists::and_list;
 
 use super::{Rule, Walkthrough};
 use crate::words::{self, are_down, capitalize, form};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use kvorum_sim::counts::grouped;
+use kvorum_determinism::text::counts::grouped;
 
 /// How many kinds of problems are counted.
 const MAX_KINDS: usize = 10;

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
+use kvorum_determinism::text::shortened;
 use kvorum_raft::store::Command;
 use kvorum_sim::cluster::Operation;
-use kvorum_sim::counts;
 use kvorum_trace::trace::TraceAnswer;
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -214,7 +214,7 @@ pub fn is_definite_error(body: &Value) -> bool {
 /// Truncates a program's text to `max_chars` characters, and replaces control characters, which a
 /// terminal would interpret.
 pub fn printable(text: &str, max_chars: usize) -> String {
-    counts::shortened(text.replace(char::is_control, " "), max_chars)
+    shortened(text.replace(char::is_control, " "), max_chars)
 }
 
 /// Whether a line on stderr explains the end of a process better than an earlier one. Python names

@@ -9,10 +9,10 @@ use futures_util::StreamExt;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use kvorum_determinism::rng::Rng;
+use kvorum_determinism::text::counts::grouped;
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Status;
-use kvorum_sim::counts::grouped;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use kvorum_sim::counts::grouped;
+use kvorum_determinism::text::counts::grouped;
 
 #[derive(Clone, Debug, Default)]
 pub struct Performance {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::Time;
 use kvorum_search::Fault;
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Unit};
-use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::TraceEventKind;
 
 use super::clients::{AVAILABILITY, Clients};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_sim::counts::grouped;
+use kvorum_determinism::text::counts::grouped;
 use kvorum_trace::{Kind, LearnedNames, RaftMessage};
 
 use super::watch::sent_since;

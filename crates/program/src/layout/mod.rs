@@ -14,7 +14,7 @@ mod state;
 
 use std::fmt;
 
-use kvorum_determinism::lists::{and_list, or_list};
+use kvorum_determinism::text::lists::{and_list, or_list};
 
 pub(super) use self::discovery::discover;
 pub use self::messages::{MessageField, MessageLayout};

@@ -4,13 +4,13 @@
 //! manual requests come first. Free rows go to those on which the nodes differ, and then to those
 //! that changed last.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::projection::keys::CardKeys;
 use kvorum_playground::view::{
     CommittedData, EntryView, MAX_EXCERPT_CHARS, NodeView, Part, RequestTraceView, Safety, Status,
     excerpt,
 };
 use kvorum_raft::store::Key;
-use kvorum_sim::counts::counted;
 
 use super::write::{Write, word};
 use crate::geometry::layout::{Layout, MAX_ONE_ROW_HEIGHT};

@@ -2,8 +2,8 @@
 //! happened, in one HTML file that needs nothing else. It is well-formed XML too, so that other
 //! programs can read it.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{KeyInstant, MarkKind, Storyboard};
-use kvorum_sim::counts::counted;
 
 use super::colors::Colors;
 use super::stage::stage;

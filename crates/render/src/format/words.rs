@@ -1,12 +1,12 @@
 //! The page's words for roles, for the safety of an entry and for the sides of a partition.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{
     BlockedOn, CommittedData, DiskWaiter, Membership, NodeView, Part, RaftDeviation, RoleView,
     Safety, Shape, Status, Summary, is_unasked,
 };
 use kvorum_raft::{Config, NodeId, Rule, Rules, majority};
 use kvorum_sim::cluster::{Obstacle, ObstacleKind};
-use kvorum_sim::counts::counted;
 
 /// The kinds of messages, as legends and tables name them.
 pub const MESSAGES: [(Shape, &str); 13] = [

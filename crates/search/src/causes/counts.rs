@@ -1,9 +1,9 @@
 //! Traces a false number that a leader keeps for a follower, such as the one by which it has
 //! counted a follower that lacks an entry.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_raft::{Index, NodeId, count};
 use kvorum_sim::cluster::ProgramStep;
-use kvorum_sim::counts::counted;
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 

@@ -3,10 +3,10 @@
 
 use std::fmt;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Time;
 
 use super::{Linearizability, Property};
-use crate::counts::counted;
 
 /// The result of checking one property.
 #[derive(Clone, Debug, PartialEq, Eq)]

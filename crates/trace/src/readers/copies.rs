@@ -1,7 +1,7 @@
 //! Restores a server's lines from the copy that a user has: the JSON of a log collector, or the
 //! screen of a terminal. Every line keeps its number.
 
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use serde::Deserialize;
 
 use super::formats::Format;

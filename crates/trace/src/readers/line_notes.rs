@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 
 use super::statement::SourceLine;
 use super::{LogFile, lines};

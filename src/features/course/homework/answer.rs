@@ -1,7 +1,7 @@
 //! Describes a submission to the student who is about to hand it in.
 
 use kvorum_course::{Answer, ExerciseProgram};
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 
 use crate::browser::page;
 use crate::features::course::homework::student_work::{SetAttempt, practice_in};

@@ -1,7 +1,7 @@
 //! A student's assignment: its parts, which of them are done, and a link to each.
 
 use kvorum_course::{AssignedSet, Assignment, PracticeSubmission, Slug};
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::is_sandboxed;

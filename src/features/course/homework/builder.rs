@@ -10,9 +10,9 @@ use gloo_timers::callback::Timeout;
 use kvorum_course::{
     Assignment, Challenge, Commands, Draft, DraftStart, Fact, Part, facts, is_early_enough,
 };
+use kvorum_determinism::text::counts::counted;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::counts::counted;
 use yew::{
     Callback, Html, component, hook, html, use_effect_with, use_force_update, use_memo, use_mut_ref,
 };

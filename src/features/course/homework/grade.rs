@@ -8,10 +8,10 @@ use kvorum_course::{
     ANSWER_MARK, Answer, BadHomework, Challenge, Entry, Grade, Grading, SolutionPoint, Submissions,
     homework_in,
 };
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::formats::packed::{fragment, places};
 use kvorum_playground::{Archive, Bookmark, Input};
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::counts::counted;
 use yew::{
     Callback, Html, Properties, UseStateSetter, component, html, use_effect_with, use_state,
 };

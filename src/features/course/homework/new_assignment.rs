@@ -4,8 +4,8 @@ use kvorum_course::{
     AssignedSet, Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, LESSONS,
     MAX_ASSIGNMENT_PARTS, Part, Slug, Talk,
 };
+use kvorum_determinism::text::counts::counted;
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::counts::counted;
 use yew::{
     Callback, Html, Properties, UseStateHandle, component, html, use_memo, use_state, use_state_eq,
 };

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use kvorum_course::{
     AssignedSet, CourseFile, Effort, Exercise, Lesson, Part, PracticeSubmission, Slug, pass_mark,
 };
+use kvorum_determinism::text::counts::counted;
 use kvorum_practice::{Kind, Kinds};
-use kvorum_sim::counts::counted;
 use yew::{Callback, Html, html};
 
 use crate::features::course::homework::student_work::{SetAttempt, StudentWork, best_attempt};

@@ -1,7 +1,7 @@
 //! The dialog that saves, loads and resets the visitor's progress.
 
 use kvorum_course::{Progress, Solutions};
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, MouseEvent, component, html, use_state, use_state_eq};
 
 use crate::browser::download::{download, saved_status};

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use kvorum_course::{CourseFile, LESSONS, Rehearsal, Talk};
+use kvorum_determinism::text::counts::counted;
 use kvorum_render::drawing::thumbnail::thumbnail;
-use kvorum_sim::counts::counted;
 use web_sys::{HtmlSelectElement, MouseEvent};
 use yew::{Callback, Html, Properties, component, html, use_memo, use_node_ref};
 

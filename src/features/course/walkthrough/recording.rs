@@ -1,7 +1,7 @@
 //! The guide's panel while a walkthrough is being recorded.
 
 use kvorum_course::RecordingStatus;
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use yew::{Callback, Html, html};
 
 use crate::features::course::buttons::{button, on_click};

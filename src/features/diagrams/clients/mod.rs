@@ -8,6 +8,7 @@ mod verdict;
 
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
 use kvorum_playground::history::operation_history::{
@@ -20,7 +21,6 @@ use kvorum_render::format::durations::span;
 use kvorum_render::format::sentences::abridged;
 use kvorum_render::geometry::axis::zoomed;
 use kvorum_render::geometry::operations::{Chart, ROW, height, known_span};
-use kvorum_sim::counts::counted;
 use web_sys::Document;
 use yew::{Callback, Html, component, html, use_state_eq};
 

@@ -1,9 +1,9 @@
 //! The verdict above the chart of operations, and the operations that support it.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::history::operation_history::{Bar, KeyHistory, OperationStatus, Operations};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::abridged;
-use kvorum_sim::counts::counted;
 use yew::{Html, html};
 
 use super::describe_operation;

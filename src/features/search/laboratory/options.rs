@@ -1,8 +1,8 @@
 //! The form behind *Search options*.
 
+use kvorum_determinism::text::counts::grouped;
 use kvorum_playground::projection::rules::{RuleView, properties};
 use kvorum_playground::search::shard::{FaultKind, MAX_SWARM_NODES};
-use kvorum_sim::counts::grouped;
 use yew::{Callback, Html, UseStateHandle, html};
 
 use super::settings::{SearchSettings, Target};

@@ -1,10 +1,10 @@
 //! Reports a search's progress and its result.
 
+use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::search::coordinator::{SearchPhase, Status};
 use kvorum_playground::search::shard::{SearchHit, Size};
 use kvorum_render::format::clock::clock_text;
-use kvorum_sim::counts::{counted, grouped};
 use yew::{Callback, Html, MouseEvent, html};
 
 /// The box below the search's buttons. It's rendered even before the first search, because screen

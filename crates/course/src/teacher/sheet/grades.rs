@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum_determinism::lists::and_list;
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
+use kvorum_determinism::text::lists::and_list;
 
 use super::layout::{GradeColumn, SheetStudent};
 use super::matching::{RowFinder, RowMatch};

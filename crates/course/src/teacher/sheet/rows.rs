@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use csv::{ReaderBuilder, Terminator, WriterBuilder};
-use kvorum_determinism::lists::and_list;
+use kvorum_determinism::text::lists::and_list;
 
 /// A message names at most this many rows.
 const MAX_LISTED_ROWS: usize = 10;

@@ -6,12 +6,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::rc::Rc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_raft::store::Command;
 use kvorum_raft::{Index, NodeId, Note, Term};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::check::Violation;
 use kvorum_sim::cluster::{Action, Answer, FactKind, Operation};
-use kvorum_sim::counts::counted;
 
 use crate::view::{CauseKind, CauseView, Spot};
 

@@ -5,6 +5,7 @@
 //! wait. A lesson pauses at that event instead. Either way, the run is the same at every playback
 //! speed, with or without the app.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::recording::replay::has_event_by;
 use kvorum_script::{
@@ -12,7 +13,6 @@ use kvorum_script::{
     help_lines, parse_statement,
 };
 use kvorum_sim::cluster::{Action, RequestId, RequestTrace, warning_after};
-use kvorum_sim::counts::counted;
 
 use super::console::{AnswerStyle, RunningScript};
 use super::job_control::AskedFrom;

@@ -3,10 +3,10 @@
 //! A remark says which event a step handled, which action an undo removed, or which branch still
 //! has the original events after the user acted in the past.
 
+use kvorum_determinism::text::counts::grouped;
 use kvorum_raft::Message;
 use kvorum_raft::store::Command;
 use kvorum_sim::cluster::{Action, Body, Flight, NextEvent, Operation};
-use kvorum_sim::counts::grouped;
 
 use crate::director::operation_label;
 use crate::history::run::ShownRun;

@@ -1,8 +1,8 @@
 //! The short labels of log entries, such as `city=Oslo`, `no-op`, and `+n6`.
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{EntryText, EntryView, NodeView};
 use kvorum_raft::{Config, NodeId, Payload};
-use kvorum_sim::counts::counted;
 
 use crate::data::write::Write;
 use crate::format::columns::{self, fitted, has_right_to_left, with_ellipsis};

@@ -3,11 +3,11 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_program::layout::StateField;
 use kvorum_raft::{Index, NodeId, Rule, Term};
 
 use super::super::property::{Evidence, Property, Violation};
-use crate::counts::counted;
 
 /// A step that Raft forbids, or one in which the program fails.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::text::shortened;
 use kvorum_program::layout::StateField;
 use kvorum_program::{EffectKind, Event};
 use kvorum_raft::{Index, NodeId, Term};
@@ -17,7 +18,6 @@ use super::misstep::Misstep;
 use super::votes::Vote;
 use super::{Blame, Finding, Mistake, NodeRecord, Steps, disk, entries, is_majority, runs_module};
 use crate::cluster::ProgramStep;
-use crate::counts::shortened;
 
 /// The maximum number of wrong steps to remember in addition to the first.
 const MAX_LATER_FINDINGS: usize = 64;

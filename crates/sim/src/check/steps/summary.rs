@@ -1,11 +1,12 @@
 //! Summarizes a node's memory and the event that it handled, for the report of a wrong step.
 
+use kvorum_determinism::text::counts::counted;
+use kvorum_determinism::text::shortened;
 use kvorum_program::layout::{STATEMENT, StateField, StateLayout};
 use kvorum_program::{ClientOp, Event, ProgramValue};
 use kvorum_raft::NodeId;
 
 use crate::cluster::ProgramStep;
-use crate::counts::{counted, shortened};
 
 // Longer values and events are cut off after this many characters.
 const MAX_VALUE_CHARS: usize = 60;

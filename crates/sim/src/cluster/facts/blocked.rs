@@ -3,12 +3,12 @@
 
 use std::fmt;
 
-use kvorum_determinism::lists::and_list_without_serial_comma;
+use kvorum_determinism::text::counts::{counted, noun};
+use kvorum_determinism::text::lists::and_list_without_serial_comma;
 use kvorum_raft::{Agreement, Index, NodeId, QuorumCount};
 
 use super::fact::Topic;
 use super::sentences::QuorumProgress;
-use crate::counts::{counted, noun};
 
 /// A node that can't make progress for now, and the reason why.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,6 +7,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::text::counts::{counted, noun};
 use kvorum_determinism::time::Time;
 use kvorum_program::Failure;
 use kvorum_raft::store::ClientId;
@@ -21,7 +22,6 @@ use crate::cluster::{
     Answer, Body, ClockChange, DiskRecovery, DiskState, Endpoint, Hop, Loss, MessageAction,
     Operation, RequestId, RoleKind,
 };
-use crate::counts::{counted, noun};
 
 /// Something that happened in the cluster, and when it happened.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,11 +3,11 @@
 
 use std::fmt;
 
+use kvorum_determinism::text::counts::counted;
 use kvorum_raft::{NodeId, Term, count};
 
 use super::fact::{FactKind, Fault, Topic};
 use crate::cluster::{Action, Hop, ProgramStep, RaftFields, RoleKind};
-use crate::counts::counted;
 
 /// A change to the Raft state in a program's memory. If the program doesn't track terms, `term` is
 /// 0. Index ranges include both ends, and `leads` says whether the node is the leader.

@@ -6,12 +6,11 @@
 
 use std::fmt;
 
+use kvorum_determinism::text::counts::{counted, noun};
 use kvorum_raft::{
     Agreement, NodeId, Note, Position, QuorumCount, ReadProof, RefusedVote, SnapshotAbort,
     StepDown, Term, TransferEnd, count,
 };
-
-use crate::counts::{counted, noun};
 
 /// Displays the position of a log's last entry, as in `term 2, index 6`, or `empty` if there is
 /// none.

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use kvorum_course::{FilledSheet, GradeSheet, Gradebook, MAX_SUBMISSION_BYTES, Task};
+use kvorum_determinism::text::counts::counted;
 use kvorum_script::text::decode;
-use kvorum_sim::counts::counted;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 use yew::{Html, html};

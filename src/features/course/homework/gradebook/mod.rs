@@ -18,7 +18,7 @@ use kvorum_course::{
     Assignment, Gradebook, GradedSubmission, PracticeSubmission, Submissions, Task, assigned_tasks,
     listed_answers, task_title,
 };
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use yew::{
     Callback, Html, MouseEvent, Properties, UseStateHandle, component, html, use_effect_with,
     use_memo, use_state, use_state_eq,

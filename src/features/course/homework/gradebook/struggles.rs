@@ -1,7 +1,7 @@
 //! The tasks and ideas that the class most often got wrong.
 
 use kvorum_course::{CommonMisconception, Gradebook, HardTask, Overview};
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use yew::{Html, html};
 
 use super::{Class, item_button};

@@ -1,7 +1,7 @@
 //! The table with a row for each student and a column for each task.
 
 use kvorum_course::{Gradebook, GradedSubmission, Mark, Student, StudentRecord, Task};
-use kvorum_sim::counts::counted;
+use kvorum_determinism::text::counts::counted;
 use yew::{Html, classes, html};
 
 use super::{Class, warning_box};

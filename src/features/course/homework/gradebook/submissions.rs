@@ -4,8 +4,8 @@ use kvorum_course::{
     GradedSubmission, Submissions, TRIALS_PER_EXERCISE, TaskResult, listed_answers,
     submissions_as_csv,
 };
+use kvorum_determinism::text::counts::counted;
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::counts::counted;
 use yew::{Html, html};
 
 use super::{Class, item_button};

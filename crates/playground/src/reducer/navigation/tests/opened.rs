@@ -1,6 +1,6 @@
 //! Runs that are opened from links, texts and storage: they begin at the instant that was shared.
 
-use kvorum_sim::counts::grouped;
+use kvorum_determinism::text::counts::grouped;
 
 use super::*;
 

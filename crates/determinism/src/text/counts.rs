@@ -1,7 +1,5 @@
-//! Formats counts with singular or plural nouns, and shortens long text. Use these functions for
-//! any sentence that contains a count.
-
-pub use kvorum_program::shortened;
+//! Formats counts with singular or plural nouns. Use these functions for any sentence that contains
+//! a count.
 
 /// Formats a number followed by its noun, such as `1 run` or `12,345 runs`.
 pub fn counted(number: u64, singular: &str, plural: &str) -> String {
