@@ -6,6 +6,7 @@ use std::fmt;
 use kvorum_course::{ANSWER_MARK, Answer};
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::Time;
+use kvorum_diagnosis::{Explanation, explain_stall};
 use kvorum_playground::history::operation_history::Bar;
 use kvorum_playground::view::{
     Contradiction, ContraryFact, NodeView, Part, RaftDeviation, Status, Verdict,
@@ -14,7 +15,6 @@ use kvorum_playground::{
     Archive, BadLink, Bookmark, Chain, Input, Playground, RUN_MARK, SavedRun, ViewSource,
 };
 use kvorum_script::{Failure, Question, Runner, parse_script};
-use kvorum_search::{Explanation, explain_stall};
 use kvorum_sim::check::{Judgments, Property, WrongStep};
 use kvorum_trace::Observation;
 use kvorum_trace::readers::is_trace;

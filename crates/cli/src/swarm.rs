@@ -10,14 +10,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use clap::Args;
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Duration;
+use kvorum_diagnosis::Explanation;
 use kvorum_playground::Archive;
 use kvorum_process::ticks::ProcessEngine;
 use kvorum_process::{interrupt, lock};
 use kvorum_raft::{Behavior, Rule};
 use kvorum_script::recording::VERSION;
 use kvorum_search::{
-    Background, Explanation, FaultChoice, MAX_SWARM_NODES, Report, Search, SearchJudgments,
-    ShrunkRun, play_trial,
+    Background, FaultChoice, MAX_SWARM_NODES, Report, Search, SearchJudgments, ShrunkRun,
+    play_trial,
 };
 use kvorum_sim::check::{MissingEvidence, Property};
 use kvorum_sim::cluster::{Action, FaultKind};

@@ -1,8 +1,9 @@
 //! The first wrong step of a program, as text and as JSON.
 
+use kvorum_diagnosis::{Cause, Explanation, explain};
 use kvorum_playground::Program;
 use kvorum_script::recording::Recording;
-use kvorum_search::{Cause, Explanation, ShrunkRun, explain};
+use kvorum_search::ShrunkRun;
 use kvorum_sim::check::WrongStep;
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};

@@ -19,7 +19,6 @@
 //! modules are:
 //!
 //! - `shrink.rs` reduces a failing run to a small counterexample.
-//! - `causes/` finds the lines in a user's program that led to a failure.
 //! - `programs.rs` adapts trials to nodes that run a user's program.
 //! - `bursts.rs` provides short trials for programs that don't implement Raft.
 //! - `fault_choice.rs` and [`scenarios`] define the faults and scenarios, which are also used to
@@ -28,7 +27,6 @@
 mod activity;
 mod aim;
 mod bursts;
-mod causes;
 mod fault_choice;
 mod judgments;
 pub mod lab;
@@ -55,7 +53,6 @@ use crate::aim::Aim;
 use crate::setup::{LaterFaults, Setup};
 
 pub use activity::Activity;
-pub use causes::{Cause, Explanation, explain, explain_stall};
 pub use fault_choice::{Background, Fault, FaultChoice};
 pub use judgments::SearchJudgments;
 pub use replay::Replay;

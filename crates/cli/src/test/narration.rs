@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::text::shortened;
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_diagnosis::{Explanation, explain_stall};
 use kvorum_raft::{NodeId, count};
 use kvorum_script::recording::replay::step_to_instant;
-use kvorum_search::{Explanation, ShrunkRun, explain_stall, split_votes};
+use kvorum_search::{ShrunkRun, split_votes};
 use kvorum_sim::check::{Evidence, Property, Run, applied_entries};
 use kvorum_sim::cluster::{
     Action, Body, Cluster, Flight, MessageAction, MessageId, MessageRef, ProgramStep, Server,

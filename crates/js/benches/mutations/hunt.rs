@@ -4,7 +4,8 @@ use std::fmt;
 use std::ops::RangeInclusive;
 
 use clap::ValueEnum;
-use kvorum_search::{Background, Explanation, Finding, Search, SteeredRun, SteeredSearch, explain};
+use kvorum_diagnosis::{Explanation, explain};
+use kvorum_search::{Background, Finding, Search, SteeredRun, SteeredSearch};
 use kvorum_sim::check::{Property, WrongStep};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;

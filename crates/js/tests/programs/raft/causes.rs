@@ -1,6 +1,6 @@
 //! A report leads from the line that did the harm to the line that has the mistake.
 
-use kvorum_search::{Explanation, explain};
+use kvorum_diagnosis::{Explanation, explain};
 use kvorum_sim::check::WrongStep;
 
 use super::mistakes::RAFT;

@@ -1,6 +1,7 @@
 //! A Raft with snapshots, or with reads that need no entry, is judged and searched like any other.
 
-use kvorum_search::{Effort, Explanation, Finding, explain, shrink};
+use kvorum_diagnosis::{Explanation, explain};
+use kvorum_search::{Effort, Finding, shrink};
 use kvorum_sim::check::{Judgment, Property, WrongStep};
 
 use super::styles::edited;

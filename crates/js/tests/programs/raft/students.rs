@@ -1,11 +1,12 @@
 //! Bugs as students make them, in Rafts with helpers, an outbox, batches and reads without an
 //! entry: each is found, with its line.
 
+use kvorum_diagnosis::{Explanation, explain, explain_stall};
 use kvorum_js::JavaScript;
 use kvorum_raft::store::Word;
 use kvorum_script::recording::Recording;
 use kvorum_script::{Runner, Verbosity};
-use kvorum_search::{Explanation, Finding, explain, explain_stall};
+use kvorum_search::Finding;
 use kvorum_sim::check::Property;
 use kvorum_sim::program::install;
 use test_support::sweep;

@@ -6,8 +6,8 @@ use kvorum_sim::cluster::ProgramStep;
 use kvorum_sim::program::{EffectKind, Evaluation, ProgramValue, SiteKind};
 
 use super::Cause;
+use super::relevance::Topics;
 use super::slice::Slice;
-use super::topics::Topics;
 
 pub(super) struct PastStep {
     /// Its index in the history.

@@ -11,9 +11,9 @@ use kvorum_sim::program::{EffectKind, Evaluation, Event, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
+use super::relevance::{MAIN, PEERS, SIDE, Topics, name_of};
 use super::slice::Slice;
-use super::topics::{MAIN, PEERS, SIDE, Topics, name_of};
-use super::{Cause, Explanation, counts};
+use super::{Cause, Explanation, follower_progress};
 
 /// How many of the last steps are looked at. They contain several heartbeats or elections.
 const LAST_STEPS: usize = 200;
@@ -94,7 +94,7 @@ fn lagging_follower(history: &History, leader: &PastStep) -> Option<Explanation>
              covers"
         )
     };
-    if let Some(belief) = counts::overestimated(history, leader, peer, has) {
+    if let Some(belief) = follower_progress::overestimated(history, leader, peer, has) {
         return belief.prefaced(&background);
     }
     let is_response = |past: &&PastStep| {

@@ -8,25 +8,25 @@
 //! The run is played again, to get all steps up to the wrong one (`history.rs`). The engine lists
 //! the expressions that a step evaluates, and `slice.rs` follows them back from the harm: to the
 //! conditions that let it happen, and to the values that they read. Of these, it prefers
-//! comparisons that mention the fields of the broken rule (`topics.rs`). Some causes lie in an
+//! comparisons that mention the fields of the broken rule (`relevance.rs`). Some causes lie in an
 //! earlier step. Kvorum knows what all nodes had at that time, so it can tell a false belief from a
 //! wrong calculation, and follows the belief to its origin: a number that a leader keeps for a
-//! follower (`counts.rs`), an election or a lost vote (`earlier.rs`), an applied entry
-//! (`answers.rs`), a snapshot (`stored.rs`), or a read that was put aside (`reads.rs`). Without a
-//! forbidden step, a run ends in an error (`errors.rs`), a broken property (`violations.rs`), or a
-//! stall (`stalls.rs`).
+//! follower (`follower_progress.rs`), an election or a lost vote (`earlier_steps.rs`), an applied
+//! entry (`answers.rs`), a snapshot (`snapshots.rs`), or a read that was put aside (`reads.rs`).
+//! Without a forbidden step, a run ends in an error (`errors.rs`), a broken property
+//! (`violations.rs`), or a stall (`stalls.rs`).
 
 mod answers;
-mod counts;
-mod earlier;
+mod earlier_steps;
 mod errors;
+mod follower_progress;
 mod history;
 mod past_step;
 mod reads;
+mod relevance;
 mod slice;
+mod snapshots;
 mod stalls;
-mod stored;
-mod topics;
 mod violations;
 
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ use kvorum_sim::check::{Evidence, Misstep, Violation, WrongStep};
 use kvorum_sim::program::{Evaluation, SiteKind, Source};
 
 use self::history::History;
-use self::topics::Topics;
+use self::relevance::Topics;
 
 /// The most causes of an explanation.
 const MAX_CAUSES: usize = 3;
@@ -132,14 +132,14 @@ pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explana
         sending.and_then(|line| history.wrong().origin(line)).map(|cause| (cause.line, cause.text));
     let harm = origin.as_ref().map(|(line, _)| *line).or(sending);
     let Explanation { background, causes: earlier, .. } =
-        earlier::explain(&history, &misstep, harm).unwrap_or_default();
+        earlier_steps::explain(&history, &misstep, harm).unwrap_or_default();
     // If an answer contradicts the node's own log, it does not matter how that log was committed.
     let is_misapplied = background.is_some()
         && matches!(misstep, Misstep::Broke(Violation { evidence: Evidence::NoOrder { .. }, .. }));
     let topics = if is_misapplied {
         Topics::new(&history.wrong().step)
     } else {
-        topics::of(&history.wrong().step, &misstep)
+        relevance::of(&history.wrong().step, &misstep)
     };
     let call = harm.and_then(|line| history.wrong().call_of_helper(line));
     let own = history.wrong().causes(call.as_ref().map(|call| call.line).or(harm), &topics);

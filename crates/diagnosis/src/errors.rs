@@ -7,16 +7,16 @@ use kvorum_sim::program::{Evaluation, Event, ProgramValue};
 
 use super::history::History;
 use super::past_step::PastStep;
+use super::relevance::name_of;
 use super::slice::Slice;
-use super::topics::name_of;
-use super::{Explanation, counts, stalls};
+use super::{Explanation, follower_progress, stalls};
 
 /// How many steps are played again to find a change.
 const MAX_EARLIER_STEPS: usize = 20;
 
 pub(super) fn explain(history: &History, harm: Option<u32>) -> Option<Explanation> {
     stalls::flood(history)
-        .or_else(|| counts::beyond_log(history, harm))
+        .or_else(|| follower_progress::beyond_log(history, harm))
         .or_else(|| unrestored_index(history, harm))
         .or_else(|| last_number(history, harm))
 }

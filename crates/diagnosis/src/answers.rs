@@ -10,9 +10,9 @@ use kvorum_sim::program::{ClientOp, EffectKind, Evaluation, Event, ProgramValue}
 
 use super::history::History;
 use super::past_step::PastStep;
+use super::relevance::{Focus, MAIN, SIDE, Topics, name_of};
 use super::slice::Slice;
-use super::topics::{Focus, MAIN, SIDE, Topics, name_of};
-use super::{Cause, Explanation, stored};
+use super::{Cause, Explanation, snapshots};
 
 /// The most lines that are named of the step that has applied an entry, beside the one that writes
 /// to the store.
@@ -80,7 +80,7 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     // The store has the key, and the table of executed requests has not.
     let key = write.command.key().to_string();
     let is_suspect = |data: &ProgramValue| data.to_string().contains(&key) != write.is_repeated;
-    if let Some(restored) = stored::restored_snapshot(history, first.index, is_suspect) {
+    if let Some(restored) = snapshots::restored_snapshot(history, first.index, is_suspect) {
         return restored.prefaced(&background);
     }
     let is_committed = |past: &&PastStep| count(past.step.after.commit_index) >= write.index;
@@ -119,7 +119,7 @@ fn tests_for_repetition<'e>(
             .site
             .fields
             .iter()
-            .any(|name| stored::collection(&applying.memory, name).is_some())
+            .any(|name| snapshots::collection(&applying.memory, name).is_some())
     };
     let guards = Slice::new(evaluations, Some(write.site.first_line)).guards();
     let call = write.parent.and_then(|parent| evaluations.get(parent));
@@ -154,7 +154,7 @@ pub(super) fn unearned_answer(history: &History) -> Option<Explanation> {
     );
     let answer = past.decision_for(line).map(|cause| past.dated(cause));
     let evaluations = arrival.evaluations();
-    let waits = stored::changed_collections(past, arrival, &evaluations).last();
+    let waits = snapshots::changed_collections(past, arrival, &evaluations).last();
     // The node could have given up the request when it stepped down.
     let steps_down =
         |past: &&PastStep| past.step.before.is_leader() && !past.step.after.is_leader();

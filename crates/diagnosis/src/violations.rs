@@ -8,8 +8,8 @@ use kvorum_sim::program::{EffectKind, Event};
 
 use super::history::History;
 use super::past_step::PastStep;
-use super::topics::{MAIN, Topics, name_of};
-use super::{Cause, Explanation, counts};
+use super::relevance::{MAIN, Topics, name_of};
+use super::{Cause, Explanation, follower_progress};
 
 pub(super) fn explain(history: &History, evidence: Evidence) -> Option<Explanation> {
     let own = match evidence {
@@ -37,7 +37,7 @@ fn sender(history: &History, field: StateField) -> Option<Explanation> {
 /// A leader that tells each follower how far to commit may have trusted a false number.
 fn misled_commit(history: &History, index: Index) -> Option<Explanation> {
     let (leader, line) = history.making_of(history.wrong())?;
-    counts::overcounted(history, leader, Some(line), index)
+    follower_progress::overcounted(history, leader, Some(line), index)
         .or_else(|| sender(history, StateField::Commit))
 }
 

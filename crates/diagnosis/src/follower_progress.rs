@@ -10,8 +10,8 @@ use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 use super::Explanation;
 use super::history::History;
 use super::past_step::PastStep;
+use super::relevance::{MAIN, Topics, name_of, sets};
 use super::slice::Slice;
-use super::topics::{MAIN, Topics, name_of, sets};
 
 /// A number that a memory keeps for a peer, such as `matchIndex.n2`.
 #[derive(Clone, Debug, PartialEq)]

@@ -9,9 +9,9 @@ use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, SiteKind}
 
 use super::history::History;
 use super::past_step::PastStep;
+use super::relevance::{self, MAIN, Topics, name_of, sets};
 use super::slice::Slice;
-use super::topics::{self, MAIN, Topics, name_of, sets};
-use super::{Cause, Explanation, answers, counts, errors, reads, stored, violations};
+use super::{Cause, Explanation, answers, errors, follower_progress, reads, snapshots, violations};
 
 pub(super) fn explain(
     history: &History,
@@ -20,7 +20,7 @@ pub(super) fn explain(
 ) -> Option<Explanation> {
     match misstep {
         Misstep::UnsafeCommit { index, .. } => unsaved_copy(history, *index)
-            .or_else(|| counts::overcounted(history, history.wrong(), harm, *index)),
+            .or_else(|| follower_progress::overcounted(history, history.wrong(), harm, *index)),
         Misstep::NoMajority { .. } => unreset_tally(history, misstep, harm),
         Misstep::SecondVote { .. }
         | Misstep::Broke(Violation { evidence: Evidence::TwoVotes { .. }, .. }) => {
@@ -34,7 +34,7 @@ pub(super) fn explain(
         Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
         Misstep::CommitWentBack => first_change_of_log(history.wrong()),
         Misstep::Failed(_) => errors::explain(history, harm),
-        Misstep::SnapshotTerm { .. } => stored::index_without_term(history.wrong()),
+        Misstep::SnapshotTerm { .. } => snapshots::index_without_term(history.wrong()),
         Misstep::UnsavedEntry(_) => place_of_save(history.wrong(), StateField::Log),
         Misstep::UnsavedVote { .. } => place_of_save(history.wrong(), StateField::Vote),
         Misstep::NoTimer => stopped_timer(history).or_else(|| role_without_timer(history)),
@@ -66,7 +66,7 @@ fn unsaved_copy(history: &History, index: Index) -> Option<Explanation> {
 fn unreset_tally(history: &History, misstep: &Misstep, harm: Option<u32>) -> Option<Explanation> {
     let step = &history.wrong().step;
     let evaluations = history.wrong().evaluations();
-    let counted = Slice::new(&evaluations, harm).names(&topics::of(step, misstep));
+    let counted = Slice::new(&evaluations, harm).names(&relevance::of(step, misstep));
     let of_paper: Vec<_> =
         StateField::ALL.into_iter().filter_map(|field| name_of(step, field)).collect();
     // The tally is the first thing that a vote changes.
@@ -161,7 +161,7 @@ fn lost_vote(history: &History) -> Option<Explanation> {
     let evaluations = loss.evaluations();
     let change = evaluations
         .iter()
-        .rfind(|evaluation| sets(&evaluation.site, &name) && !topics::saves(&evaluation.site));
+        .rfind(|evaluation| sets(&evaluation.site, &name) && !relevance::saves(&evaluation.site));
     let line = change.map(|change| change.site.first_line);
     // Clearing the vote is right for a new term, so the mistake may be the call.
     let call = change.and_then(|change| evaluations.get(change.parent?));
@@ -197,7 +197,7 @@ fn place_of_save(past: &PastStep, field: StateField) -> Option<Explanation> {
     let place =
         evaluations.iter().rposition(|evaluation| evaluation.site.mutates.contains(&name))?;
     let (change, later) = (&evaluations[place], &evaluations[place..]);
-    if let Some(save) = later.iter().find(|evaluation| topics::saves(&evaluation.site)) {
+    if let Some(save) = later.iter().find(|evaluation| relevance::saves(&evaluation.site)) {
         return late_save(past, save.site.first_line);
     }
     let is_beside = |evaluation: &&Evaluation| {

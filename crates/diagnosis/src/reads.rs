@@ -7,10 +7,10 @@ use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
+use super::relevance::{Focus, MAIN, PEERS, SIDE, Topics};
 use super::slice::Slice;
-use super::stored::changed_collections;
-use super::topics::{Focus, MAIN, PEERS, SIDE, Topics};
-use super::{Cause, Explanation, counts};
+use super::snapshots::changed_collections;
+use super::{Cause, Explanation, follower_progress};
 
 /// `None` if the request has an entry, or the node's state was new enough.
 pub(super) fn stale_read(
@@ -51,7 +51,7 @@ pub(super) fn stale_read(
          only {known}. {node} {reason}"
     );
     if rival.is_some()
-        && let Some(count) = counts::inherited(history, harm)
+        && let Some(count) = follower_progress::inherited(history, harm)
     {
         return count.prefaced(&background);
     }

@@ -6,7 +6,7 @@ use kvorum_sim::program::{Evaluation, Event, ProgramValue, SiteKind};
 
 use super::history::History;
 use super::past_step::PastStep;
-use super::topics::{last_part, name_of};
+use super::relevance::{last_part, name_of};
 use super::{Cause, Explanation};
 
 /// The most lines that are named of the step that has restored a snapshot.

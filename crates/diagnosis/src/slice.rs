@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_sim::program::{Evaluation, Site, SiteKind};
 
-use super::topics::Topics;
+use super::relevance::Topics;
 
 /// The distances in the slice. An evaluation that only passes a value on adds a third of them.
 const TO_VARIABLE: i32 = 9;
