@@ -14,7 +14,7 @@ use kvorum_sim::cluster::{
 use super::made::{Part, assert_made, block, code, read, table};
 use super::source::{Item, items, names_of_table};
 
-const SCRIPT: &str = "crates/script/src/lib.rs";
+const SCRIPT: &str = "crates/script/src/syntax/mod.rs";
 
 /// An expectation of each kind.
 const EXPECTATIONS: &[&str] = &[
@@ -220,9 +220,8 @@ fn waits() -> String {
         Ok(Some(Command::Wait(wait @ Wait::For(_)))) => variant(&wait),
         other => panic!("{line}: {other:?}"),
     };
-    let span =
-        items("crates/script/src/wait.rs", "Wait").into_iter().filter(|item| item.name == "For");
-    let all = span.chain(items("crates/script/src/wait.rs", "Condition")).collect();
+    let span = items(SCRIPT, "Wait").into_iter().filter(|item| item.name == "For");
+    let all = span.chain(items(SCRIPT, "Condition")).collect();
     let table = table(&["Command", "When the wait ends"], kinds(all, WAITS, kind));
     format!(
         "{table}\nBy default, the script fails if the condition isn't met within {} of cluster \
@@ -251,7 +250,7 @@ fn questions() -> String {
     };
     // The page's buttons ask for a broken property and for a field of a program's memory; the
     // language does not.
-    let mut all = items("crates/script/src/question.rs", "Question");
+    let mut all = items("crates/script/src/syntax/question.rs", "Question");
     all.retain(|item| !["Broken", "Field"].contains(&item.name.as_str()));
     table(&["Question", "What it explains"], kinds(all, QUESTIONS, kind))
 }

@@ -19,7 +19,9 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{Behavior, UnknownBehavior};
 use kvorum_sim::cluster::{Action, ClusterConfig, DiskState};
 
-use crate::{Command, KNOWN_BEHAVIOR, Mistake, PerformedAction, Runner, parse_script};
+use crate::syntax::Command;
+use crate::syntax::error::Mistake;
+use crate::syntax::parse::{KNOWN_BEHAVIOR, parse_script};
 
 pub use limits::{LIMITS, Limits};
 
@@ -142,16 +144,6 @@ impl RecordingError {
 }
 
 impl Recording {
-    /// The recording of everything that a script has done so far.
-    pub fn of(runner: &Runner) -> Self {
-        let timed = |PerformedAction { events, at, action }: &PerformedAction| TimedAction {
-            when: Instant { events: *events, at: *at },
-            action: action.clone(),
-        };
-        let cluster_config = runner.run().cluster().cluster_config();
-        Self { cluster_config, actions: runner.done().iter().map(timed).collect() }
-    }
-
     /// Parses a recording's text. Fails on an unknown header or behavior, a syntax error, a line
     /// that is not allowed or out of order, or too many bytes or actions.
     pub fn parse(text: &str) -> Result<Self, RecordingError> {

@@ -12,11 +12,12 @@ use winnow::prelude::ModalResult;
 
 use super::parse::words::{In, ParserState, Words, expected, optional};
 use super::parse::{command, requests};
-use super::{Command, Curl};
+use crate::http::Curl;
+use crate::syntax::Command;
 
 /// How the parser resolves aliases.
 #[derive(Clone, Debug, Default)]
-pub(super) enum Aliases {
+pub(crate) enum Aliases {
     /// The nodes are not known yet.
     #[default]
     Unknown,
@@ -51,11 +52,11 @@ impl fmt::Display for AliasError {
 }
 
 impl UnresolvedCommand {
-    pub(super) fn new(text: &str) -> Self {
+    pub(crate) fn new(text: &str) -> Self {
         Self(text.to_string())
     }
 
-    pub(super) fn is_program(&self) -> bool {
+    pub(crate) fn is_program(&self) -> bool {
         self.0.starts_with("program")
     }
 
@@ -88,7 +89,7 @@ impl UnresolvedCommand {
 const PLACEHOLDER_NODE: NodeId = NodeId(1);
 
 /// Resolves `leader`, if that is the next word.
-pub(super) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
+pub(crate) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
     let leader = match &input.state.aliases {
         Aliases::Refused => return None,
         Aliases::Unknown => Some(PLACEHOLDER_NODE),
@@ -98,7 +99,7 @@ pub(super) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
 }
 
 /// Resolves `all`, if that is the next word, to the nodes that the command applies to.
-pub(super) fn all(
+pub(crate) fn all(
     input: In<'_, '_>,
     command: &'static str,
     applies_to: fn(Status) -> bool,

@@ -1,18 +1,19 @@
 //! The parser of the script language. Errors give the column and what was expected there.
 //!
-//! `winnow` splits a line into words. The first word selects a row of the table in `grammar.rs`,
-//! whose function parses the rest. Those functions are in the folder `parse`, grouped by subject.
+//! `winnow` splits a line into words. The first word selects a row of the table in
+//! `syntax/grammar.rs`, whose function parses the rest. Those functions are in this folder, grouped
+//! by subject.
 
-pub(super) mod expectation;
-pub(super) mod logs;
-pub(super) mod machines;
-pub(super) mod members;
-pub(super) mod network;
-pub(super) mod repeat;
-pub(super) mod requests;
-pub(super) mod settings;
-pub(super) mod values;
-pub(super) mod words;
+pub(crate) mod expectation;
+pub(crate) mod logs;
+pub(crate) mod machines;
+pub(crate) mod members;
+pub(crate) mod network;
+pub(crate) mod repeat;
+pub(crate) mod requests;
+pub(crate) mod settings;
+pub(crate) mod values;
+pub(crate) mod words;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
@@ -21,9 +22,9 @@ use winnow::prelude::{ModalResult, Parser};
 use winnow::stream::Stream;
 
 use super::aliases::{Aliases, UnresolvedCommand};
+use super::error::Mistake;
 use super::grammar::{GRAMMAR, ParseFn, Reader};
-use super::mistake::Mistake;
-use super::{Command, Statement};
+use crate::syntax::{Command, Statement};
 use values::{duration, number};
 use words::{
     In, ParserState, Words, at_end, bare, clause, expected, one_of, optional, skip_space, word,
@@ -49,7 +50,7 @@ pub fn parse_recorded(line: &str) -> Option<Command> {
 }
 
 /// Whether a line parses as a statement.
-pub(super) fn reads(line: &str) -> bool {
+pub(crate) fn reads(line: &str) -> bool {
     line_of_statement.parse(words_of(line)).is_ok_and(|statement| statement.is_some())
 }
 
@@ -69,7 +70,7 @@ pub fn parse_script(text: &str) -> Result<Vec<(usize, Command)>, Mistake> {
 }
 
 /// The statements of a script with their line numbers.
-pub(super) fn statements(text: &str) -> impl Iterator<Item = Result<(usize, Statement), Mistake>> {
+pub(crate) fn statements(text: &str) -> impl Iterator<Item = Result<(usize, Statement), Mistake>> {
     (1..).zip(text.lines()).filter_map(|(line, text)| match parse_statement(text) {
         Ok(statement) => Some(Ok((line, statement?))),
         Err(mistake) => Some(Err(Mistake { line, ..mistake })),
@@ -121,7 +122,7 @@ fn statement(input: In<'_, '_>) -> ModalResult<Statement> {
 }
 
 /// The words of a command, up to the end of the line or, in braces, of the command.
-pub(super) fn command(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn command(input: In<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let text = input.input;
     match first_word(input)? {
@@ -172,7 +173,7 @@ fn in_background(input: In<'_, '_>, action: Action) -> Command {
 pub const KNOWN_BEHAVIOR: &str =
     "a simulation version that this release of Kvorum supports (you may need to upgrade)";
 
-pub(super) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {
     let nodes = word(input, "a cluster size from 1 to 51", |text| {
         let size: u32 = text.parse().ok()?;
         (1..=u32::try_from(MAX_NODES).ok()?).contains(&size).then_some(size)
@@ -184,7 +185,7 @@ pub(super) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(Command::Cluster(ClusterConfig { nodes, seed }, behavior))
 }
 
-pub(super) fn at(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn at(input: In<'_, '_>) -> ModalResult<Command> {
     let at = Time::ZERO + duration(input)?;
     skip_space(input);
     let counts = input.starts_with(|c: char| c.is_ascii_digit());

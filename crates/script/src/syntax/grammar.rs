@@ -9,13 +9,13 @@ use super::parse::repeat::repeat;
 use super::parse::words::In;
 use super::parse::{at, cluster, logs, machines, members, network, requests, settings};
 use super::question::question;
-use super::{Command, Statement};
+use crate::syntax::{Command, Statement};
 
 /// Reads the words after a command's name.
-pub(super) type ParseFn<T> = fn(In<'_, '_>) -> ModalResult<T>;
+pub(crate) type ParseFn<T> = fn(In<'_, '_>) -> ModalResult<T>;
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Reader {
+pub(crate) enum Reader {
     Command(ParseFn<Command>),
     /// Needs a line of its own, and can't be a part of `repeat` or `at`.
     Statement(ParseFn<Statement>),
@@ -29,7 +29,7 @@ pub struct Form {
     pub help: &'static str,
     /// A valid line.
     pub example: &'static str,
-    pub(super) reader: Reader,
+    pub(crate) reader: Reader,
 }
 
 impl Form {

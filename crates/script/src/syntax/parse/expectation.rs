@@ -12,7 +12,9 @@ use super::values::{
 use super::words::{
     In, bare, comes, expected, keyword, measured, name, optional, skip_space, word,
 };
-use crate::{Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait, expected_index};
+use crate::syntax::{
+    Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait, expected_index,
+};
 
 pub(crate) fn wait(input: In<'_, '_>) -> ModalResult<Wait> {
     let Some(condition) = condition(input)? else {

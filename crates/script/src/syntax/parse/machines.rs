@@ -8,8 +8,8 @@ use super::members::nodes;
 use super::values::{duration, node, offset, rate};
 use super::words::{In, at_end, expected, name, optional, skip_space};
 use super::{act, act_all};
-use crate::Command;
-use crate::aliases::all;
+use crate::syntax::Command;
+use crate::syntax::aliases::all;
 
 /// Parses an action whose only argument is a node.
 pub(crate) fn on_node(action: fn(NodeId) -> Action, input: In<'_, '_>) -> ModalResult<Command> {

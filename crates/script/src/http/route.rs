@@ -5,7 +5,7 @@ use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 
 use super::{CurlAnswer, Listing};
-use crate::mistake::nearest;
+use crate::spelling::nearest;
 
 /// The meaning of an HTTP request.
 #[derive(Clone, Debug, PartialEq, Eq)]

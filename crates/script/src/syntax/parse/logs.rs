@@ -4,7 +4,8 @@ use kvorum_board::{Board, migrate};
 use winnow::prelude::ModalResult;
 
 use super::words::{In, expected, skip_space};
-use crate::{Statement, parse_script};
+use crate::syntax::Statement;
+use crate::syntax::parse::parse_script;
 
 /// The expected input after `logs`. [`problem`] has the details.
 pub(crate) const REACHABLE_LOGS: &str = "logs that Raft can produce, such as 5 6 7 / 5 8 / 5 8";

@@ -9,8 +9,8 @@ use winnow::prelude::ModalResult;
 use super::act;
 use super::values::{chance, duration, integer, node, node_or, number, range, read_chance};
 use super::words::{In, at_end, clause, expected, keyword, name, optional, skip_space, word};
-use crate::Command;
 use crate::examples::{Example, gaps};
+use crate::syntax::Command;
 
 pub(crate) fn snapshot(input: In<'_, '_>) -> ModalResult<Command> {
     let every = if optional(input, "off") {

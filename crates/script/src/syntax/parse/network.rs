@@ -8,7 +8,7 @@ use winnow::stream::Stream;
 use super::values::{chance, duration, node, node_or, range, read_node};
 use super::words::{In, at_end, bare, expected, name, optional, skip_space, word};
 use super::{act, act_all};
-use crate::Command;
+use crate::syntax::Command;
 
 pub(crate) fn partition(input: In<'_, '_>) -> ModalResult<Command> {
     let mut groups = vec![vec![node(input)?]];

@@ -1,5 +1,5 @@
-//! The conditions that a script waits for: how they are checked, and their text. The runner asks
-//! after every event, and so does a playground that follows a script.
+//! Checks the conditions that a script waits for. The runner asks after every event, and so does a
+//! playground that follows a script.
 
 use std::fmt;
 
@@ -10,46 +10,10 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Answer, Cluster, RequestId, RequestTrace, Server, Status};
 use kvorum_sim::program::layout::StateField;
 
-use super::Expect;
 use super::expect::{
     CheckResult, HIDDEN_STATE_ERROR, RaftState, UnmetExpectation, check_reached, has_field, unmet,
 };
-
-/// A condition or an answer that a script waits for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Wait {
-    /// The given amount of cluster time has passed.
-    For(Duration),
-    /// Waits until a condition is met, for at most [`Wait::LIMIT`] of cluster time unless
-    /// `for at most` is given.
-    Until { condition: Condition, at_most: Option<Duration> },
-}
-
-impl Wait {
-    /// How long a script waits for something before it fails, in cluster time.
-    pub const LIMIT: Duration = Duration::from_secs(60);
-
-    /// Waits for a condition, with the default limit.
-    pub fn until(condition: Condition) -> Self {
-        Self::Until { condition, at_most: None }
-    }
-}
-
-/// Something that a script waits for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Condition {
-    /// One of the running nodes is a leader.
-    Leader,
-    /// No requests are waiting for a response.
-    Idle,
-    /// At least one running member knows that the entry is committed. With `on all`, every running
-    /// member must know.
-    Commit { index: Index, on_all: bool },
-    /// All running members have applied every entry in their logs and have the same data.
-    Agree,
-    /// The expectation is met.
-    Met(Expect),
-}
+use crate::syntax::{Condition, Wait};
 
 impl Condition {
     /// Whether the condition is met; `answer` is the answer to the last request.
@@ -125,22 +89,6 @@ fn check_agreement(cluster: &Cluster) -> CheckResult {
     let applied = nodes(cluster).map(|node| (node.id(), count(node.last_applied())));
     check_reached(applied, longest.unwrap_or_default())?;
     unmet("the logs differ")
-}
-
-/// Completes "wait for": `a leader`, `entry 3 to be committed on all nodes`.
-impl fmt::Display for Condition {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Leader => write!(f, "a leader"),
-            Self::Idle => write!(f, "all requests to finish"),
-            Self::Agree => write!(f, "all stores to agree"),
-            Self::Commit { index, on_all: false } => write!(f, "entry {index} to be committed"),
-            Self::Commit { index, on_all: true } => {
-                write!(f, "entry {index} to be committed on all nodes")
-            }
-            Self::Met(_) => write!(f, "the expected state"),
-        }
-    }
 }
 
 /// A wait in progress: its target, its start, and its timeout.

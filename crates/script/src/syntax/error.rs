@@ -10,6 +10,7 @@ use winnow::error::{ContextError, StrContext, StrContextValue};
 use super::parse::logs::{self, REACHABLE_LOGS};
 use super::parse::reads;
 use super::parse::requests::WITHOUT_ONCE;
+use crate::spelling::nearest;
 
 /// The longest word and the longest line that are repeated in a mistake, in characters.
 const MAX_WORD_CHARS: usize = 40;
@@ -58,7 +59,7 @@ impl std::error::Error for Mistake {}
 
 impl Mistake {
     /// The mistake at this byte of a line.
-    pub(super) fn at(line: &str, offset: usize, error: &ContextError) -> Self {
+    pub(crate) fn at(line: &str, offset: usize, error: &ContextError) -> Self {
         let rest = line[offset..].trim_start();
         let found = rest.split_whitespace().next().unwrap_or_default();
         let mut words = Vec::new();
@@ -123,18 +124,4 @@ fn suggestion(line: &str, at: usize, found: &str, words: &[&'static str]) -> Opt
         lines.push(format!("{}\"{}\"", &line[..start], line[start..].trim_end()));
     }
     lines.into_iter().find(|line| reads(line)).or(near.map(str::to_string))
-}
-
-/// The word most similar to `found`, if any is close: up to a third of its letters (at least one)
-/// may be wrong, missing, extra or swapped. Words of one or two letters may differ only in case.
-pub fn nearest(found: &str, words: &[&'static str]) -> Option<&'static str> {
-    let lowercase = found.to_lowercase();
-    let distance = |word: &str| strsim::osa_distance(&lowercase, &word.to_lowercase());
-    let is_near = |word: &&str| match word.len() {
-        // Don't suggest the word itself, which was refused because it is repeated.
-        _ if *word == found => false,
-        0..=2 => distance(word) == 0,
-        length => distance(word) <= (length / 3).max(1),
-    };
-    words.iter().copied().filter(is_near).min_by_key(|word| distance(word))
 }

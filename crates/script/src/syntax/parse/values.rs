@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{Offset, Rate};
 use winnow::prelude::ModalResult;
 
 use super::words::{In, measured, word};
-use crate::aliases::leader;
+use crate::syntax::aliases::leader;
 
 pub(crate) fn node(input: In<'_, '_>) -> ModalResult<NodeId> {
     node_or(input, "a node such as n1")

@@ -3,7 +3,7 @@
 //! The interpreter keeps the place in the script, unrolls `repeat`, resolves `leader` and `all`,
 //! and splits `at` into its two parts. It has no cluster and no clock: a host asks for the next
 //! [`Step`], performs it in its own kind of time, and asks again. The hosts are
-//! [`Runner`](crate::Runner), a playground, and a cluster of real processes.
+//! [`Runner`](crate::run::runner::Runner), a playground, and a cluster of real processes.
 
 use std::collections::VecDeque;
 
@@ -11,12 +11,13 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, Operation, YOU};
 
-use crate::parse::statements;
+use crate::http::{Curl, CurlAnswer, action_of};
 use crate::recording::VERSION;
-use crate::{
-    AliasError, Command, Curl, CurlAnswer, Expect, Mistake, Question, Statement, UnresolvedCommand,
-    Wait, action_of,
-};
+use crate::syntax::aliases::{AliasError, UnresolvedCommand};
+use crate::syntax::error::Mistake;
+use crate::syntax::parse::statements;
+use crate::syntax::question::Question;
+use crate::syntax::{Command, Expect, Statement, Wait};
 
 /// One thing that a script asks of its host.
 #[derive(Clone, Debug, PartialEq, Eq)]

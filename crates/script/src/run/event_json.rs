@@ -11,7 +11,7 @@ use serde::Serialize;
 
 /// The description of an event, captured before it is processed.
 #[derive(Serialize)]
-pub(super) struct Event {
+pub(crate) struct Event {
     at_us: u64,
     kind: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,7 +52,7 @@ struct Line<'a> {
 
 impl Event {
     /// The next event of a cluster.
-    pub(super) fn next(cluster: &mut Cluster) -> Option<Self> {
+    pub(crate) fn next(cluster: &mut Cluster) -> Option<Self> {
         let (at, upcoming) = cluster.upcoming()?;
         let (kind, node, request, mail) = match upcoming {
             NextEvent::Timer(node) => ("timer", Some(node.to_string()), None, None),
@@ -89,7 +89,7 @@ impl Mail {
 
 /// The line for a processed event, or for an action if `event` is `None`. It lists the messages
 /// after the first `sent`, and the sentences `told`.
-pub(super) fn line(event: Option<Event>, cluster: &Cluster, sent: u64, told: &[String]) -> String {
+pub(crate) fn line(event: Option<Event>, cluster: &Cluster, sent: u64, told: &[String]) -> String {
     let network = cluster.network();
     let mut sends: Vec<Mail> =
         network.flights().filter(|flight| flight.id.0 > sent).map(Mail::of).collect();
@@ -101,6 +101,6 @@ pub(super) fn line(event: Option<Event>, cluster: &Cluster, sent: u64, told: &[S
 }
 
 /// The line for a script's command or output.
-pub(super) fn note(kind: &'static str, text: &str) -> String {
+pub(crate) fn note(kind: &'static str, text: &str) -> String {
     serde_json::to_string(&BTreeMap::from([(kind, text)])).unwrap_or_default()
 }

@@ -62,7 +62,7 @@ impl fmt::Display for Question {
 }
 
 /// Reads the words after `why`.
-pub(super) fn question(input: In<'_, '_>) -> ModalResult<Question> {
+pub(crate) fn question(input: In<'_, '_>) -> ModalResult<Question> {
     let id = node(input)?.0;
     skip_space(input);
     let start = input.checkpoint();

@@ -11,12 +11,17 @@ use kvorum_sim::cluster::{
 use kvorum_sim::program::Source;
 
 use super::answers::Answers;
-use super::curl::http_answer;
-use super::expect::UnmetExpectation;
-use super::grammar::help_lines;
-use super::recording::replay::{has_event_by, rest};
-use super::trace::{self, Event};
-use super::{AliasError, Command, Interpreter, Mistake, PendingWait, Step, Wait, WaitTimeout};
+use super::event_json::{self, Event};
+use crate::checks::expect::UnmetExpectation;
+use crate::checks::wait::{PendingWait, WaitTimeout};
+use crate::http::http_answer;
+use crate::recording::replay::{has_event_by, rest};
+use crate::recording::{Instant, Recording, TimedAction};
+use crate::run::interpreter::{Interpreter, Step};
+use crate::syntax::aliases::AliasError;
+use crate::syntax::error::Mistake;
+use crate::syntax::grammar::help_lines;
+use crate::syntax::{Command, Wait};
 
 /// Longer sentences are truncated in the transcript.
 const MAX_SENTENCE_CHARS: usize = 200;
@@ -174,7 +179,7 @@ impl Runner {
         }
         match step {
             Step::Line(text) => self.transcript.push(match self.verbosity {
-                Verbosity::Events => trace::note("command", &text),
+                Verbosity::Events => event_json::note("command", &text),
                 Verbosity::Summary | Verbosity::Details => format!("> {text}"),
             }),
             Step::NewCluster(cluster_config, behavior) => {
@@ -269,7 +274,7 @@ impl Runner {
             self.run.cluster_mut().take_facts().filter(|fact| details || !fact.what.is_detail());
         if self.verbosity == Verbosity::Events {
             let sentences: Vec<String> = facts.map(|fact| words(&fact)).collect();
-            self.transcript.push(trace::line(event, self.run.cluster(), sent, &sentences));
+            self.transcript.push(event_json::line(event, self.run.cluster(), sent, &sentences));
             return;
         }
         let sentence = |fact: Fact| format!("{} {}", fact.at, words(&fact));
@@ -280,8 +285,9 @@ impl Runner {
     fn print(&mut self, lines: impl IntoIterator<Item = String>) {
         let traces = self.verbosity == Verbosity::Events;
         let lines = lines.into_iter();
-        self.transcript
-            .extend(lines.map(|line| if traces { trace::note("output", &line) } else { line }));
+        self.transcript.extend(
+            lines.map(|line| if traces { event_json::note("output", &line) } else { line }),
+        );
     }
 
     fn wait_for_answer(&mut self, line: usize, id: RequestId) -> Result<Answer, Failure> {
@@ -342,5 +348,17 @@ pub fn spin(run: &mut Run, events: u64) {
         if run.step().is_none() {
             return;
         }
+    }
+}
+
+impl Recording {
+    /// The recording of everything that a script has done so far.
+    pub fn of(runner: &Runner) -> Self {
+        let timed = |PerformedAction { events, at, action }: &PerformedAction| TimedAction {
+            when: Instant { events: *events, at: *at },
+            action: action.clone(),
+        };
+        let cluster_config = runner.run().cluster().cluster_config();
+        Self { cluster_config, actions: runner.done().iter().map(timed).collect() }
     }
 }

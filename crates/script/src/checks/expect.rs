@@ -10,23 +10,23 @@ use kvorum_sim::cluster::{Answer, Cluster, RoleKind, Server, Status};
 use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::layout::StateField;
 
-use super::{Bound, Expect, ExpectedAnswer, NodeCondition, Scope, expected_index};
+use crate::syntax::{Bound, Expect, ExpectedAnswer, NodeCondition, Scope, expected_index};
 
 /// The error for expectations about state that programs don't expose.
-pub(super) const HIDDEN_STATE_ERROR: &str = "Kvorum can't see a custom program's store, members, \
+pub(crate) const HIDDEN_STATE_ERROR: &str = "Kvorum can't see a custom program's store, members, \
     leases, or snapshots; check its responses, memory, terms, votes, logs, or properties instead";
 
 /// The state of Figure 2, which our nodes and programs both have.
 #[derive(Default)]
-pub(super) struct RaftState<'a> {
+pub(crate) struct RaftState<'a> {
     term: Term,
     vote: Option<NodeId>,
     log: &'a [Entry],
-    pub(super) commit_index: u64,
+    pub(crate) commit_index: u64,
 }
 
 impl<'a> RaftState<'a> {
-    pub(super) fn of(server: &'a Server) -> Self {
+    pub(crate) fn of(server: &'a Server) -> Self {
         match (server.node(), server.shown()) {
             (Some(node), _) => Self {
                 term: node.current_term(),
@@ -46,7 +46,7 @@ impl<'a> RaftState<'a> {
 }
 
 /// Checks that every running program has this field, under any name.
-pub(super) fn has_field(cluster: &Cluster, field: StateField) -> CheckResult {
+pub(crate) fn has_field(cluster: &Cluster, field: StateField) -> CheckResult {
     let lacks = |server: &&Server| {
         let program = server.program().zip(server.memory());
         program.is_some_and(|(source, memory)| source.layout().memory.get(field, memory).is_none())
@@ -67,7 +67,7 @@ impl fmt::Display for UnmetExpectation {
     }
 }
 
-pub(super) type CheckResult = Result<(), UnmetExpectation>;
+pub(crate) type CheckResult = Result<(), UnmetExpectation>;
 
 /// Fails a check with this description of the actual state.
 pub fn unmet<T>(actual: impl Into<String>) -> Result<T, UnmetExpectation> {
@@ -257,7 +257,7 @@ fn check_commit(cluster: &Cluster, index: u64, bound: Bound, on: Scope) -> Check
 }
 
 /// Checks that all nodes have reached `goal`. The error names each lagging node and its index.
-pub(super) fn check_reached(
+pub(crate) fn check_reached(
     reached: impl Iterator<Item = (NodeId, u64)>,
     goal: u64,
 ) -> CheckResult {

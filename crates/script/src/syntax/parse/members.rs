@@ -8,7 +8,7 @@ use winnow::prelude::ModalResult;
 use super::in_background;
 use super::values::{node, node_or};
 use super::words::{In, at_end, clause, comes, optional};
-use crate::Command;
+use crate::syntax::Command;
 
 pub(crate) fn add(input: In<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;

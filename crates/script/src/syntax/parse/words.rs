@@ -9,7 +9,7 @@ use winnow::prelude::{ModalResult, Parser};
 use winnow::stream::{Stateful, Stream};
 use winnow::token::{any, none_of, take_till, take_while};
 
-use crate::aliases::{AliasError, Aliases};
+use crate::syntax::aliases::{AliasError, Aliases};
 
 /// The rest of a line, with the parser's state.
 pub(crate) type Words<'i> = Stateful<&'i str, ParserState>;

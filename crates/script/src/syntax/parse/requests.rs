@@ -9,9 +9,9 @@ use winnow::stream::Stream;
 use super::in_background;
 use super::values::{client, key, node, value};
 use super::words::{In, clause, expected, name, optional, skip_space, word};
-use crate::Command;
-use crate::aliases::Aliases;
-use crate::curl::{Curl, CurlAnswer, Route, parse_url};
+use crate::http::{Curl, CurlAnswer, Route, parse_url};
+use crate::syntax::Command;
+use crate::syntax::aliases::Aliases;
 
 /// An operation, and the node to send it to, if one is named.
 pub(crate) type ParsedRequest = (Operation, Option<NodeId>);

@@ -5,7 +5,7 @@ use winnow::stream::Stream;
 
 use super::command;
 use super::words::{In, comes, expected, skip_space, word};
-use crate::{Command, Repeat};
+use crate::syntax::{Command, Repeat};
 
 /// The most commands that a line can expand to.
 const MAX_COMMANDS: usize = 1_000;

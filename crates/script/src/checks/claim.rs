@@ -6,7 +6,9 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::Answer;
 
 use super::expect::{UnmetExpectation, unmet};
-use super::{Command, Mistake, parse_command};
+use crate::syntax::Command;
+use crate::syntax::error::Mistake;
+use crate::syntax::parse::parse_command;
 
 const EXPECT: &str = "expect ";
 const RIGHT: &str = "right";
