@@ -10,7 +10,8 @@ use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
-use kvorum_search::{Replay, scenarios};
+use kvorum_search::Replay;
+use kvorum_search::faults::scenarios;
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
     Action, Cluster, ClusterConfig, Consistency, LinkChange, Operation, YOU,

@@ -4,7 +4,8 @@
 use std::fmt;
 
 use kvorum_raft::NodeId;
-use kvorum_search::{Background, Effort, Search, lab};
+use kvorum_search::faults::lab;
+use kvorum_search::{Background, Effort, Search};
 use kvorum_sim::program::Source;
 use kvorum_sim::program::module::Part;
 

@@ -8,7 +8,7 @@ use kvorum_sim::program::Event;
 use super::Subject;
 use super::episode::Episode;
 use super::moves::Move;
-use crate::node_ids;
+use crate::trial::node_ids;
 
 /// The episode up to its wrong step, and the moves that make the leader depend on that follower.
 /// `None` for any other wrong step.

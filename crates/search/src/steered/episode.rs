@@ -18,7 +18,9 @@ use kvorum_sim::program::{Effect, EffectKind};
 use super::Subject;
 use super::features::{self, Feature, History};
 use super::moves::{Hold, KEYS, Move};
-use crate::{Activity, Finding, Trial, node_ids, requests, scenarios};
+use crate::faults::{requests, scenarios};
+use crate::statistics::activity::Activity;
+use crate::trial::{Finding, Trial, node_ids};
 
 /// Every message takes equally long, so that shrinking can leave one out without moving the others.
 const LATENCY: Duration = Duration::from_millis(2);

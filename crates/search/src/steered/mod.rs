@@ -74,9 +74,11 @@ use self::episode::Episode;
 use self::moves::Move;
 use self::shorten::shorten;
 use self::tactics::Tactic;
-use crate::{
-    Activity, Background, Finding, Report, Search, SearchJudgments, Trial, play_trial, split_votes,
-};
+use crate::faults::Background;
+use crate::statistics::activity::Activity;
+use crate::statistics::check_results::SearchJudgments;
+use crate::trial::stalls::split_votes;
+use crate::trial::{Finding, Report, Search, Trial, play_trial};
 
 /// The random stream of the steered search.
 const STREAM: u64 = 10;

@@ -11,7 +11,8 @@ use kvorum_sim::cluster::{FaultKind, Flight, Operation, RaftFields};
 use super::Subject;
 use super::episode::Episode;
 use super::features::{held_for, is_electable, nodes, tempting, usurpers, would_vote};
-use crate::{Background, node_ids, requests};
+use crate::faults::{Background, requests};
+use crate::trial::node_ids;
 
 /// The number of keys. Few keys make answers depend on each other.
 pub(super) const KEYS: u32 = 2;

@@ -8,7 +8,7 @@ use kvorum_sim::check::Property;
 use super::Subject;
 use super::episode::Episode;
 use super::moves::Move;
-use crate::Finding;
+use crate::trial::Finding;
 
 /// The most events of all episodes that are tried.
 const MAX_EVENTS: u64 = 20_000;

@@ -4,7 +4,8 @@ use std::future::pending;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::NodeId;
-use kvorum_search::{Fault, scenarios};
+use kvorum_search::Fault;
+use kvorum_search::faults::scenarios;
 use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::Kind;
 use kvorum_trace::trace::Mail;

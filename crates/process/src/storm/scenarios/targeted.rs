@@ -1,6 +1,7 @@
 //! Scenarios that wait until a leader has entries in flight, or a client has an answer.
 
-use kvorum_search::{Fault, scenarios};
+use kvorum_search::Fault;
+use kvorum_search::faults::scenarios;
 use kvorum_sim::cluster::Action;
 
 use crate::storm::nemesis::Nemesis;

@@ -4,7 +4,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_sim::cluster::FaultKind;
 
 use super::{Cast, KEY, MoveWriter};
-use crate::requests::{cas, delete, set};
+use crate::faults::requests::{cas, delete, set};
 use crate::steered::moves::{Move, Senders};
 
 /// The time in which a client without an answer has asked again.

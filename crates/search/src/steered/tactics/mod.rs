@@ -5,20 +5,20 @@
 //! parts once, and draws the rest. It assumes nothing about the program: if a move does not go as
 //! planned, the later ones are merely random.
 //!
-//! This file lists the tactics, `writer.rs` has their vocabulary, and the others have their moves.
+//! This file lists the tactics, `builder.rs` has their vocabulary, and the others have their moves.
 
+mod builder;
 mod clients;
 mod commits;
 mod reads;
 mod repairs;
 mod snapshots;
 mod votes;
-mod writer;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_sim::check::Misstep;
 
-use self::writer::{Cast, MoveWriter};
+use self::builder::{Cast, MoveWriter};
 use super::Subject;
 use super::episode::Episode;
 use super::moves::Move;

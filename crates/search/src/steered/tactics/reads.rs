@@ -3,7 +3,7 @@
 use kvorum_raft::NodeId;
 
 use super::{Cast, KEY, MoveWriter};
-use crate::requests::{read, set};
+use crate::faults::requests::{read, set};
 
 impl MoveWriter<'_> {
     pub(super) fn late_acknowledgments(&mut self, cast: &Cast) {

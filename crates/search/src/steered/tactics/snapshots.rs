@@ -4,7 +4,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{ClusterConfig, FaultKind, Server};
 
 use super::{Cast, KEY, MoveWriter};
-use crate::requests::{delete, set};
+use crate::faults::requests::{delete, set};
 use crate::steered::episode::Episode;
 use crate::steered::moves::{Hold, Move, Senders};
 

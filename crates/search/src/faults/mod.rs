@@ -1,7 +1,12 @@
-//! The list of faults, and the parser of `--faults`, for trials and storms alike.
+//! The faults, scenarios, and requests that searches use, both in simulated time and on real
+//! processes. This file lists the faults and parses `--faults`.
 //!
 //! Each engine has its own defaults, and names the faults that it supports to
 //! [`FaultChoice::check`].
+
+pub mod lab;
+pub(crate) mod requests;
+pub mod scenarios;
 
 use std::fmt;
 use std::str::FromStr;
@@ -139,7 +144,7 @@ impl FaultChoice {
         }
     }
 
-    /// The faults of trials: the kinds for a [`Search`](crate::Search), and the background.
+    /// The faults of trials: the kinds for a [`Search`](crate::trial::Search), and the background.
     pub fn for_trials(
         &self,
         defaults: &[FaultKind],
@@ -208,7 +213,7 @@ impl FromStr for FaultChoice {
     }
 }
 
-/// The faults that a trial may have whatever the kinds of its [`Search`](crate::Search) are.
+/// The faults that a trial may have whatever the kinds of its [`Search`](crate::trial::Search) are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Background {
     pub(crate) drop: bool,

@@ -7,7 +7,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::recording::Recording;
 use kvorum_sim::check::{Metric, Run};
 
-use crate::Fault;
+use crate::faults::Fault;
 
 /// The faults and the writes of some runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use kvorum_sim::cluster::FaultKind;
 use kvorum_sim::program::module::Part;
 
-use crate::Background;
+use crate::faults::Background;
 
 /// The faults that the lab's tester causes, or that its random timing can.
 pub const FAULTS: [FaultKind; 5] =

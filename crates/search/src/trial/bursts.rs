@@ -11,7 +11,8 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Cluster, FaultKind, FaultMix, Server, Status};
 
-use super::{Outcome, Search, Trial, node_ids, others, requests, scenarios};
+use crate::faults::{requests, scenarios};
+use crate::trial::{Outcome, Search, Trial, node_ids, others};
 
 /// The random stream of bursts.
 const STREAM: u64 = 9;
@@ -32,7 +33,7 @@ const FAVORITE: NodeId = NodeId(1);
 
 /// Whether this seed's trial is a burst. That requires all nodes to run a program that has state,
 /// but no term.
-pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
+pub(crate) fn is_due(cluster: &Cluster, seed: u64) -> bool {
     let has_no_terms = |server: &Server| {
         server.memory().is_some_and(|memory| !memory.visible_fields().is_empty())
             && server.shown().is_some_and(|shown| shown.current_term.is_none())
@@ -42,7 +43,7 @@ pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
 
 impl Search {
     /// Plays a burst, and then reads its key.
-    pub(super) fn burst(&self, trial: &mut Trial, seed: u64) -> Outcome {
+    pub(crate) fn burst(&self, trial: &mut Trial, seed: u64) -> Outcome {
         let mut rng = Rng::new(seed, STREAM);
         if rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill) {
             outage(trial, &mut rng)?;

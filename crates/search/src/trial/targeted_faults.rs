@@ -16,19 +16,20 @@ use kvorum_sim::cluster::{
     Workload, YOU,
 };
 
-use super::{Search, node_ids, others, scenarios};
+use crate::faults::scenarios;
+use crate::trial::{Search, node_ids, others};
 
 /// The random stream of aimed runs.
 const STREAM: u64 = 7;
 
 /// How the leaders of a run are attacked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Aim {
+pub(crate) struct Aim {
     /// The rule whose absence the attack should expose.
     rule: Rule,
     strike: Strike,
     /// The size of the cluster. Small clusters fail sooner, and are faster to simulate.
-    pub(super) nodes: u32,
+    pub(crate) nodes: u32,
     /// A leader is attacked at most this long after its election.
     within: Duration,
 }
@@ -69,7 +70,7 @@ impl Aim {
 
     /// The aim for a seed's run, and its random stream. About half of the runs get none, so that
     /// the search still finds what random faults find.
-    pub(super) fn draw(search: &Search, seed: u64) -> Option<(Self, Rng)> {
+    pub(crate) fn draw(search: &Search, seed: u64) -> Option<(Self, Rng)> {
         let mut rng = Rng::new(seed, STREAM);
         let is_possible = |aim: &&Self| {
             search.aimed_at.contains(&aim.rule)
@@ -82,7 +83,7 @@ impl Aim {
     }
 
     /// The kinds of faults that it consists of.
-    pub(super) fn kinds(&self) -> &'static [FaultKind] {
+    pub(crate) fn kinds(&self) -> &'static [FaultKind] {
         use FaultKind::{Clock, Cut, Fsync, Kill, Leader, Membership, Partition, Timeout};
         match self.strike {
             Strike::Part => &[Leader, Partition],
@@ -95,7 +96,7 @@ impl Aim {
     }
 
     /// The initial actions for this aim, in addition to those of every run.
-    pub(super) fn beginning(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
+    pub(crate) fn beginning(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
         let timing = Timing::default();
         match self.rule {
             // Entries of earlier terms arrive before those of this one.
@@ -142,7 +143,7 @@ impl Aim {
     /// A cluster under repeated attack commits nothing, so longer faults would count as a liveness
     /// violation. When liveness is the target, each leader has time to commit, and nodes are not
     /// restored.
-    pub(super) fn spans(&self) -> (Duration, Duration) {
+    pub(crate) fn spans(&self) -> (Duration, Duration) {
         match self.strike {
             Strike::Deafen => (Duration::from_secs(16), Duration::from_secs(9)),
             _ => (Duration::from_secs(5), Duration::from_millis(1_500)),
@@ -150,7 +151,7 @@ impl Aim {
     }
 
     /// How long a new leader is left alone: often only an instant.
-    pub(super) fn pause(&self, rng: &mut Rng) -> Duration {
+    pub(crate) fn pause(&self, rng: &mut Rng) -> Duration {
         if self.strike == Strike::Deafen {
             return self.within;
         }
@@ -159,7 +160,7 @@ impl Aim {
     }
 
     /// Attacks the leader, and restores the nodes hit by the previous attack.
-    pub(super) fn strike(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
+    pub(crate) fn strike(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
         let Some(leader) = cluster.leader() else { return recovery(cluster) };
         let others = others(&node_ids(cluster), leader);
         if self.strike == Strike::Deafen {
@@ -213,7 +214,7 @@ fn clock(node: NodeId, rate: u32) -> Action {
 }
 
 /// Restores all nodes and links, for when no new leader is elected.
-pub(super) fn recovery(cluster: &Cluster) -> Vec<Action> {
+pub(crate) fn recovery(cluster: &Cluster) -> Vec<Action> {
     let mut actions = revive_all(cluster);
     actions.push(Action::Heal);
     actions

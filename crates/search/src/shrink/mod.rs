@@ -14,6 +14,8 @@
 //! The entry point is [`shrink()`]. Its budget, [`Effort`], is measured in simulated events, so the
 //! shrinker doesn't need a clock.
 
+mod simplify;
+
 use std::collections::BTreeMap;
 
 use kvorum_determinism::digest::Digest;
@@ -23,8 +25,8 @@ use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Evidence, Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
-use super::programs::MAX_CATCH_UP;
-use super::{Replay, simpler};
+use super::replay::Replay;
+use super::trial::programs::MAX_CATCH_UP;
 
 /// The minimum number of nodes of a shrunk run: fewer don't show what a majority is.
 const MIN_NODES: u32 = 3;
@@ -387,7 +389,7 @@ impl Shrinker<'_> {
             let ClusterConfig { nodes, seed } = self.case.cluster_config;
             let without = |timed: &CaseAction| {
                 Some(CaseAction {
-                    action: simpler::without(&timed.action, NodeId(node))?,
+                    action: simplify::without(&timed.action, NodeId(node))?,
                     ..*timed
                 })
             };
@@ -404,7 +406,7 @@ impl Shrinker<'_> {
     fn simplify(&mut self) {
         let mut place = 0;
         while let Some(CaseAction { at, cut, action }) = self.case.actions.get(place).cloned() {
-            for action in simpler::simpler(&action) {
+            for action in simplify::simpler(&action) {
                 let mut actions = self.case.actions.clone();
                 if let Some(there) = actions.get_mut(place) {
                     *there = CaseAction { at, cut, action };

@@ -8,14 +8,15 @@ use kvorum_sim::cluster::{
     Workload, drift, later_fault,
 };
 
-use super::aim::Aim;
-use super::{Background, Search, Trial, node_ids, scenarios};
+use super::targeted_faults::Aim;
+use crate::faults::{Background, scenarios};
+use crate::trial::{Search, Trial, node_ids};
 
-pub(super) struct Setup {
-    pub(super) nodes: u32,
-    pub(super) mix: FaultMix,
+pub(crate) struct Setup {
+    pub(crate) nodes: u32,
+    pub(crate) mix: FaultMix,
     /// The longest pause between two faults.
-    pub(super) pace: Duration,
+    pub(crate) pace: Duration,
     /// If set, each message takes exactly this long.
     steady: Option<Duration>,
 }
@@ -25,14 +26,14 @@ pub(super) struct Setup {
 const LATER_STREAM: u64 = 6;
 
 /// Draws the faults of the kinds in `FaultKind::LATER`, independently of the others.
-pub(super) struct LaterFaults {
+pub(crate) struct LaterFaults {
     kinds: Vec<FaultKind>,
     rng: Rng,
 }
 
 impl LaterFaults {
     /// Draws the kinds; most runs have none.
-    pub(super) fn new(search: &Search, seed: u64) -> Self {
+    pub(crate) fn new(search: &Search, seed: u64) -> Self {
         let mut rng = Rng::new(seed, LATER_STREAM);
         let mut kinds: Vec<FaultKind> =
             FaultKind::LATER.into_iter().filter(|_| rng.range(0..=3) == 0).collect();
@@ -41,12 +42,12 @@ impl LaterFaults {
     }
 
     /// Whether these faults change the members.
-    pub(super) fn changes_members(&self) -> bool {
+    pub(crate) fn changes_members(&self) -> bool {
         self.kinds.contains(&FaultKind::Demote)
     }
 
     /// Draws a fault in about one call of three.
-    pub(super) fn draw(&mut self, cluster: &Cluster) -> Option<Action> {
+    pub(crate) fn draw(&mut self, cluster: &Cluster) -> Option<Action> {
         let kind = *self.rng.pick(&self.kinds)?;
         if self.rng.range(0..=2) == 0 { later_fault(kind, cluster, &mut self.rng) } else { None }
     }
@@ -55,7 +56,7 @@ impl LaterFaults {
 impl Setup {
     /// Draws a setup. Kinds that the search excludes are drawn too and then dropped, so that the
     /// others are the same as in any search.
-    pub(super) fn new(search: &Search, rng: &mut Rng) -> Self {
+    pub(crate) fn new(search: &Search, rng: &mut Rng) -> Self {
         let first = FaultKind::ALL.into_iter().filter(|kind| !kind.is_later());
         let mut kinds: Vec<FaultKind> = first.filter(|_| rng.range(0..=1) == 0).collect();
         kinds.retain(|kind| search.faults.contains(kind));
@@ -71,14 +72,14 @@ impl Setup {
     }
 
     /// The same setup for aimed faults.
-    pub(super) fn aimed(mut self, aim: &Aim) -> Self {
+    pub(crate) fn aimed(mut self, aim: &Aim) -> Self {
         self.nodes = aim.nodes;
         self.mix.kinds.extend(aim.kinds());
         self
     }
 
     /// The actions at the beginning: network, timing, snapshots, clients, clocks.
-    pub(super) fn beginning(
+    pub(crate) fn beginning(
         &self,
         cluster: &Cluster,
         background: Background,
@@ -137,7 +138,7 @@ impl Setup {
     }
 
     /// Repairs everything. In some runs a single node stays deaf: it sends, but receives nothing.
-    pub(super) fn repair(
+    pub(crate) fn repair(
         &self,
         trial: &mut Trial,
         later: &LaterFaults,

@@ -5,7 +5,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FaultKind, Operation};
 
 use super::KEY;
-use crate::requests::{read, set};
+use crate::faults::requests::{read, set};
 use crate::steered::Subject;
 use crate::steered::episode::Episode;
 use crate::steered::features::{is_electable, nodes};

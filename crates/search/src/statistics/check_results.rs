@@ -29,7 +29,7 @@ impl SearchJudgments {
     ) {
         // Every program must serve clients, whatever else it shows, unless it is a lab in its first
         // part.
-        let of_programs = if crate::programs::only_elects(run.cluster()) {
+        let of_programs = if crate::trial::programs::only_elects(run.cluster()) {
             Property::ElectionSafety
         } else {
             Property::Linearizability

@@ -12,7 +12,8 @@ use kvorum_sim::cluster::{
     YOU,
 };
 
-use super::{Outcome, QUIET, Search, Trial, requests, scenarios};
+use crate::faults::{requests, scenarios};
+use crate::trial::{Outcome, QUIET, Search, Trial};
 
 /// The random stream of the opening.
 const STREAM: u64 = 8;
@@ -27,10 +28,10 @@ const OPENING: Duration = Duration::from_millis(60);
 const MAX_ATTEMPTS: u32 = 4;
 
 /// How long a repaired cluster is watched while a node is behind.
-pub(super) const MAX_CATCH_UP: Duration = Duration::from_secs(40);
+pub(crate) const MAX_CATCH_UP: Duration = Duration::from_secs(40);
 
 /// Adapts a trial's action to a cluster with programs; `None` if it would have no effect.
-pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
+pub(crate) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
     match &mut action {
         // The trial's cluster may be smaller than the one that the nodes were chosen from.
         Action::Program { nodes, .. } => {
@@ -58,7 +59,7 @@ pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
 }
 
 /// Whether the nodes run a lab that is tested for its elections alone.
-pub(super) fn only_elects(cluster: &Cluster) -> bool {
+pub(crate) fn only_elects(cluster: &Cluster) -> bool {
     cluster.module().is_some_and(|module| !module.part.serves_clients())
 }
 
@@ -66,7 +67,7 @@ impl Search {
     /// Opens half of the trials with a contested election: two nodes time out together. Either each
     /// voter crashes right after its vote, or most messages arrive twice. Voting bugs then show
     /// within a few events.
-    pub(super) fn contest(&self, trial: &mut Trial, seed: u64) -> Outcome {
+    pub(crate) fn contest(&self, trial: &mut Trial, seed: u64) -> Outcome {
         let mut rng = Rng::new(seed, STREAM);
         if rng.range(0..=1) == 0 || !self.faults.contains(&FaultKind::Timeout) {
             return Ok(());
@@ -95,7 +96,7 @@ impl Search {
 
     /// Ends half of the trials with a power failure of all nodes, so that acknowledged writes
     /// survive only on disk.
-    pub(super) fn cut_power(&self, trial: &mut Trial, rng: &mut Rng) {
+    pub(crate) fn cut_power(&self, trial: &mut Trial, rng: &mut Rng) {
         if rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill) {
             let nodes: Vec<_> = (1..=trial.cluster().cluster_config().nodes).map(NodeId).collect();
             trial.attempt_all(scenarios::power_failure(&nodes));
@@ -115,7 +116,7 @@ impl Trial {
 
     /// Reads the workload's keys from the repaired cluster. The judges then see a lost write, or
     /// that no answer comes.
-    pub(super) fn read_back(&mut self, keys: u32) -> Outcome {
+    pub(crate) fn read_back(&mut self, keys: u32) -> Outcome {
         if only_elects(self.cluster()) {
             return self.await_leader();
         }
@@ -130,7 +131,7 @@ impl Trial {
     }
 
     /// Waits until the connected nodes have applied all committed entries, or the judge objects.
-    pub(super) fn await_followers(&mut self) -> Outcome {
+    pub(crate) fn await_followers(&mut self) -> Outcome {
         let last_action = self.recording.actions.last().map(|timed| timed.when.at);
         let end = last_action.unwrap_or_default() + MAX_CATCH_UP;
         let is_wanted = self.wanted.is_none_or(|wanted| wanted == Property::CatchUp);
@@ -142,7 +143,7 @@ impl Trial {
     }
 
     /// Repeats a request until it has an answer, or the judge of liveness misses one.
-    pub(super) fn insist(&mut self, operation: Operation) -> Outcome {
+    pub(crate) fn insist(&mut self, operation: Operation) -> Outcome {
         let request = Action::Request { client: YOU, operation, via: None };
         for _ in 0..MAX_ATTEMPTS {
             let gives_up = self.cluster().now() + CLIENT_TIMEOUT;

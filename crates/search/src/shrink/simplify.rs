@@ -5,10 +5,10 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, LinkChange, Operation, Timing, Workload};
 
-use crate::others;
+use crate::trial::others;
 
 /// Simpler forms of an action, the simplest first.
-pub(super) fn simpler(action: &Action) -> Vec<Action> {
+pub(crate) fn simpler(action: &Action) -> Vec<Action> {
     match action {
         Action::Network(change) => links(*change).into_iter().map(Action::Network).collect(),
         Action::Link { from, to, change } => {
@@ -43,7 +43,7 @@ pub(super) fn simpler(action: &Action) -> Vec<Action> {
 
 /// The same action in a cluster without the node `gone`, with later nodes renumbered; `None` if it
 /// is about that node.
-pub(super) fn without(action: &Action, gone: NodeId) -> Option<Action> {
+pub(crate) fn without(action: &Action, gone: NodeId) -> Option<Action> {
     let name = |node: &NodeId| match node.0.cmp(&gone.0) {
         std::cmp::Ordering::Less => Some(*node),
         std::cmp::Ordering::Equal => None,

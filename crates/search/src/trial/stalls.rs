@@ -10,7 +10,8 @@ use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Evidence, Property, Run, has_connected_leader};
 use kvorum_sim::cluster::{Action, ClusterConfig, ServerEvent};
 
-use crate::{Finding, Replay, Trial};
+use crate::replay::Replay;
+use crate::trial::{Finding, Trial};
 
 /// A stall that goes on for this long after the judge's limit is no accident.
 const EXTRA_TIME: Duration = Duration::from_secs(25);
@@ -23,7 +24,7 @@ const GRACE: Duration = Duration::from_secs(1);
 
 impl Trial {
     /// Whether this run has ended with a stall that neither lasts nor recurs.
-    pub(super) fn has_bad_luck(&self) -> bool {
+    pub(crate) fn has_bad_luck(&self) -> bool {
         let Err(Finding::Broken(_, violation)) = self.check() else { return false };
         let lasts = match violation.evidence {
             Evidence::Stalled { .. } => self.lasts(|run| !has_connected_leader(run.cluster())),
