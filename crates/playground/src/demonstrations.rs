@@ -1,7 +1,8 @@
 //! Offers and starts the classic Raft demonstrations on the user's own cluster.
 //!
 //! A demonstration consists of ordinary actions, so it's recorded, shared, and undone like anything
-//! else. This module performs the opening step, and `director/guidance.rs` suggests the rest.
+//! else. This module performs the opening step, and `director/suggestions/guidance.rs` suggests the
+//! rest.
 //!
 //! These are free functions because methods of `Playground` become part of the public library.
 

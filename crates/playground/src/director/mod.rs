@@ -3,89 +3,70 @@
 //! The director explains what's happening in a series of captions called *beats*. There are two
 //! kinds:
 //!
-//! - Beats that report an event are queued and shown in turn. They come from `narrator.rs`,
-//!   `outcomes.rs`, `stranded.rs`, `summary.rs`, and `violation.rs`.
-//! - Beats that describe the current state fill the gaps between events. They come from
-//!   `situation.rs`, `election.rs`, `extensions.rs`, and `requests.rs`.
+//! - Beats that report an event are queued and shown in turn.
+//! - Beats that describe the current state fill the gaps between events.
 //!
-//! `reading.rs` collects the beats as the run advances, and `selection.rs` decides which one to
-//! show. A beat is dropped if it's no longer true. Each beat also carries a typed subject, which
-//! tells the app what to highlight.
+//! `beat/` defines a beat, and `captions/` contains the wording of both kinds, along with the
+//! explanations for the *Why?* button. `reading.rs` collects the beats as the run advances, and
+//! `selection.rs` decides which one to show. A beat is dropped if it's no longer true. Each beat
+//! also carries a typed subject, which tells the app what to highlight.
 //!
-//! At the *Auto* speed setting, `pace.rs` slows down for important moments and skips ahead when the
-//! nodes are only waiting for a timer. `tally.rs` tracks progress toward a majority, `reasons.rs`
-//! provides the explanations for the *Why?* button, and `path.rs` suggests what to try next.
-//! During a demonstration, `guidance.rs` makes those suggestions instead.
+//! At the *Auto* speed setting, `pace/` slows down for important moments and skips ahead when the
+//! nodes are only waiting for a timer. `suggestions/` chooses what to try next, including during a
+//! demonstration. `queries/` works out the facts that these modules need, such as a candidate's
+//! progress toward a majority.
 //!
 //! The director never modifies the run, so the same events occur at every speed. It keeps track of
 //! how much real time has passed during playback and chooses a speed for each millisecond. As a
 //! result, captions don't depend on the frame rate, and native tests can measure how long each one
 //! stays on screen.
 
-mod activity;
 mod beat;
-mod claim;
-mod cut;
-mod demonstration;
-mod election;
-mod extensions;
-mod guidance;
-mod latest_write;
-mod narrator;
+mod captions;
 mod opening;
-mod outcomes;
 mod pace;
-mod path;
-mod quorum;
+mod queries;
 mod reading;
-mod reasons;
-mod requests;
 mod selection;
-mod situation;
 mod stale;
-mod stranded;
-mod subject;
-mod summary;
-mod tally;
-mod violation;
+mod suggestions;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 use beat::Rank;
-use election::Election;
+use captions::election::Election;
+use captions::narrator::Narrator;
+use captions::situation::Situation;
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::Rules;
 use kvorum_sim::cluster::{Cluster, FactKind};
-use narrator::Narrator;
 use pace::{Pace, PaceRequest};
-use path::{Path, Progress};
+use queries::tally::ReachedTally;
 use reading::ReadPosition;
-use situation::Situation;
-use tally::ReachedTally;
+use suggestions::path::{Path, Progress};
 
+use self::captions::reasons;
+use self::queries::{quorum, tally};
 use crate::history::event_log::EventLog;
 use crate::history::stale_reads::StaleReads;
 use crate::view::{BranchDivergence, NodeView, TimeScale, View};
 
-pub(crate) use self::activity::is_informative_response;
-pub(crate) use self::quorum::reaches;
-pub(crate) use self::requests::operation_label;
-pub(crate) use self::situation::explain_missing_majority;
+pub(crate) use self::captions::requests::operation_label;
+pub(crate) use self::captions::situation::explain_missing_majority;
+pub(crate) use self::pace::activity::is_informative_response;
+pub(crate) use self::queries::quorum::reaches;
 pub use beat::{Beat, BeatKind};
-pub use cut::partition;
-pub use demonstration::{Demonstration, Guidance};
-pub use extensions::Extension;
-pub(crate) use extensions::differs_only_in_extensions;
-pub(crate) use guidance::Guide;
-pub use narrator::raft_words;
+pub use captions::extensions::Extension;
+pub(crate) use captions::extensions::differs_only_in_extensions;
+pub use captions::narrator::raft_words;
 pub use opening::seed_with_one_candidate;
 pub(crate) use pace::TICK;
-pub use path::Suggestion;
-pub use tally::{Tally, TallyKind};
-
-/// The minimum time that a beat about an event stays on screen.
-const READING_TIME: RealTime = RealTime::from_millis(2_200);
+pub use queries::tally::{Tally, TallyKind};
+pub use suggestions::cut::partition;
+pub use suggestions::demonstration::{Demonstration, Guidance};
+pub(crate) use suggestions::guidance::Guide;
+pub use suggestions::path::Suggestion;
 
 /// The minimum time between two descriptions of the state, which keeps the caption from flickering.
 const SITUATION_TIME: RealTime = RealTime::from_millis(400);

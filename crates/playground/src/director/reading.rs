@@ -3,9 +3,10 @@
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_sim::cluster::{Cluster, FactKind, Hold, Hop};
 
-use super::situation::{FirstTime, Situation};
-use super::tally::ReachedTally;
-use super::{BeatKind, Director, Scene, Tally, stale, summary, violation};
+use super::captions::situation::{FirstTime, Situation};
+use super::captions::{summary, violation};
+use super::queries::tally::ReachedTally;
+use super::{BeatKind, Director, Scene, Tally, stale};
 use crate::history::LogLine;
 use crate::view::BranchDivergence;
 

@@ -7,8 +7,9 @@ use kvorum_determinism::bounded::push_bounded;
 use kvorum_determinism::time::RealTime;
 
 use super::beat::{Beat, BeatKind, Rank};
-use super::situation::Situation;
-use super::{Director, REACTION_TIME, READING_TIME, SITUATION_TIME, Scene, time_to_read};
+use super::captions::situation::Situation;
+use super::pace::READING_TIME;
+use super::{Director, REACTION_TIME, SITUATION_TIME, Scene, time_to_read};
 
 /// The minimum time that the explanation of a stuck request stays on screen.
 const STUCK_READING_TIME: RealTime = RealTime::from_millis(3_000);

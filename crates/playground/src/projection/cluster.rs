@@ -1,7 +1,7 @@
 //! Builds the view of a whole cluster: its summary, nodes, network, committed data, and requests.
 
 mod nodes;
-mod requests;
+pub(crate) mod requests;
 
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::sorted::SortedSet;

@@ -210,7 +210,7 @@ fn an_entry_of_an_earlier_term_gets_no_tick() {
     let script = "cluster 3 seed 1\nraft paper\ntimeout n1\nwait until leader n1\nset a 1 via n1 once &
         wait until log 1 on n2\nkill n1\ntimeout n2\nwait until leader n2\nwait 500ms\nexpect log 1 on n3";
     runner.run_script(script).unwrap();
-    assert_eq!(crate::director::tally::tallies(runner.run().cluster(), None), []);
+    assert_eq!(crate::director::queries::tally::tallies(runner.run().cluster(), None), []);
 }
 
 #[test]

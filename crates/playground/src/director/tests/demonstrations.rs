@@ -9,7 +9,8 @@ use crate::director::BeatKind::{
     CaughtUp, Committed, Cut, Discarded, Elected, ElectionRepeated, Follows, GaveUp, Healed,
     MinorityWrite, NoOp, Read, Retry, Returned, Saved, SteppedDown, TermsRising, UnreplicatedWrite,
 };
-use crate::director::{Demonstration, Guidance, Suggestion, quorum};
+use crate::director::queries::quorum;
+use crate::director::{Demonstration, Guidance, Suggestion};
 use crate::tests::driver::{commands, go, opened};
 use crate::view::Speed;
 use crate::{Input, Playground, ServedStore};

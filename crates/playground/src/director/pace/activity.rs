@@ -4,8 +4,11 @@ use kvorum_determinism::time::RealTime;
 use kvorum_raft::{AppendResult, Message, Node, NodeId, Role};
 use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, RequestTrace, Server, Status};
 
-use super::situation::{has_manual_request, manual_requests, viable_candidates};
-use super::{quorum, requests};
+use crate::director::captions::requests;
+use crate::director::captions::situation::{
+    has_manual_request, manual_requests, viable_candidates,
+};
+use crate::director::queries::quorum;
 use crate::view::Shape;
 
 // Each of these constants is the real time that a message takes to cross the screen.
@@ -27,7 +30,7 @@ const BRIEF_FLIGHT: RealTime = RealTime::from_millis(300);
 
 /// What a cluster is doing, as far as the playback speed is concerned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Activity {
+pub(crate) enum Activity {
     /// Messages worth watching are in flight, and each should take this much real time.
     Messages(RealTime),
     /// Nothing will happen until an election timer runs out.
@@ -40,7 +43,7 @@ pub(super) enum Activity {
 
 impl Activity {
     /// Finds the most interesting thing that the cluster is doing.
-    pub(super) fn of(cluster: &Cluster, is_lesson_waiting: bool, is_first_write: bool) -> Self {
+    pub(crate) fn of(cluster: &Cluster, is_lesson_waiting: bool, is_first_write: bool) -> Self {
         let has_workload = cluster.workload().is_some();
 
         // A lesson may be about attempts that fail, and we can't predict which of a program's

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use kvorum_raft::{NodeId, majority};
 use kvorum_sim::cluster::{Cluster, Server};
 
-use super::beat::{Beat, BeatKind, names};
 use super::extensions::Extension;
-use super::quorum::{best_reach, current_leader};
+use crate::director::beat::{Beat, BeatKind, names};
+use crate::director::queries::quorum::{best_reach, current_leader};
 use crate::view::{NodeView, Safety, Subject};
 
 const MAJORITIES_OVERLAP: &str =
@@ -16,7 +16,7 @@ const MAJORITIES_OVERLAP: &str =
 /// Explains a caption in a few sentences. Returns `None` if there's nothing to add, as with a
 /// caption that only quotes the event log.
 #[inline(never)]
-pub(super) fn reason(cluster: &Cluster, beat: &Beat) -> Option<String> {
+pub(crate) fn reason(cluster: &Cluster, beat: &Beat) -> Option<String> {
     let voters = cluster.members().voters();
     let quorum = match voters.len() {
         1 => "the only voting node".to_string(),

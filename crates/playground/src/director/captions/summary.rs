@@ -7,15 +7,15 @@
 use kvorum_raft::{Agreement, Note, ReadProof};
 use kvorum_sim::cluster::{Cluster, FactKind, Fault, Topic, client_sentence};
 
-use super::beat::{About, Beat, BeatKind};
 use super::subject;
 use super::violation::blame;
+use crate::director::beat::{About, Beat, BeatKind};
 use crate::history::LogLine;
 use crate::view::Subject;
 
 /// Returns a caption for the latest notable line of each kind, in log order. A fast run produces
 /// too many lines to format them all.
-pub(super) fn beats<'a>(
+pub(crate) fn beats<'a>(
     lines: impl Iterator<Item = LogLine<'a>>,
     cluster: Option<&Cluster>,
 ) -> Vec<Beat> {
@@ -34,7 +34,7 @@ pub(super) fn beats<'a>(
 
 /// Like [`beat`], but adds what only the cluster can tell: which switched rule caused a violation,
 /// and whether a fault applies to both directions of a link.
-pub(super) fn beat_in_context(line: LogLine<'_>, cluster: Option<&Cluster>) -> Beat {
+pub(crate) fn beat_in_context(line: LogLine<'_>, cluster: Option<&Cluster>) -> Beat {
     let Some(cluster) = cluster else { return beat(line) };
 
     if let Some(violation) = line.violation()
@@ -70,7 +70,7 @@ fn describe_whole_link(cluster: &Cluster, fault: &Fault) -> Option<String> {
 }
 
 /// Turns a line of the event log into a caption with the same wording.
-pub(super) fn beat(line: LogLine<'_>) -> Beat {
+pub(crate) fn beat(line: LogLine<'_>) -> Beat {
     let mut beat = Beat::new(kind_of(line), line.node(), line.sentence().plain);
     beat.subject = subject_of(line);
     beat.about = match (line.fact(), line.topic()) {

@@ -4,7 +4,7 @@ use kvorum_raft::{Node, NodeId, QuorumCount, Rule, majority};
 use kvorum_sim::cluster::{Cluster, Server, Status};
 
 /// A node's status. A node that isn't in the cluster counts as down.
-pub(super) fn status(cluster: &Cluster, node: NodeId) -> Status {
+pub(crate) fn status(cluster: &Cluster, node: NodeId) -> Status {
     cluster.server(node).map_or(Status::Down, Server::status)
 }
 
@@ -18,17 +18,17 @@ pub(crate) fn reaches(cluster: &Cluster, node: NodeId, other: NodeId) -> bool {
 
 /// Counts the voters that a node can reach, including itself. In a joint configuration, this is the
 /// count for the set of voters that's further from a majority.
-pub(super) fn reach(cluster: &Cluster, node: &Node) -> QuorumCount {
+pub(crate) fn reach(cluster: &Cluster, node: &Node) -> QuorumCount {
     node.agreement_of(|voter| reaches(cluster, node.id(), voter)).half_that_lacks_most()
 }
 
-pub(super) fn has_majority(cluster: &Cluster, node: &Node) -> bool {
+pub(crate) fn has_majority(cluster: &Cluster, node: &Node) -> bool {
     reach(cluster, node).lacks() == 0
 }
 
 /// Counts the voters that the best-connected running voter can reach. The search stops at the first
 /// one that can reach a majority.
-pub(super) fn best_reach(cluster: &Cluster) -> QuorumCount {
+pub(crate) fn best_reach(cluster: &Cluster) -> QuorumCount {
     let (config_index, config) = cluster.committed_config();
     let voters = config.voters();
     let mut best = QuorumCount { agree: 0, needed: majority(voters), of: voters.len() };
@@ -53,7 +53,7 @@ pub(super) fn best_reach(cluster: &Cluster) -> QuorumCount {
 
 /// Whether a majority of the voters is in a later term than this node. That's always the case once
 /// a later term has had a leader, and it doesn't change when that leader stops.
-pub(super) fn is_outdated(cluster: &Cluster, node: NodeId) -> bool {
+pub(crate) fn is_outdated(cluster: &Cluster, node: NodeId) -> bool {
     let term_of = |id| {
         let server = cluster.server(id)?;
         Some(server.node().map_or(server.disk().durable().current_term, Node::current_term))
@@ -65,35 +65,35 @@ pub(super) fn is_outdated(cluster: &Cluster, node: NodeId) -> bool {
 }
 
 /// The running leader with the highest term, unless it's an old leader.
-pub(super) fn current_leader(cluster: &Cluster) -> Option<&Node> {
+pub(crate) fn current_leader(cluster: &Cluster) -> Option<&Node> {
     let leader = cluster.leader().filter(|leader| !is_outdated(cluster, *leader))?;
     cluster.server(leader)?.node()
 }
 
 /// The current leader, provided that it can reach a majority.
-pub(super) fn working_leader(cluster: &Cluster) -> Option<&Node> {
+pub(crate) fn working_leader(cluster: &Cluster) -> Option<&Node> {
     let leader = current_leader(cluster)?;
     has_majority(cluster, leader).then_some(leader)
 }
 
 /// A leader that can't reach a majority but doesn't give up, because check-quorum is off.
-pub(super) fn stranded_leader(cluster: &Cluster) -> Option<&Node> {
+pub(crate) fn stranded_leader(cluster: &Cluster) -> Option<&Node> {
     if cluster.settings().rules.on(Rule::CheckQuorum) {
         return None;
     }
     cluster.running_nodes().find(|node| node.is_leader() && !has_majority(cluster, node))
 }
 
-pub(super) fn majority_exists(cluster: &Cluster) -> bool {
+pub(crate) fn majority_exists(cluster: &Cluster) -> bool {
     best_reach(cluster).lacks() == 0
 }
 
-pub(super) fn has_cuts(cluster: &Cluster) -> bool {
+pub(crate) fn has_cuts(cluster: &Cluster) -> bool {
     cluster.network().cuts().next().is_some()
 }
 
 /// Tells the user what to do to bring a cluster without a majority closer to having one.
-pub(super) fn repair_hint(cluster: &Cluster) -> &'static str {
+pub(crate) fn repair_hint(cluster: &Cluster) -> &'static str {
     let voters = cluster.members().voters();
     let voters_with_status =
         |wanted| voters.iter().filter(|voter| status(cluster, **voter) == wanted).count();

@@ -7,14 +7,15 @@
 use kvorum_raft::{Node, NodeId, Note, Role, Term};
 use kvorum_sim::cluster::{Cluster, FactKind, Fault, RequestTrace};
 
-use super::beat::{Beat, BeatKind};
-use super::claim::Claim;
+use super::requests;
 use super::situation::viable_candidates;
-use super::{quorum, requests};
+use crate::director::beat::claim::Claim;
+use crate::director::beat::{Beat, BeatKind};
+use crate::director::queries::quorum;
 
 /// How far the narration of the current election has come.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Election {
+pub(crate) struct Election {
     phase: Phase,
     /// Whether the latest candidacy came straight from a timeout, rather than from a pre-vote or a
     /// leadership transfer.
@@ -40,7 +41,7 @@ enum Phase {
 
 impl Election {
     /// Restarts the narration after a win or a fault, and remembers how the latest candidacy began.
-    pub(super) fn record(&mut self, fact: &FactKind) {
+    pub(crate) fn record(&mut self, fact: &FactKind) {
         match fact {
             // Nodes that have lost their disks can hold another election for the same term.
             FactKind::Fault(Fault::Wiped(_)) => *self = Self::default(),
@@ -56,13 +57,13 @@ impl Election {
         }
     }
 
-    pub(super) fn end(&mut self) {
+    pub(crate) fn end(&mut self) {
         self.phase = Phase::Waiting;
     }
 
     /// Catches up with a cluster that has no working leader. The votes get a caption of their own
     /// only if `explains_votes` is set, because they arrive too quickly at the usual pace.
-    pub(super) fn advance(&mut self, cluster: &Cluster, explains_votes: bool) {
+    pub(crate) fn advance(&mut self, cluster: &Cluster, explains_votes: bool) {
         let term_of = |id| candidate_term(cluster.running_nodes().find(|node| node.id() == id)?);
         let mut candidates = viable_candidates(cluster);
         candidates.retain(|id| term_of(*id).is_none_or(|term| Some(term) > self.won_term));
@@ -96,7 +97,7 @@ impl Election {
     }
 
     /// The caption for the election's current phase.
-    pub(super) fn beat(self, cluster: &Cluster) -> Beat {
+    pub(crate) fn beat(self, cluster: &Cluster) -> Beat {
         match self.phase {
             Phase::Waiting => {
                 let text = describe_wait_for_timeout(cluster).to_string();
@@ -152,7 +153,7 @@ impl Election {
     }
 
     /// A shorter narration for a client that is waiting, so that its request isn't held up.
-    pub(super) fn beat_for_request(self, request: &RequestTrace) -> Beat {
+    pub(crate) fn beat_for_request(self, request: &RequestTrace) -> Beat {
         let label = requests::label(request);
         let beat = match self.phase {
             Phase::Waiting | Phase::PreVote(_) => {
@@ -205,7 +206,7 @@ fn describe_wait_for_timeout(cluster: &Cluster) -> &'static str {
 }
 
 /// The term in which a node is a candidate. A pre-vote doesn't count.
-pub(super) fn candidate_term(node: &Node) -> Option<Term> {
+pub(crate) fn candidate_term(node: &Node) -> Option<Term> {
     let is_candidate = matches!(node.role(), Role::Candidate(state) if !state.is_pre_vote());
     is_candidate.then(|| node.current_term())
 }

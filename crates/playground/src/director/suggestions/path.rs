@@ -11,9 +11,9 @@ use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_raft::{NodeId, Note, StepDown};
 use kvorum_sim::cluster::{Action, Consistency, FactKind, Fault, Hop, MAX_NODES, Operation, YOU};
 
-use super::beat::names;
 use super::cut::{is_voter, partition};
 use super::latest_write::LatestWrite;
+use crate::director::beat::names;
 use crate::view::{Membership, NodeView, Status, View};
 
 /// The key that the suggested requests use.
@@ -37,7 +37,7 @@ pub enum Suggestion {
 
 /// The steps of the path that the user has taken, with or without a suggestion.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Progress {
+pub(crate) struct Progress {
     /// The index in `CITIES` after the city that was written last, or 0 if none has been.
     next_city: usize,
     has_killed: bool,
@@ -45,24 +45,24 @@ pub(super) struct Progress {
     has_read: bool,
     has_added: bool,
     has_written_since_kill: bool,
-    pub(super) has_written: bool,
-    pub(super) is_last_write_from_demo: bool,
+    pub(crate) has_written: bool,
+    pub(crate) is_last_write_from_demo: bool,
     /// Whether a demonstration has written the key, and nobody has read the result yet.
-    pub(super) has_unread_demo_write: bool,
+    pub(crate) has_unread_demo_write: bool,
     /// Present while the latest fault is a partition.
-    pub(super) split: Option<Split>,
-    pub(super) latest_write: Option<LatestWrite>,
+    pub(crate) split: Option<Split>,
+    pub(crate) latest_write: Option<LatestWrite>,
 }
 
 /// The ways in which a partition has differed from the textbook's example.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Split {
-    pub(super) has_deposed_leader: bool,
+pub(crate) struct Split {
+    pub(crate) has_deposed_leader: bool,
 }
 
 impl Progress {
     /// Checks off the step of the path that this fact represents, if any.
-    pub(super) fn record(&mut self, fact: &FactKind) {
+    pub(crate) fn record(&mut self, fact: &FactKind) {
         self.update_split(fact);
         LatestWrite::update(&mut self.latest_write, fact);
 
@@ -128,28 +128,28 @@ impl Progress {
     }
 
     /// The next city in the rotation that isn't in use, so that writing it makes a visible change.
-    pub(super) fn next_unused_city(self, is_used: impl Fn(&str) -> bool) -> &'static str {
+    pub(crate) fn next_unused_city(self, is_used: impl Fn(&str) -> bool) -> &'static str {
         let mut cities = CITIES.into_iter().cycle().skip(self.next_city).take(CITIES.len());
         cities.find(|city| !is_used(city)).unwrap_or(CITIES[0])
     }
 }
 
 /// Everything that's needed to choose the next suggestion.
-pub(super) struct Path<'a> {
-    pub(super) view: &'a View,
-    pub(super) nodes: &'a [Rc<NodeView>],
-    pub(super) progress: Progress,
+pub(crate) struct Path<'a> {
+    pub(crate) view: &'a View,
+    pub(crate) nodes: &'a [Rc<NodeView>],
+    pub(crate) progress: Progress,
     /// Whether the nodes can handle the keys and values that the suggestions use.
-    pub(super) accepts_writes: bool,
+    pub(crate) accepts_writes: bool,
     /// Whether the leader needs a write before it can handle reads and membership changes.
-    pub(super) leader_awaits_write: bool,
+    pub(crate) leader_awaits_write: bool,
     /// Whether the captions are still explaining the previous step.
-    pub(super) is_narrating: bool,
+    pub(crate) is_narrating: bool,
 }
 
 impl Path<'_> {
     /// The next step to suggest, or `None` if the user should just watch for now.
-    pub(super) fn next_step(&self) -> Option<Suggestion> {
+    pub(crate) fn next_step(&self) -> Option<Suggestion> {
         let summary = &self.view.summary;
         let stopped_node = self.nodes.iter().find(|node| node.status != Status::Running);
         if summary.running < summary.quorum {
@@ -327,23 +327,23 @@ fn suggest(label: String, action: Action) -> Suggestion {
     Suggestion::Act(label, vec![action])
 }
 
-pub(super) fn city_key() -> Option<Key> {
+pub(crate) fn city_key() -> Option<Key> {
     Key::new(CITY_KEY).ok()
 }
 
-pub(super) fn set_city(city: &str, client: ClientId, via: Option<NodeId>) -> Option<Action> {
+pub(crate) fn set_city(city: &str, client: ClientId, via: Option<NodeId>) -> Option<Action> {
     let command = Command::Set { key: city_key()?, value: Value::new(city).ok()? };
     Some(Action::Request { client, operation: Operation::Write(command), via })
 }
 
 /// Suggests reading the city, either through the node `via` or wherever the client chooses.
-pub(super) fn suggest_read(via: Option<NodeId>) -> Option<Suggestion> {
+pub(crate) fn suggest_read(via: Option<NodeId>) -> Option<Suggestion> {
     let operation = Operation::Read { key: city_key()?, consistency: Consistency::default() };
     Some(suggest("Get city".into(), Action::Request { client: YOU, operation, via }))
 }
 
 /// Suggests resuming a paused node or restarting one that's down.
-pub(super) fn bring_back(node: NodeId, status: Status) -> Suggestion {
+pub(crate) fn bring_back(node: NodeId, status: Status) -> Suggestion {
     let action = match status {
         Status::Paused => Action::Resume(node),
         Status::Down | Status::Running => Action::Restart(node),

@@ -6,18 +6,18 @@ use kvorum_sim::cluster::{FactKind, Fault, Hop, Operation, RequestId};
 
 /// The most recent write, provided that its client retries when there's no response.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct LatestWrite {
+pub(crate) struct LatestWrite {
     id: RequestId,
     /// The node to which the client sent it last, or `None` once it has ended.
     target: Option<NodeId>,
     /// The node that was killed while the write was in progress, unless another fault followed.
     killed_node: Option<NodeId>,
     /// Whether the write depended on `killed_node`.
-    pub(super) is_interrupted: bool,
+    pub(crate) is_interrupted: bool,
 }
 
 impl LatestWrite {
-    pub(super) fn update(latest: &mut Option<Self>, fact: &FactKind) {
+    pub(crate) fn update(latest: &mut Option<Self>, fact: &FactKind) {
         if let FactKind::Request { id, client, operation: Operation::Write(_), hop, .. } = fact
             && matches!(hop, Hop::Sent { attempt: 1, .. })
             && latest.is_none_or(|write| write.id != *id)

@@ -10,10 +10,10 @@ use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 use kvorum_raft::{Change, Node, NodeId, Position, QuorumCount, majority};
 use kvorum_sim::cluster::{Answer, Cluster, Hop, Operation, RequestId};
 
-use super::beat::{Beat, BeatKind};
-use super::claim::Claim;
-use super::quorum;
 use super::requests::{is_failure, is_in_any_log, operation_label};
+use crate::director::beat::claim::Claim;
+use crate::director::beat::{Beat, BeatKind};
+use crate::director::queries::quorum;
 
 /// How many requests to remember.
 const MAX_RECORDS: usize = 32;
@@ -21,7 +21,7 @@ const MAX_RECORDS: usize = 32;
 /// The history of the latest manual requests. The cluster forgets a request once it has responded,
 /// but the request's entry may be overwritten much later.
 #[derive(Debug, Default)]
-pub(super) struct Outcomes {
+pub(crate) struct Outcomes {
     records: VecDeque<RequestRecord>,
 }
 
@@ -55,7 +55,7 @@ impl RequestRecord {
 impl Outcomes {
     /// Adds a step to a request's history, and starts that history if the request is new.
     #[inline(never)]
-    pub(super) fn record_hop(&mut self, id: RequestId, operation: &Operation, hop: Hop) {
+    pub(crate) fn record_hop(&mut self, id: RequestId, operation: &Operation, hop: Hop) {
         if self.find(id).is_none() {
             let record = RequestRecord {
                 id,
@@ -90,7 +90,7 @@ impl Outcomes {
 
     /// The caption for a request that has finished, whether it succeeded, failed, or timed out.
     #[inline(never)]
-    pub(super) fn caption_for_response(
+    pub(crate) fn caption_for_response(
         &self,
         cluster: &Cluster,
         id: RequestId,
@@ -207,7 +207,7 @@ fn describe_result(
 
 /// The caption for a manual write that the leader has just committed.
 #[inline(never)]
-pub(super) fn caption_for_commit(
+pub(crate) fn caption_for_commit(
     leader: NodeId,
     entry: Position,
     operation: &Operation,

@@ -6,19 +6,20 @@ use kvorum_sim::cluster::{
     Blockage, BlockedOn, Cluster, FactKind, Fault, Hop, Loss, Operation, RequestId, Server, Status,
 };
 
-use super::beat::{Beat, BeatKind, names};
-use super::claim::Claim;
 use super::extensions::{self, Extension};
 use super::outcomes::{self, Outcomes};
 use super::situation::{
     explain_missing_majority, has_manual_request, manual_requests, uncommitted_no_op,
 };
-use super::{quorum, stranded, summary};
+use super::{stranded, summary};
+use crate::director::beat::claim::Claim;
+use crate::director::beat::{Beat, BeatKind, names};
+use crate::director::queries::quorum;
 use crate::history::LogLine;
 
 /// Turns events into captions, and remembers the earlier events that later captions depend on.
 #[derive(Debug, Default)]
-pub(super) struct Narrator {
+pub(crate) struct Narrator {
     outcomes: Outcomes,
     /// The number of copies that the leader counted for its latest commit.
     last_commit_copies: Option<QuorumCount>,
@@ -42,7 +43,7 @@ pub(super) struct Narrator {
 impl Narrator {
     /// Records a request's progress, which the caption for its response will need. Call this for
     /// facts that don't go through [`Self::caption_for`], such as those in manual mode.
-    pub(super) fn record_request(&mut self, fact: &FactKind) {
+    pub(crate) fn record_request(&mut self, fact: &FactKind) {
         if let FactKind::Request { id, operation, hop, .. } = fact {
             self.outcomes.record_hop(*id, operation, *hop);
         }
@@ -51,14 +52,14 @@ impl Narrator {
     /// Cancels the "caught up" caption if this fact is a log truncation. A node overwrites entries
     /// and catches up in the same step, and only the overwrite should get a caption. Call this
     /// before [`Self::caption_for_recovery`].
-    pub(super) fn record_truncation(&mut self, fact: &FactKind) {
+    pub(crate) fn record_truncation(&mut self, fact: &FactKind) {
         if matches!(fact, FactKind::Server(_, Note::Truncated { .. })) {
             self.recovering_node = None;
         }
     }
 
     /// The caption for a line of the event log, or `None` if the line isn't worth one.
-    pub(super) fn caption_for(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
+    pub(crate) fn caption_for(&mut self, cluster: &Cluster, line: LogLine<'_>) -> Option<Beat> {
         // A line without a fact reports a violation.
         let Some(fact) = line.fact() else {
             return Some(summary::beat_in_context(line, Some(cluster)));
@@ -126,7 +127,7 @@ impl Narrator {
 
     /// The caption for a node that has found the current leader after a fault, or has caught up
     /// with it. Each fault gets at most one such caption.
-    pub(super) fn caption_for_recovery(&mut self, cluster: &Cluster) -> Option<Beat> {
+    pub(crate) fn caption_for_recovery(&mut self, cluster: &Cluster) -> Option<Beat> {
         if self.outdated_nodes.is_empty() && self.recovering_node.is_none() {
             return None;
         }
@@ -175,7 +176,7 @@ impl Narrator {
     }
 
     /// Stops waiting for nodes to recover.
-    pub(super) fn forget_recoveries(&mut self) {
+    pub(crate) fn forget_recoveries(&mut self) {
         self.outdated_nodes.clear();
         self.recovering_node = None;
     }

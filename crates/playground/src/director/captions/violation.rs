@@ -3,7 +3,7 @@
 use kvorum_raft::{Rule, RuleInfo, Rules};
 use kvorum_sim::cluster::Cluster;
 
-use super::beat::{Beat, BeatKind};
+use crate::director::beat::{Beat, BeatKind};
 
 /// Finds the one rule that differs between `ours` and `theirs`, provided that `ours` is the side
 /// that departs from the default. If several rules differ, no single one can be blamed.
@@ -22,7 +22,7 @@ fn only_switched_rule(ours: Rules, theirs: Rules) -> Option<&'static RuleInfo> {
 /// The caption for the first step at which the cluster diverges from a branch that runs with
 /// `other_rules`. It names the rule that makes the difference.
 #[inline(never)]
-pub(super) fn divergence(cluster: &Cluster, other_rules: Rules) -> Option<Beat> {
+pub(crate) fn divergence(cluster: &Cluster, other_rules: Rules) -> Option<Beat> {
     let RuleInfo { rule, guards, .. } = only_switched_rule(cluster.settings().rules, other_rules)?;
     let verb = if rule.on_by_default() { "breaks" } else { "follows" };
     Some(Beat::new(BeatKind::Breach, None, format!("This step {verb} the {rule} rule: {guards}.")))
@@ -30,7 +30,7 @@ pub(super) fn divergence(cluster: &Cluster, other_rules: Rules) -> Option<Beat> 
 
 /// The caption for a failed check, if exactly one rule has been switched and can be blamed for it.
 #[inline(never)]
-pub(super) fn blame(cluster: &Cluster, violation: &str) -> Option<Beat> {
+pub(crate) fn blame(cluster: &Cluster, violation: &str) -> Option<Beat> {
     let RuleInfo { rule, .. } = only_switched_rule(cluster.settings().rules, Rules::default())?;
     let state = if rule.on_by_default() { "off" } else { "on" };
     let text = format!("With the {rule} rule {state}, a check fails. {violation}.");

@@ -42,7 +42,7 @@ impl Demonstration {
     }
 
     /// The one of [`Self::CLASSICS`] that makes the same point.
-    pub(super) fn classic(self) -> Self {
+    pub(crate) fn classic(self) -> Self {
         match self {
             Self::ReplaySplit => Self::TwoLeaders,
             Self::WithoutPreVote => Self::RisingTerms,

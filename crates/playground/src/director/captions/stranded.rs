@@ -3,10 +3,12 @@
 use kvorum_raft::{Message, Node, NodeId, Position};
 use kvorum_sim::cluster::{Body, Cluster, Hop, RequestId, RequestTrace, Server, Status};
 
-use super::beat::{Beat, BeatKind, names};
-use super::claim::Claim;
+use super::requests;
 use super::situation::manual_requests;
-use super::{quorum, requests};
+use crate::director::beat::claim::Claim;
+use crate::director::beat::{Beat, BeatKind, names};
+use crate::director::queries::quorum;
+use crate::director::queries::requests::{has_entry, last_target};
 
 /// A pending request that a leader has appended to its log.
 struct Proposal<'a> {
@@ -24,12 +26,12 @@ fn latest_proposal(cluster: &Cluster) -> Option<Proposal<'_>> {
 
 /// The nodes that have an entry in their logs, including any that are down.
 fn holders(cluster: &Cluster, entry: Position) -> Vec<NodeId> {
-    cluster.servers().filter(|server| requests::has_entry(server, entry)).map(Server::id).collect()
+    cluster.servers().filter(|server| has_entry(server, entry)).map(Server::id).collect()
 }
 
 /// The caption for a write that has reached every node on the minority's side of a partition.
 #[inline(never)]
-pub(super) fn minority_write(cluster: &Cluster) -> Option<Beat> {
+pub(crate) fn minority_write(cluster: &Cluster) -> Option<Beat> {
     let Proposal { request, leader, entry } = latest_proposal(cluster)?;
     let needed = requests::shortfall(cluster, request)?.needed;
     if !quorum::majority_exists(cluster) {
@@ -58,7 +60,7 @@ pub(super) fn minority_write(cluster: &Cluster) -> Option<Beat> {
 
 /// The caption for a leader that has crashed with the only copy of a write.
 #[inline(never)]
-pub(super) fn unreplicated_write(cluster: &Cluster, crashed: NodeId) -> Option<Beat> {
+pub(crate) fn unreplicated_write(cluster: &Cluster, crashed: NodeId) -> Option<Beat> {
     let Proposal { request, entry, .. } = latest_proposal(cluster)?;
     if holders(cluster, entry) != [crashed] || has_entries_in_flight(cluster, crashed) {
         return None;
@@ -87,7 +89,7 @@ fn has_entries_in_flight(cluster: &Cluster, sender: NodeId) -> bool {
 
 /// The caption for a client that failed on the minority's side and is now trying the majority's.
 #[inline(never)]
-pub(super) fn retry_across_split(cluster: &Cluster, id: RequestId) -> Option<Beat> {
+pub(crate) fn retry_across_split(cluster: &Cluster, id: RequestId) -> Option<Beat> {
     let request = manual_requests(cluster).find(|request| request.id == id)?;
     let [earlier_hops @ .., (_, Hop::Sent { to: target, .. })] = &request.hops[..] else {
         return None;
@@ -97,7 +99,7 @@ pub(super) fn retry_across_split(cluster: &Cluster, id: RequestId) -> Option<Bea
     }
 
     let running_node = |id| cluster.running_nodes().find(|node| node.id() == id);
-    let previous = running_node(requests::last_target(earlier_hops)?)?;
+    let previous = running_node(last_target(earlier_hops)?)?;
     let has_crossed = cluster.network().is_cut(previous.id(), *target)
         && !quorum::has_majority(cluster, previous)
         && quorum::has_majority(cluster, running_node(*target)?);

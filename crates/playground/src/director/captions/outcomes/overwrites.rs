@@ -10,10 +10,11 @@ use kvorum_raft::{Index, NodeId, Position};
 use kvorum_sim::cluster::{Cluster, Operation, Server};
 
 use super::{Outcomes, RequestRecord};
+use crate::director::beat::claim::Claim;
 use crate::director::beat::{Beat, BeatKind, names};
-use crate::director::claim::Claim;
-use crate::director::quorum;
-use crate::director::requests::{has_entry, is_in_any_log, operation_label};
+use crate::director::captions::requests::{is_in_any_log, operation_label};
+use crate::director::queries::quorum;
+use crate::director::queries::requests::has_entry;
 
 /// An entry that was overwritten, and the request that it was appended for.
 #[derive(Clone, Copy)]

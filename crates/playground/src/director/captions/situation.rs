@@ -3,39 +3,40 @@
 use kvorum_raft::{Index, Node, NodeId, Payload, Position, QuorumCount, Role, count};
 use kvorum_sim::cluster::{BlockedOn, Cluster, Endpoint, Hold, RequestTrace, Status};
 
-use super::beat::{Beat, BeatKind, names};
-use super::claim::Claim;
 use super::election::Election;
-use super::{extensions, quorum, requests};
+use super::{extensions, requests};
+use crate::director::beat::claim::Claim;
+use crate::director::beat::{Beat, BeatKind, names};
+use crate::director::queries::quorum;
 
 /// The captions that could describe the cluster right now, and the facts needed to choose one.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Situation {
+pub(crate) struct Situation {
     /// The caption for the request or election that's in progress.
-    pub(super) progress: Option<Beat>,
+    pub(crate) progress: Option<Beat>,
     /// The caption for the latest request that can't make progress.
-    pub(super) stuck: Option<Beat>,
+    pub(crate) stuck: Option<Beat>,
     /// The caption for when nothing is happening. It's `None` while a request or election is under
     /// way, which includes the time that a response spends in flight.
-    pub(super) idle: Option<Beat>,
+    pub(crate) idle: Option<Beat>,
     /// Whether the leader's first message is still on its way to a node.
-    pub(super) is_leader_unheard: bool,
+    pub(crate) is_leader_unheard: bool,
     /// Whether the leader needs a write before it can handle reads and membership changes.
-    pub(super) leader_awaits_write: bool,
-    pub(super) lacks_majority: bool,
+    pub(crate) leader_awaits_write: bool,
+    pub(crate) lacks_majority: bool,
 }
 
 /// Which processes the viewer has yet to see. The first time, each is explained step by step.
 #[derive(Clone, Copy)]
-pub(super) struct FirstTime {
-    pub(super) write: bool,
-    pub(super) election: bool,
+pub(crate) struct FirstTime {
+    pub(crate) write: bool,
+    pub(crate) election: bool,
 }
 
 impl Situation {
     /// Describes the cluster's current state, and brings the narration of the `election` up to
     /// date.
-    pub(super) fn of(
+    pub(crate) fn of(
         cluster: &Cluster,
         is_playing: bool,
         first_time: FirstTime,
@@ -125,16 +126,16 @@ impl Situation {
 
 /// The pending requests that a person made, oldest first. They can come from the user, an HTTP
 /// client, or a student in a class, but not from a background workload.
-pub(super) fn manual_requests(cluster: &Cluster) -> impl Iterator<Item = &RequestTrace> {
+pub(crate) fn manual_requests(cluster: &Cluster) -> impl Iterator<Item = &RequestTrace> {
     cluster.request_traces().filter(|request| request.client.is_by_hand())
 }
 
-pub(super) fn has_manual_request(cluster: &Cluster) -> bool {
+pub(crate) fn has_manual_request(cluster: &Cluster) -> bool {
     manual_requests(cluster).next().is_some()
 }
 
 /// The candidates that can still get enough votes to win, including those in a pre-vote.
-pub(super) fn viable_candidates(cluster: &Cluster) -> Vec<NodeId> {
+pub(crate) fn viable_candidates(cluster: &Cluster) -> Vec<NodeId> {
     let is_hopeless = |id| {
         cluster.blocked(id).is_some_and(|blockage| matches!(blockage.on, BlockedOn::Votes { .. }))
     };
@@ -294,7 +295,7 @@ fn node_waiting_to_join(cluster: &Cluster, leader: &Node) -> Option<NodeId> {
 
 /// The position of the no-op entry that began the leader's term, if it's still the last entry in
 /// the log and hasn't been committed.
-pub(super) fn uncommitted_no_op(leader: &Node) -> Option<Position> {
+pub(crate) fn uncommitted_no_op(leader: &Node) -> Option<Position> {
     let last = leader.log().last()?;
     let is_committed = last.index.get() <= count(leader.commit_index());
     if is_committed || last.term != leader.current_term() {

@@ -7,7 +7,7 @@ use kvorum_raft::NodeId;
 use crate::view::{NodeView, RoleView, Status};
 
 /// Whether a node counts toward a majority when it's running.
-pub(super) fn is_voter(node: &NodeView) -> bool {
+pub(crate) fn is_voter(node: &NodeView) -> bool {
     !matches!(node.role, Some(RoleView::Joining | RoleView::Learner))
 }
 

@@ -11,7 +11,7 @@ use kvorum_sim::cluster::{
 use crate::view::{EntryRange, Subject};
 
 /// The nodes, log entries, and other parts of the picture to highlight for a fact.
-pub(super) fn of_fact(fact: &FactKind) -> Subject {
+pub(crate) fn of_fact(fact: &FactKind) -> Subject {
     let mut subject = Subject::default();
     subject.add_nodes(fact.node());
 
@@ -56,7 +56,7 @@ pub(super) fn of_fact(fact: &FactKind) -> Subject {
 /// Highlights the nodes involved in a violation and, if there is one, the log index where it
 /// occurred.
 #[inline(never)]
-pub(super) fn of_violation(evidence: &Evidence) -> Subject {
+pub(crate) fn of_violation(evidence: &Evidence) -> Subject {
     let (nodes, index) = match *evidence {
         Evidence::TwoVotes { node, first, second, .. } => (vec![node, first, second], None),
         Evidence::TwoLeaders { first, second, .. }
@@ -127,7 +127,7 @@ fn peers(note: &Note) -> [Option<NodeId>; 2] {
 }
 
 impl Subject {
-    pub(super) fn add_nodes(&mut self, nodes: impl IntoIterator<Item = NodeId>) {
+    pub(crate) fn add_nodes(&mut self, nodes: impl IntoIterator<Item = NodeId>) {
         for node in nodes {
             if !self.nodes.contains(&node) {
                 self.nodes.push(node);
@@ -136,13 +136,13 @@ impl Subject {
     }
 
     /// Selects an entry in every log that has it.
-    pub(super) fn add_entry(&mut self, Position { index, term }: Position) {
+    pub(crate) fn add_entry(&mut self, Position { index, term }: Position) {
         let index = index.get();
         self.entries.push(EntryRange { first: index, last: index, node: None, term: Some(term.0) });
     }
 
     /// Selects whatever entries one node has at these indexes.
-    pub(super) fn add_range(&mut self, node: NodeId, first: u64, last: u64) {
+    pub(crate) fn add_range(&mut self, node: NodeId, first: u64, last: u64) {
         if first <= last {
             self.entries.push(EntryRange { first, last, node: Some(node), term: None });
         }
@@ -150,7 +150,7 @@ impl Subject {
 
     /// Highlights the nodes that a membership change affects, and shows each node's view of the
     /// membership.
-    pub(super) fn add_change(&mut self, change: &Change) {
+    pub(crate) fn add_change(&mut self, change: &Change) {
         self.members = true;
         match change {
             Change::Add(node)

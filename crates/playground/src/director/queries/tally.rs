@@ -32,9 +32,9 @@ pub enum TallyKind {
 
 /// A tally that has reached a majority, and the time when it did.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ReachedTally {
-    pub(super) at: Time,
-    pub(super) tally: Tally,
+pub(crate) struct ReachedTally {
+    pub(crate) at: Time,
+    pub(crate) tally: Tally,
 }
 
 impl Tally {
@@ -48,7 +48,7 @@ impl Tally {
 
     /// The final tally, if this fact reports an election win or the commit of an entry worth
     /// counting.
-    pub(super) fn reached_by(cluster: &Cluster, fact: &FactKind) -> Option<Self> {
+    pub(crate) fn reached_by(cluster: &Cluster, fact: &FactKind) -> Option<Self> {
         match *fact {
             FactKind::Server(node, Note::BecameLeader { votes, .. }) => {
                 Some(Self::new(node, TallyKind::Votes, votes.new))
@@ -65,7 +65,7 @@ impl Tally {
 
 /// The tallies to show on the nodes' cards. Besides those in progress, the one that was `reached`
 /// last stays up for a moment, so that the user can see it complete.
-pub(super) fn tallies(cluster: &Cluster, reached: Option<ReachedTally>) -> Vec<Tally> {
+pub(crate) fn tallies(cluster: &Cluster, reached: Option<ReachedTally>) -> Vec<Tally> {
     let linger_time = cluster.settings().election_timeout_min / 2;
     let recently_reached = match reached {
         Some(ReachedTally { at, tally }) if cluster.now() < at + linger_time => Some(tally),

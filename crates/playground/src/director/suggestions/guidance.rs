@@ -7,12 +7,14 @@ use kvorum_raft::store::ClientId;
 use kvorum_raft::{Log, Node, NodeId, Payload, Position};
 use kvorum_sim::cluster::{Action, Cluster, Hold, Server, Status};
 
-use super::beat::names;
 use super::demonstration::{Demonstration, Guidance};
-use super::extensions::{Extension, will_be_leaderless};
 use super::path::{self, Suggestion};
-use super::situation::has_manual_request;
-use super::{Director, Scene, quorum, requests};
+use crate::director::beat::names;
+use crate::director::captions::extensions::{Extension, will_be_leaderless};
+use crate::director::captions::situation::has_manual_request;
+use crate::director::queries::quorum;
+use crate::director::queries::requests::log_of;
+use crate::director::{Director, Scene};
 
 /// How many elections have to fail before the lecturer is invited to restart the nodes.
 const MIN_FAILED_ELECTIONS: u64 = 3;
@@ -147,7 +149,7 @@ impl<'a> Guide<'a> {
     fn holder_of_lost_write(&self) -> Option<&Server> {
         let leader = quorum::working_leader(self.cluster)?;
         let has_lost_write = |server: &&Server| {
-            let write = last_write(requests::log_of(server));
+            let write = last_write(log_of(server));
             leader.config().contains(server.id())
                 && write.is_some()
                 && !leader.log().contains(write)

@@ -4,14 +4,18 @@
 //! When the viewer has waited for a while, playback keeps accelerating. At that point, the cluster
 //! is usually just retrying, and nobody should have to watch that for minutes.
 
+pub(crate) mod activity;
+
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_sim::cluster::Cluster;
 
-use super::READING_TIME;
-use super::activity::Activity;
+use self::activity::Activity;
 use super::beat::{Beat, BeatKind};
-use super::situation::has_manual_request;
+use super::captions::situation::has_manual_request;
 use crate::view::TimeScale;
+
+/// The minimum time that a beat about an event stays on screen.
+pub(super) const READING_TIME: RealTime = RealTime::from_millis(2_200);
 
 /// How often the speed is chosen. Choosing it once per frame would make it depend on the machine.
 pub(crate) const TICK: RealTime = RealTime::from_millis(1);

@@ -1,15 +1,15 @@
 //! Captions for requests that are still waiting for a response.
 
-use kvorum_determinism::time::Time;
 use kvorum_raft::store::{ClientId, Command, Word};
-use kvorum_raft::{Change, Log, Node, NodeId, Position, QuorumCount, count};
+use kvorum_raft::{Change, Node, NodeId, Position, QuorumCount, count};
 use kvorum_sim::cluster::{
     Body, Cluster, Consistency, Hop, Operation, RequestTrace, Server, Status,
 };
 
-use super::beat::{Beat, BeatKind};
-use super::claim::Claim;
-use super::quorum;
+use crate::director::beat::claim::Claim;
+use crate::director::beat::{Beat, BeatKind};
+use crate::director::queries::quorum;
+use crate::director::queries::requests::{has_entry, last_target, target};
 
 /// Formats an operation for use in a caption, as in `` `city = Oslo` `` or `` `get city` ``.
 pub(crate) fn operation_label(operation: &Operation) -> String {
@@ -22,7 +22,7 @@ pub(crate) fn operation_label(operation: &Operation) -> String {
 }
 
 /// Formats a request for use in a caption. The client is named unless it's the user's own.
-pub(super) fn label(request: &RequestTrace) -> String {
+pub(crate) fn label(request: &RequestTrace) -> String {
     match request.client {
         client if client.is_own() => operation_label(&request.operation),
         client => format!("{} from {client}", operation_label(&request.operation)),
@@ -30,22 +30,13 @@ pub(super) fn label(request: &RequestTrace) -> String {
 }
 
 /// The name of the request's client, capitalized for the start of a sentence.
-pub(super) fn client_name(request: &RequestTrace) -> String {
+pub(crate) fn client_name(request: &RequestTrace) -> String {
     if request.client.is_own() { "The client".to_string() } else { request.client.to_string() }
 }
 
 /// Whether any node has this entry in its log, even a node that is down.
-pub(super) fn is_in_any_log(cluster: &Cluster, entry: Position) -> bool {
+pub(crate) fn is_in_any_log(cluster: &Cluster, entry: Position) -> bool {
     cluster.servers().any(|server| has_entry(server, entry))
-}
-
-pub(super) fn has_entry(server: &Server, entry: Position) -> bool {
-    log_of(server).get(entry.index).is_some_and(|found| found.term == entry.term)
-}
-
-/// The log in a node's memory, or the one on its disk if the node is down.
-pub(super) fn log_of(server: &Server) -> &Log {
-    server.node().map_or(&server.disk().durable().log, Node::log)
 }
 
 /// The entry that was most recently appended for this request, unless every copy of it has been
@@ -78,41 +69,28 @@ fn is_undelivered(cluster: &Cluster, request: &RequestTrace) -> bool {
     !is_in_flight && !may_be_queued
 }
 
-pub(super) fn last_hop(request: &RequestTrace) -> Option<Hop> {
+pub(crate) fn last_hop(request: &RequestTrace) -> Option<Hop> {
     request.hops.last().map(|(_, hop)| *hop)
 }
 
-/// The node to which the client has sent its latest attempt.
-pub(super) fn target(request: &RequestTrace) -> Option<NodeId> {
-    last_target(&request.hops)
-}
-
-/// The node to which the last attempt among these hops was sent.
-pub(super) fn last_target(hops: &[(Time, Hop)]) -> Option<NodeId> {
-    hops.iter().rev().find_map(|(_, hop)| match hop {
-        Hop::Sent { to, .. } => Some(*to),
-        _ => None,
-    })
-}
-
 /// Whether this hop ends a failed attempt. A redirect that names the leader isn't a failure.
-pub(super) fn is_failure(hop: Hop) -> bool {
+pub(crate) fn is_failure(hop: Hop) -> bool {
     matches!(hop, Hop::TimedOut { .. } | Hop::Redirected { leader: None, .. })
 }
 
 /// Whether the leader is confirming its leadership with a majority before it serves this read.
-pub(super) fn is_confirming(request: &RequestTrace) -> bool {
+pub(crate) fn is_confirming(request: &RequestTrace) -> bool {
     matches!(last_hop(request), Some(Hop::Confirming { .. }))
 }
 
 /// Whether a leader has appended this write to its log and is waiting for a majority to store it.
-pub(super) fn is_replicating(request: &RequestTrace) -> bool {
+pub(crate) fn is_replicating(request: &RequestTrace) -> bool {
     matches!(request.operation, Operation::Write(_))
         && matches!(last_hop(request), Some(Hop::Appended { .. }))
 }
 
 /// Whether the response is already on its way to the client.
-pub(super) fn is_answered(request: &RequestTrace) -> bool {
+pub(crate) fn is_answered(request: &RequestTrace) -> bool {
     matches!(last_hop(request), Some(Hop::Answered { .. }))
 }
 
@@ -131,7 +109,7 @@ fn needs_majority(request: &RequestTrace) -> bool {
 
 /// Whether a request depends on the outcome of the current election.
 #[inline(never)]
-pub(super) fn awaits_election(cluster: &Cluster, request: &RequestTrace) -> bool {
+pub(crate) fn awaits_election(cluster: &Cluster, request: &RequestTrace) -> bool {
     if is_stale_read(request) || is_last_attempt(request) {
         return false;
     }
@@ -144,7 +122,7 @@ pub(super) fn awaits_election(cluster: &Cluster, request: &RequestTrace) -> bool
 /// The caption for a request in a paused cluster, if the request was made at the current instant
 /// and so hasn't gone anywhere yet.
 #[inline(never)]
-pub(super) fn caption_while_paused(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+pub(crate) fn caption_while_paused(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
     let (sent_at, _) = request.hops.first()?;
     if *sent_at != cluster.now() {
         return None;
@@ -156,7 +134,7 @@ pub(super) fn caption_while_paused(cluster: &Cluster, request: &RequestTrace) ->
 
 /// If a request needs a majority but can't get one, returns the count of voters that it can reach.
 #[inline(never)]
-pub(super) fn shortfall(cluster: &Cluster, request: &RequestTrace) -> Option<QuorumCount> {
+pub(crate) fn shortfall(cluster: &Cluster, request: &RequestTrace) -> Option<QuorumCount> {
     if !needs_majority(request) || is_answered(request) {
         return None;
     }
@@ -189,7 +167,7 @@ fn reachable_voters(cluster: &Cluster, request: &RequestTrace) -> Option<QuorumC
 /// The caption for a request that can't make progress, either because it can't reach a majority or
 /// because the leader needs a write first. Returns `None` if the request isn't stuck.
 #[inline(never)]
-pub(super) fn caption_if_stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
+pub(crate) fn caption_if_stuck(cluster: &Cluster, request: &RequestTrace) -> Option<Beat> {
     let Some(QuorumCount { agree, of, .. }) = shortfall(cluster, request) else {
         return caption_if_postponed(cluster, request);
     };
@@ -396,7 +374,7 @@ fn caption_if_retrying(cluster: &Cluster, request: &RequestTrace, target: NodeId
 /// Describes how far a request has gotten in a cluster whose leader can reach a majority. Returns
 /// `None` once the response is on its way.
 #[inline(never)]
-pub(super) fn caption_for_progress(
+pub(crate) fn caption_for_progress(
     cluster: &Cluster,
     leader: &Node,
     request: &RequestTrace,

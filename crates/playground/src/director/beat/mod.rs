@@ -1,11 +1,13 @@
 //! Defines a beat, which is a single caption together with what it highlights.
 
+pub(crate) mod claim;
+
 use kvorum_determinism::text::lists::and_list;
 use kvorum_raft::{NodeId, Position};
 use kvorum_script::Question;
 use kvorum_sim::cluster::RequestId;
 
-use super::claim::Claim;
+use self::claim::Claim;
 use crate::view::{MessageEnd, Subject};
 
 /// A single caption, such as "n1 wins a majority and becomes leader of term 2."

@@ -7,11 +7,11 @@
 use kvorum_raft::{Node, NodeId, Position, Term};
 use kvorum_sim::cluster::{Cluster, RequestId, Server, Status};
 
-use super::{quorum, requests};
+use crate::director::queries::{quorum, requests};
 
 /// A statement about the cluster that a caption depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Claim {
+pub(crate) enum Claim {
     /// The node is the running leader with the highest term.
     IsLeader(NodeId),
     /// The node considers itself the leader, even if a later term has another one.
@@ -49,12 +49,12 @@ pub(super) enum Claim {
 impl Claim {
     /// Claims that the number of running nodes stays as it is now. Captions that count nodes need
     /// this.
-    pub(super) fn running_now(cluster: &Cluster) -> Self {
+    pub(crate) fn running_now(cluster: &Cluster) -> Self {
         Self::Running(cluster.running_nodes().count())
     }
 
     /// Whether the statement is true of the cluster right now.
-    pub(super) fn holds(self, cluster: &Cluster) -> bool {
+    pub(crate) fn holds(self, cluster: &Cluster) -> bool {
         match self {
             Self::IsLeader(node) => cluster.leader() == Some(node),
             Self::ActsAsLeader(id) => {

@@ -6,10 +6,10 @@
 use kvorum_raft::{Lapses, QuorumCount, Rule, Rules};
 use kvorum_sim::cluster::Cluster;
 
-use super::beat::{Beat, BeatKind};
-use super::claim::Claim;
 use super::election::candidate_term;
-use super::quorum;
+use crate::director::beat::claim::Claim;
+use crate::director::beat::{Beat, BeatKind};
+use crate::director::queries::quorum;
 
 /// A rule that a demonstration turns off to get the textbook behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub enum Extension {
 impl Extension {
     pub(crate) const ALL: [Self; 2] = [Self::PreVote, Self::CheckQuorum];
 
-    pub(super) fn from_rule(rule: Rule) -> Option<Self> {
+    pub(crate) fn from_rule(rule: Rule) -> Option<Self> {
         Self::ALL.into_iter().find(|extension| extension.rule() == rule)
     }
 
@@ -70,12 +70,12 @@ fn without_extensions(mut rules: Rules) -> Rules {
 
 /// Whether a cluster that lacks a majority has no leader or is about to lose it. Without
 /// check-quorum, a surviving leader's heartbeats keep its followers from timing out.
-pub(super) fn will_be_leaderless(cluster: &Cluster) -> bool {
+pub(crate) fn will_be_leaderless(cluster: &Cluster) -> bool {
     Extension::CheckQuorum.is_on(cluster) || cluster.leader().is_none()
 }
 
 /// The caption for an extension that has just been turned on or off.
-pub(super) fn switched(cluster: &Cluster, extension: Extension) -> Beat {
+pub(crate) fn switched(cluster: &Cluster, extension: Extension) -> Beat {
     let reach = quorum::best_reach(cluster);
     let terms_will_rise = reach.lacks() > 0 && will_be_leaderless(cluster);
     let text = match (extension, extension.is_on(cluster)) {
@@ -102,7 +102,7 @@ pub(super) fn switched(cluster: &Cluster, extension: Extension) -> Beat {
 }
 
 /// Explains what happens to the terms in a cluster that has neither a majority nor a leader.
-pub(super) fn failing_elections(cluster: &Cluster) -> Option<Beat> {
+pub(crate) fn failing_elections(cluster: &Cluster) -> Option<Beat> {
     let QuorumCount { agree, needed, of } = quorum::best_reach(cluster);
     if agree == 0 || cluster.leader().is_some() {
         return None;

@@ -1,0 +1,13 @@
+//! The wording of the captions, with one module for each kind of event or situation.
+
+pub(crate) mod election;
+pub(crate) mod extensions;
+pub(crate) mod narrator;
+mod outcomes;
+pub(crate) mod reasons;
+pub(crate) mod requests;
+pub(crate) mod situation;
+mod stranded;
+mod subject;
+pub(crate) mod summary;
+pub(crate) mod violation;
