@@ -7,7 +7,7 @@ use kvorum_playground::view::Subject;
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::brief;
 use kvorum_script::Question;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, html};
 

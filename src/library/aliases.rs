@@ -186,20 +186,20 @@ pub(crate) mod observed {
 
 pub(crate) mod observed_readers {
     #[doc(hidden)]
-    pub use kvorum_trace::readers::ImportError as Refused;
+    pub use kvorum_trace::import::ImportError as Refused;
 }
 
 pub(crate) mod observed_trace {
     #[deprecated(since = "0.3.0", note = "renamed to `SystemInfo`")]
-    pub type About = kvorum_trace::trace::SystemInfo;
+    pub type About = kvorum_trace::format::SystemInfo;
     #[deprecated(since = "0.3.0", note = "renamed to `MAX_TRACE_BYTES`")]
-    pub const MOST_BYTES: usize = kvorum_trace::trace::MAX_TRACE_BYTES;
+    pub const MOST_BYTES: usize = kvorum_trace::format::MAX_TRACE_BYTES;
     #[doc(hidden)]
-    pub use kvorum_trace::trace::TraceAnswer as Told;
+    pub use kvorum_trace::format::TraceAnswer as Told;
     #[doc(hidden)]
-    pub use kvorum_trace::trace::TraceError as Unreadable;
+    pub use kvorum_trace::format::TraceError as Unreadable;
     #[doc(hidden)]
-    pub use kvorum_trace::trace::TraceEventKind as What;
+    pub use kvorum_trace::format::TraceEventKind as What;
 }
 
 pub(crate) mod playground {

@@ -239,7 +239,7 @@ pub mod observed {
     pub use crate::aliases::observed::*;
 
     pub mod readers {
-        pub use kvorum_trace::readers::{
+        pub use kvorum_trace::import::{
             Import, ImportError, LogFile, Options, Patterns, import, import_dropped, is_log, read,
         };
 
@@ -247,11 +247,11 @@ pub mod observed {
     }
 
     pub mod trace {
-        pub use kvorum_trace::readers::is_trace;
-        pub use kvorum_trace::trace::{
+        pub use kvorum_trace::format::{
             Fate, FromObserver, FromPage, Health, MAX_TRACE_BYTES, Mail, Status, System,
             SystemInfo, TraceAnswer, TraceError, TraceEvent, TraceEventKind, read, write,
         };
+        pub use kvorum_trace::import::is_trace;
 
         pub use crate::aliases::observed_trace::*;
     }

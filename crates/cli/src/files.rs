@@ -12,7 +12,7 @@ use kvorum_playground::{Archive, MAX_ARCHIVE_BYTES, SavedRun};
 use kvorum_script::parse_script;
 use kvorum_script::text::{Encoding, decode};
 use kvorum_sim::program::{Source, engine};
-use kvorum_trace::trace::{self, MAX_TRACE_BYTES};
+use kvorum_trace::format::{self, MAX_TRACE_BYTES};
 
 use super::output::note;
 use super::slips::FileKind;
@@ -128,7 +128,7 @@ pub(super) fn beginning(file: &Path) -> io::Result<String> {
 /// Whether a text begins as a saved run or a trace does. One that only quotes them does not.
 pub(super) fn is_recording(text: &str) -> bool {
     let first = text.trim_start().lines().next().unwrap_or_default();
-    Archive::is_meant(first) || SavedRun::has_base(first) || trace::is_own(first)
+    Archive::is_meant(first) || SavedRun::has_base(first) || format::is_own(first)
 }
 
 /// A file in this folder that is unused, or has this text already. Other recordings are kept, since

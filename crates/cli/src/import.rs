@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use kvorum_determinism::text::counts::{counted, grouped};
-use kvorum_trace::readers::{
+use kvorum_trace::format::MAX_TRACE_BYTES;
+use kvorum_trace::import::{
     Import, ImportError, LogFile, ONE_OBJECT_A_LINE, Omissions, Options, Patterns, WHOLE_SECONDS,
 };
-use kvorum_trace::trace::MAX_TRACE_BYTES;
-use kvorum_trace::{Dialect, Observation, readers, trace};
+use kvorum_trace::{Dialect, Observation, format, import};
 
 use super::judgments::exit_status;
 use super::output::{print, quoted, say};
@@ -67,7 +67,7 @@ pub(super) fn import(args: &ImportArgs) -> CommandResult {
     let texts = read_logs(&args.files)?;
     let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
     let import =
-        readers::import_with_omissions(&logs, &Options { patterns, dialect, run: args.run });
+        import::import_with_omissions(&logs, &Options { patterns, dialect, run: args.run });
     let (mut import, omissions) = import.map_err(|why| explain(&why, args, &logs))?;
     if omissions.lacks_fractions {
         import.notes.push(WHOLE_SECONDS.to_string());
@@ -154,7 +154,7 @@ fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
 }
 
 fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String {
-    let own = || logs.iter().find(|log| readers::is_trace(log.text));
+    let own = || logs.iter().find(|log| import::is_trace(log.text));
     let may_be_log = |file: &PathBuf| matches!(FileKind::of(file), None | Some(FileKind::Log));
     let no_logs =
         || wrong_files(&args.files, FileKind::Log).filter(|_| !args.files.iter().any(may_be_log));
@@ -171,7 +171,7 @@ fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String
             )
         }
         (ImportError::Unknown, None) => match own() {
-            Some(log) if !trace::is_own(log.text) => format!(
+            Some(log) if !format::is_own(log.text) => format!(
                 "Nothing was imported. Kvorum recognized some lines in {}, but couldn't tell \
                  which node any of the events came from.",
                 log.name
@@ -222,7 +222,7 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
 /// Writes the trace, and returns its size in bytes.
 fn save(import: &Import, file: &Path) -> Result<usize, String> {
     let mut bytes = 0;
-    let lines = import.events.iter().map(trace::write).inspect(|line| bytes += line.len());
+    let lines = import.events.iter().map(format::write).inspect(|line| bytes += line.len());
     OutputOption::Save.write(file, lines)?;
     Ok(bytes)
 }

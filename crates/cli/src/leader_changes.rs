@@ -1,8 +1,8 @@
 //! The changes of leader in imported logs, and what each node knew, as text and as JSON.
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_trace::readers::date;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
+use kvorum_trace::import::date;
 use kvorum_trace::{Clue, LeaderChange, LeaderHistory, Observation, Phase, Resolution};
 use serde_json::{Value, json};
 

@@ -17,7 +17,7 @@ use kvorum_playground::{
 use kvorum_script::{Failure, Question, Runner, parse_script};
 use kvorum_sim::check::{Judgments, Property, WrongStep};
 use kvorum_trace::Observation;
-use kvorum_trace::readers::is_trace;
+use kvorum_trace::import::is_trace;
 use kvorum_trace::simulated::embedded_trace;
 use serde_json::{Value, json};
 

@@ -19,7 +19,7 @@ use kvorum_process::scratch::Scratch;
 use kvorum_server::{Audience, ClassOptions, DataFolder, Listeners, Site, Token, addresses};
 use kvorum_sim::program::module::Part;
 use kvorum_trace::Observation;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 use tokio::runtime::Runtime;
 
 use super::output::{inform, note};

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Error, anyhow};
 use kvorum_lab::Lab;
-use kvorum_trace::readers;
+use kvorum_trace::import;
 
 use super::files;
 use super::output::quoted;
@@ -37,7 +37,7 @@ impl FileKind {
             "js" | "mjs" | "go" | "py" | "rb" | "wasm" => Some(Self::Program),
             _ if text.starts_with("#!") || text.contains('\0') => None,
             "kvorum" => Some(Self::Script),
-            _ => (extension == "log" || readers::is_log(&text)).then_some(Self::Log),
+            _ => (extension == "log" || import::is_log(&text)).then_some(Self::Log),
         }
     }
 

@@ -69,7 +69,7 @@
 //! # Watching a real cluster
 //!
 //! The server sends everything it observes as lines of a trace, and the tab sends commands in the
-//! script language. These messages are defined in `crates/trace/src/trace.rs`.
+//! script language. These messages are defined in `crates/trace/src/format/mod.rs`.
 //!
 //! See `docs/reference/hub-messages.md` for the limits and for examples of encoded messages.
 

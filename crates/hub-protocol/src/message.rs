@@ -20,7 +20,7 @@
 use std::fmt;
 
 use kvorum_script::CurlAnswer;
-use kvorum_trace::trace;
+use kvorum_trace::format;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -61,8 +61,8 @@ impl Message for FromParticipant {
 impl Message for ToParticipant {}
 
 // The messages about a real cluster.
-impl Message for trace::FromPage {}
-impl Message for trace::FromObserver {}
+impl Message for format::FromPage {}
+impl Message for format::FromObserver {}
 
 /// A message from a page to the hub.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,8 +4,8 @@ use kvorum_playground::view::{NodeView, Status};
 use kvorum_playground::{Playground, ServedStore};
 use kvorum_raft::NodeId;
 use kvorum_script::CurlAnswer;
-use kvorum_trace::members;
-use kvorum_trace::trace::Health;
+use kvorum_trace::cluster::members;
+use kvorum_trace::format::Health;
 use serde_json::{Value, json};
 
 pub fn health_answer(check: Result<(), CurlAnswer>) -> CurlAnswer {

@@ -7,7 +7,7 @@ use kvorum_process::live::LiveStore;
 use kvorum_raft::Change;
 use kvorum_script::{CurlAnswer, Route};
 use kvorum_sim::cluster::{ActionError, Operation};
-use kvorum_trace::members;
+use kvorum_trace::cluster::members;
 use tokio::sync::Semaphore;
 
 use crate::store_api::Store;

@@ -7,7 +7,7 @@ use kvorum_playground::Permission;
 use kvorum_script::{Command, Condition, Expect, Wait};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 
-use super::trace::System;
+use super::format::System;
 
 /// Why something can't be done with a real cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

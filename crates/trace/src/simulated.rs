@@ -16,8 +16,10 @@ use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::module::{self, Rpc};
 use serde_json::Value;
 
-use crate::trace::{Fate, Mail, System, SystemInfo, TraceAnswer, write};
-use crate::{Dialect, Interpreter, TraceEvent, TraceEventKind};
+use crate::dialect::{Dialect, Interpreter};
+use crate::format::{
+    Fate, Mail, System, SystemInfo, TraceAnswer, TraceEvent, TraceEventKind, write,
+};
 
 /// A saved run contains its trace only up to this size, which is several minutes of a lab.
 const MAX_EMBEDDED_BYTES: usize = 16 << 20;

@@ -8,19 +8,19 @@ use kvorum_raft::NodeId;
 use kvorum_script::parse_command;
 use kvorum_sim::cluster::Action;
 
-use super::trace::{self, Mail, Status, SystemInfo, TraceAnswer, TraceEvent, TraceEventKind};
+use super::format::{self, Mail, Status, SystemInfo, TraceAnswer, TraceEvent, TraceEventKind};
 use super::{
     Entry, HubCommand, Kind, Observation, RaftMessage, Source, begin_twin, check_command,
     read_raft_trace,
 };
-use crate::readers::is_trace;
+use crate::import::is_trace;
 
 const KILLED: &str = include_str!("../../../tests/observed/leader_killed.trace");
 const PARTITIONED: &str = include_str!("../../../tests/observed/leader_partitioned.trace");
 
 fn whole(text: &str) -> Observation {
     let mut observation = Observation::new(Source::Live);
-    observation.hear(trace::read(text).unwrap());
+    observation.hear(format::read(text).unwrap());
     observation
 }
 
@@ -75,7 +75,7 @@ fn whoever_looks_back_sees_what_was() {
     }
     observation.apply(Input::SeekEnd).unwrap();
     assert_eq!(state(&observation), end);
-    assert_eq!(trace::read(&observation.text()).unwrap(), trace::read(PARTITIONED).unwrap());
+    assert_eq!(format::read(&observation.text()).unwrap(), format::read(PARTITIONED).unwrap());
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn at(millis: u64, what: TraceEventKind) -> TraceEvent {
 
 #[test]
 fn a_recording_offers_no_action() {
-    let recording = Observation::of_events(trace::read(KILLED).unwrap()).unwrap();
+    let recording = Observation::of_events(format::read(KILLED).unwrap()).unwrap();
     let (refusal, live) = (recording.permission().unwrap(), whole(KILLED));
     for line in ["kill n1", "pause n1", "restart n1", "heal", "add n4", "set a 1", "as c2 get a"] {
         assert!(!refusal.allows_line(line), "{line}");

@@ -1,7 +1,7 @@
 //! Shows the path that each recent request took through the cluster.
 
 use kvorum_playground::view::RequestTraceView;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 use yew::{Html, Properties, component, html};
 
 use crate::ui::session::Session;

@@ -6,9 +6,9 @@ use kvorum_handout::is_handout;
 use kvorum_playground::{Archive, Bookmark, Chain, Input, RUN_MARK, SavedRun};
 use kvorum_render::format::address::BoardLink;
 use kvorum_script::text::decode;
-use kvorum_trace::readers::is_trace;
+use kvorum_trace::import::is_trace;
 use kvorum_trace::simulated::{embedded_trace, with_trace};
-use kvorum_trace::{Observation, trace};
+use kvorum_trace::{Observation, format};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::DragEvent;
@@ -76,7 +76,7 @@ fn open_others(session: Session, mut files: Vec<web_sys::File>) {
 /// Opens a file according to its kind: a saved run, a trace, a link, a program, a lesson or
 /// challenge, a script to run, or answers to grade.
 pub(crate) fn open(session: Session, file: web_sys::File) {
-    if file.size() > trace::MAX_TRACE_BYTES as f64 {
+    if file.size() > format::MAX_TRACE_BYTES as f64 {
         session.show_problem("This file is too large to open as a run.");
         return;
     }

@@ -3,8 +3,8 @@
 use kvorum_course::Submissions;
 use kvorum_script::text::decode;
 use kvorum_trace::Observation;
-use kvorum_trace::readers::{LogFile, import_dropped};
-use kvorum_trace::trace::MAX_TRACE_BYTES;
+use kvorum_trace::format::MAX_TRACE_BYTES;
+use kvorum_trace::import::{LogFile, import_dropped};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 

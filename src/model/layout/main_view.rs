@@ -4,7 +4,7 @@
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_trace::Source;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 use serde::{Deserialize, Serialize};
 
 /// The view in the center of the screen. Views are stored and sent to followers by index, so don't

@@ -4,7 +4,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::view::Contradiction;
 use kvorum_playground::{Input, LinkStart, Playground, ViewSource};
 use kvorum_render::format::clock::clock_text;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 use kvorum_trace::{LeaderHistory, Observation};
 
 use crate::model::notice::{Notice, Offer};

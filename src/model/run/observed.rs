@@ -7,9 +7,9 @@ use kvorum_playground::view::{ConsoleKind, Explanation, RequestFacts, Traffic, V
 use kvorum_playground::{Exportable, Input, ViewSource, other_requests, other_traffic};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 use kvorum_trace::{
-    FromObserver, HELD, HubCommand, Observation, RELEASE_DELAY, Source, begin_twin, trace,
+    FromObserver, HELD, HubCommand, Observation, RELEASE_DELAY, Source, begin_twin, format,
 };
 
 use crate::model::layout::main_view::Popup;
@@ -252,7 +252,7 @@ impl AppState {
 fn apply_update(observation: &mut Observation, update: FromObserver) -> Result<(), String> {
     match update {
         FromObserver::Trace(text) => {
-            let events = trace::read(&text).map_err(|error| error.to_string())?;
+            let events = format::read(&text).map_err(|error| error.to_string())?;
             observation.hear(events);
         }
         FromObserver::Printed { text, is_problem } => {

@@ -10,8 +10,8 @@ use kvorum_course::{
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::{Archive, Bookmark, Input, Introduction, LinkStart, Playground, Speed};
 use kvorum_script::recording::{LIMITS, Limits, Recording};
-use kvorum_trace::trace;
-use kvorum_trace::trace::{SystemInfo, TraceAnswer, TraceEvent, TraceEventKind};
+use kvorum_trace::format;
+use kvorum_trace::format::{SystemInfo, TraceAnswer, TraceEvent, TraceEventKind};
 use miniz_oxide::inflate::decompress_to_vec;
 use xxhash_rust::xxh64::xxh64;
 
@@ -23,7 +23,7 @@ use super::source::{limits, types};
 const SCRIPT: &str =
     "cluster 3 seed 9\ntimeout n1\nwait leader\nset color blue\nkill n1\nwait 300ms";
 
-const TRACE: &str = "crates/trace/src/trace.rs";
+const TRACE: &str = "crates/trace/src/format/mod.rs";
 
 #[test]
 fn the_formats_document_has_examples_that_other_readers_can_read() {
@@ -188,8 +188,8 @@ fn trace_example() -> String {
         (5_000_000, TraceEventKind::Done { action: "kill n2".to_string() }),
     ];
     let events = events.map(|(micros, what)| TraceEvent { at: at(micros), what });
-    let text: String = events.iter().map(trace::write).collect();
-    assert_eq!(trace::read(&text), Ok(events.to_vec()));
+    let text: String = events.iter().map(format::write).collect();
+    assert_eq!(format::read(&text), Ok(events.to_vec()));
     text
 }
 
@@ -199,5 +199,5 @@ fn parts_of_events() -> String {
     of_trace
         + &types(TRACE, &["Report"])
         + &types(TRACE, &["Role"])
-        + &types("crates/trace/src/message.rs", &["RaftMessage", "Kind", "Entry"])
+        + &types("crates/trace/src/format/message.rs", &["RaftMessage", "Kind", "Entry"])
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-use kvorum_trace::{Kind, TraceEvent, TraceEventKind, trace};
+use kvorum_trace::{Kind, TraceEvent, TraceEventKind, format};
 use serde_json::{Value, json};
 
 use super::{Folder, assert_has, expect_status, suggested};
@@ -134,7 +134,7 @@ fn a_vote_request_of_n0_is_recognized() {
     let test =
         "test -w echo --bin node --node-count 2 --concurrency 1 --time-limit 0.1 --save run.trace";
     folder.text(&format!("{test} {PATIENT}"), 0);
-    let events = trace::read(&folder.read("run.trace")).expect("a trace");
+    let events = format::read(&folder.read("run.trace")).expect("a trace");
     let is_vote_request = |event: &TraceEvent| match &event.what {
         TraceEventKind::Sent(sent) => sent.from == 2 && sent.message.kind == Kind::Vote,
         _ => false,

@@ -10,7 +10,7 @@ mod systems;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
-use kvorum_trace::trace::{Fate, Mail, System, SystemInfo};
+use kvorum_trace::format::{Fate, Mail, System, SystemInfo};
 use kvorum_trace::{
     Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, TraceEventKind,
 };

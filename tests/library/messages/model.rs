@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
-use kvorum_trace::trace::{Fate, System};
+use kvorum_trace::format::{Fate, System};
 use kvorum_trace::{Kind, TraceEventKind};
 
 use crate::messages::Watcher;

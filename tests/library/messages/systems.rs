@@ -6,7 +6,7 @@ use kvorum_playground::ViewSource;
 use kvorum_playground::view::{Part, RoleView};
 use kvorum_raft::NodeId;
 use kvorum_script::{Command, parse_command};
-use kvorum_trace::trace::{Fate, Health, Status, System, TraceAnswer};
+use kvorum_trace::format::{Fate, Health, Status, System, TraceAnswer};
 use kvorum_trace::{Dialect, TraceEventKind};
 
 use crate::messages::{Watcher, broken, told};

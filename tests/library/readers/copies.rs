@@ -1,7 +1,7 @@
 //! Logs in the JSON of a collector, and copied from a terminal.
 
 use kvorum_trace::Observation;
-use kvorum_trace::readers::is_log;
+use kvorum_trace::import::is_log;
 use serde_json::json;
 
 use super::real::{SYSTEMS, each_line, logs};

@@ -1,7 +1,7 @@
 //! Logs as people copy them: reversed, overlapping, cut, mixed, and from some of the nodes.
 
 use kvorum_playground::ViewSource;
-use kvorum_trace::readers::{LogFile, Options, import_with_omissions};
+use kvorum_trace::import::{LogFile, Options, import_with_omissions};
 
 use super::real::{SYSTEMS, each_line, logs};
 use super::{PlayedImport, excerpt, read, try_with};

@@ -1,6 +1,6 @@
 //! Logs of programs that run several Raft groups.
 
-use kvorum_trace::readers::Options;
+use kvorum_trace::import::Options;
 
 use super::real::each_line;
 use super::{PlayedImport, excerpt, read, try_with};

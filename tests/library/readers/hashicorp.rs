@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kvorum_raft::NodeId;
-use kvorum_trace::readers::is_log;
+use kvorum_trace::import::is_log;
 use serde_json::Value;
 
 use super::real::each_line;

@@ -42,7 +42,7 @@ fn fields_are_read_under_any_logger() {
     let zap = "10:00:00.1\tINFO\tstore\tentering candidate state\t\
         {\"node\": \"Node at 192.0.2.1:7000 [Candidate]\", \"term\": 4}";
     assert_eq!(read(&[zap]).states(), "n1 candidate 4");
-    assert!(!kvorum_trace::readers::is_log("10:00:00 [INFO] node 3: entering leader state"));
+    assert!(!kvorum_trace::import::is_log("10:00:00 [INFO] node 3: entering leader state"));
 }
 
 #[test]

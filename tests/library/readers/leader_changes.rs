@@ -1,7 +1,7 @@
 //! Why the leader changed: in the list of changes, and in the answer to *Why?*.
 
 use kvorum_playground::{Input, ViewSource};
-use kvorum_trace::readers::{Options, Patterns};
+use kvorum_trace::import::{Options, Patterns};
 use kvorum_trace::{LeaderChange, LeaderHistory};
 
 use super::hashicorp::log as hashicorp;

@@ -16,7 +16,7 @@ mod real;
 mod simple;
 mod writers;
 
-use kvorum_trace::readers::{Import, ImportError, LogFile, Options, import};
+use kvorum_trace::import::{Import, ImportError, LogFile, Options, import};
 use kvorum_trace::{Cluster, Observation};
 
 const DOCUMENT: &str = include_str!("../../../docs/test-your-system/logs.md");

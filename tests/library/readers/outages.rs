@@ -1,7 +1,7 @@
 //! A time without a leader lasts only as long as the lines show, and a lost leader is told.
 
 use kvorum_trace::LeaderHistory;
-use kvorum_trace::readers::date;
+use kvorum_trace::import::date;
 
 use super::hashicorp::log as hashicorp;
 use super::{excerpt, read};

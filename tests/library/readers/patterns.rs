@@ -1,7 +1,7 @@
 //! Pattern tables: the one for MIT's course, and those that users write.
 
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::readers::{ImportError, LogFile, Options, Patterns, import_dropped};
+use kvorum_trace::import::{ImportError, LogFile, Options, Patterns, import_dropped};
 
 use super::{PlayedImport, blocks, read, try_with};
 

@@ -5,8 +5,8 @@ use std::fs;
 
 use kvorum_playground::{Input, ViewSource};
 use kvorum_script::text::decode;
-use kvorum_trace::readers::is_trace;
-use kvorum_trace::{Observation, TraceEventKind, trace};
+use kvorum_trace::import::is_trace;
+use kvorum_trace::{Observation, TraceEventKind, format};
 
 use super::read;
 
@@ -155,7 +155,7 @@ fn a_log_opens_as_a_file_and_its_trace_gives_the_same_view() {
         assert!(is_trace(&log), "{system}");
         let opened = Observation::of_file(&log).unwrap().at_end();
         assert!(opened.view().summary.leader.is_some(), "{system}");
-        assert_eq!(trace::read(&opened.text()), kvorum_trace::readers::read(&log));
+        assert_eq!(format::read(&opened.text()), kvorum_trace::import::read(&log));
     }
 }
 

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use kvorum_trace::Dialect;
-use kvorum_trace::readers::Options;
+use kvorum_trace::import::Options;
 
 use super::{blocks, read, try_with};
 

@@ -5,8 +5,8 @@ use kvorum_playground::view::MarkKind;
 use kvorum_playground::{Exportable, Format, Input, ViewSource};
 use kvorum_raft::NodeId;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
-use kvorum_trace::trace::{TraceEvent, TraceEventKind};
-use kvorum_trace::{Cluster, Observation, Source, trace};
+use kvorum_trace::format::{TraceEvent, TraceEventKind};
+use kvorum_trace::{Cluster, Observation, Source, format};
 
 use super::{KILLED, PARTITIONED, TWO_LEADERS, TraceBuilder, ended};
 
@@ -114,7 +114,7 @@ fn pictures_show_the_trace_unless_they_compare() {
 /// A live cluster forgets its earlier half after 500,000 events.
 #[test]
 fn a_long_file_is_kept_whole_and_a_long_live_cluster_is_saved_with_a_beginning() {
-    let mut events = trace::read(KILLED).expect("a trace");
+    let mut events = format::read(KILLED).expect("a trace");
     let at = events.last().expect("an event").at;
     events.resize(500_001, TraceEvent { at, what: TraceEventKind::Held { id: 0 } });
     let mut live = Observation::new(Source::Live);
@@ -157,7 +157,7 @@ fn a_value_from_an_earlier_run_is_no_violation() {
 /// Whether a property breaks in a trace whose first events are replaced with their summary, as in a
 /// long live trace.
 fn breaks_after_cut(story: &TraceBuilder, cut: usize) -> bool {
-    let (events, mut before) = (trace::read(&story.text).expect("a trace"), Cluster::default());
+    let (events, mut before) = (format::read(&story.text).expect("a trace"), Cluster::default());
     let (dropped, kept) = events.split_at(cut);
     dropped.iter().for_each(|event| before.apply(event));
     let summary = before.retell().into_iter().map(|what| TraceEvent { at: before.now(), what });

@@ -5,7 +5,7 @@ use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::Explanation;
 use kvorum_playground::{Input, ViewSource};
 use kvorum_script::Question;
-use kvorum_trace::{Observation, Source, trace};
+use kvorum_trace::{Observation, Source, format};
 
 use super::{KILLED, PARTITIONED, REPLACED, TWO_LEADERS, TraceBuilder, ended};
 
@@ -226,7 +226,7 @@ fn a_recording_stops_where_a_property_breaks() {
 #[test]
 fn the_console_of_a_live_cluster_answers_without_the_hub() {
     let mut live = Observation::new(Source::Live);
-    live.hear(trace::read(KILLED).expect("a trace"));
+    live.hear(format::read(KILLED).expect("a trace"));
     assert_eq!(live.apply(Input::Console("why n2 term".to_string())), Ok(None));
     let printed: Vec<_> = live.console(1).map(|line| line.text.clone()).collect();
     assert_eq!(printed.join("\n"), why(KILLED, Question::Term(2)));

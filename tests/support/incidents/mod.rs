@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use kvorum_raft::Rule;
 use kvorum_script::{Command, Condition, Expect, Failure, Runner, Wait, parse_script};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 
 /// A public failure of a system that uses Raft.
 #[derive(Debug)]

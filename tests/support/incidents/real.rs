@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use std::{fs, iter, thread};
 
 use kvorum_playground::ViewSource;
-use kvorum_trace::{Observation, Source, TraceEvent, TraceEventKind, trace};
+use kvorum_trace::{Observation, Source, TraceEvent, TraceEventKind, format};
 use test_support::sweep;
 
 use super::{Engine, Incident, root};
@@ -68,7 +68,7 @@ fn play(engine: Engine, incident: &Incident, program: &str, on: &str) -> Result<
     }
     // A cluster that could not start leaves no recording.
     let text = fs::read_to_string(&recording);
-    let events = text.map(|text| trace::read(&text).expect("a recording")).unwrap_or_default();
+    let events = text.map(|text| format::read(&text).expect("a recording")).unwrap_or_default();
     let verdict = story.lines().find(|line| line.contains("FAILED")).unwrap_or_default();
     eprintln!("{verdict}");
     // Load may excuse a failed expectation, but never a broken property.

@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use clap::Args;
 use kvorum_process::etcd::{Cluster, Credentials, EtcdExecutable, Options, Pace};
 use kvorum_process::live::Live;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 use tokio::net::TcpListener;
 
 use super::SaveTarget;

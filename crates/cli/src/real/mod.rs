@@ -14,7 +14,7 @@ use kvorum_process::interrupt;
 use kvorum_process::live::{Live, read_script, run_script};
 use kvorum_process::scratch::Scratch;
 use kvorum_script::Command;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 
 use super::files;
 use super::output::{bad, good, report_error, say};

@@ -11,8 +11,8 @@ use kvorum_process::live::{Journal, Live};
 use kvorum_process::nodes::{
     Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, MessageLog, NodeCommand, Options,
 };
-use kvorum_trace::trace::System;
-use kvorum_trace::{Dialect, TraceEventKind, trace};
+use kvorum_trace::format::System;
+use kvorum_trace::{Dialect, TraceEventKind, format};
 
 use super::{SaveTarget, run_scripts};
 use crate::files;
@@ -133,7 +133,7 @@ async fn print_problems(journal: Arc<Journal>) {
         let text = journal.read_from(&mut offset);
         let lines =
             text.lines().filter(|line| line.contains("\"problem\"") || line.contains("\"ended\""));
-        for event in lines.filter_map(|line| trace::read(line).ok()).flatten() {
+        for event in lines.filter_map(|line| format::read(line).ok()).flatten() {
             match event.what {
                 TraceEventKind::Problem { node, sentence } => {
                     note!("n{node}: {sentence}")

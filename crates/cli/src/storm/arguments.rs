@@ -9,7 +9,7 @@ use clap::error::ErrorKind;
 use clap::{Arg, Args, Command, ValueEnum};
 use kvorum_process::storm::{LATENCY, Plan, Workload, read_duration};
 use kvorum_search::FaultChoice;
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 
 /// The storm that is asked for, if any.
 #[derive(Args, Clone, Debug, Default)]

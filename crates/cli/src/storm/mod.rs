@@ -14,8 +14,8 @@ use kvorum_process::scratch::Scratch;
 use kvorum_process::storm::{Counts, LATENCY, Performance, Plan, Quantiles, Target, Workload};
 use kvorum_process::{etcd, interrupt, nodes, storm};
 use kvorum_sim::check::{Judgment, Judgments};
-use kvorum_trace::trace::System;
-use kvorum_trace::{Observation, TraceEventKind, trace};
+use kvorum_trace::format::System;
+use kvorum_trace::{Observation, TraceEventKind, format};
 use serde_json::{Value, json};
 
 use super::output::{bad, good, inform, print, report_error, say};
@@ -208,7 +208,7 @@ pub(super) fn judge_recording(
     if plan.workload != Workload::LinKv && report.broken.is_empty() {
         return Ok(None);
     }
-    let mut events = trace::read(&report.recording)?;
+    let mut events = format::read(&report.recording)?;
     events.retain(|event| !matches!(event.what, TraceEventKind::Violated { .. }));
     Ok(Some(replay::Report::new(Observation::of_events(events)?.at_end())))
 }

@@ -11,7 +11,7 @@ use kvorum_process::nodes::{MessageLog, NodeNames};
 use kvorum_process::scratch::Scratch;
 use kvorum_process::storm::{self, Counts, Plan};
 use kvorum_sim::check::{Judgment, Judgments, Property, judgment_of};
-use kvorum_trace::{TraceEventKind, trace};
+use kvorum_trace::{TraceEventKind, format};
 use tokio::time::Instant;
 
 use super::report::{Clock, Failure, KeyEvent, TestReport};
@@ -142,7 +142,7 @@ fn first_violation(judgments: &Judgments) -> Option<(&'static str, Time, &str)> 
 fn listed_faults(recording: &str) -> Vec<(Time, String)> {
     let is_listed =
         |action: &str| action.split(' ').next().is_some_and(|verb| LISTED_FAULTS.contains(&verb));
-    let events = trace::read(recording).unwrap_or_default().into_iter();
+    let events = format::read(recording).unwrap_or_default().into_iter();
     let faults = events.filter_map(|event| match event.what {
         TraceEventKind::Done { action } if is_listed(&action) => Some((event.at, action)),
         _ => None,

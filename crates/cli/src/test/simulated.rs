@@ -22,7 +22,7 @@ use kvorum_sim::check::{Judgment, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, FaultKind, Workload};
 use kvorum_sim::program::Source;
 use kvorum_trace::simulated::with_trace;
-use kvorum_trace::{Observation, trace};
+use kvorum_trace::{Observation, format};
 use serde_json::json;
 
 use super::narration::{self, Narration};
@@ -301,7 +301,7 @@ impl RecordedRun {
     fn exceptions(&self) -> Vec<String> {
         match self {
             Self::Actions(_) => Vec::new(),
-            Self::Trace(text) => exceptions(trace::read(text).unwrap_or_default()),
+            Self::Trace(text) => exceptions(format::read(text).unwrap_or_default()),
         }
     }
 

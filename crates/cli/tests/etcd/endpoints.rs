@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use kvorum_process::etcd::{Credentials, Endpoints};
 use kvorum_process::live::{Live, run_script};
-use kvorum_trace::{TraceEventKind, trace};
+use kvorum_trace::{TraceEventKind, format};
 use tempfile::TempDir;
 
 use crate::{port, run, start};
@@ -25,7 +25,7 @@ pub(crate) async fn on(endpoints: &Arc<Endpoints>, text: &str) -> Result<(), Str
 /// Waits until the member's latest health report says reachable (`wanted`) or unreachable.
 async fn answers(endpoints: &Endpoints, node: u32, wanted: bool) {
     for _ in 0..600 {
-        let events = trace::read(&endpoints.journal().trace()).expect("a trace");
+        let events = format::read(&endpoints.journal().trace()).expect("a trace");
         let latest = events.into_iter().rev().find_map(|event| match event.what {
             TraceEventKind::Health(health) if health.node == node => Some(health.problem.is_none()),
             _ => None,

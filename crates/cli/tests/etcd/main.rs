@@ -21,7 +21,7 @@ use kvorum_determinism::rng::Rng;
 use kvorum_playground::ViewSource;
 use kvorum_process::etcd::{Cluster, EtcdExecutable, Options, Pace};
 use kvorum_process::live::{Live, run_script};
-use kvorum_trace::{Observation, Source, trace};
+use kvorum_trace::{Observation, Source, format};
 use serde_json::Value;
 use tempfile::TempDir;
 use test_support::folder::entries;
@@ -75,7 +75,7 @@ async fn the_common_scripts_pass() {
         cluster.end().await;
         // The saved trace also replays without a violation.
         let mut observation = Observation::new(Source::File);
-        observation.hear(trace::read(&cluster.journal().trace()).unwrap());
+        observation.hear(format::read(&cluster.journal().trace()).unwrap());
         let is_sound = observation.verdicts().iter().all(|verdict| verdict.broken.is_none());
         assert!(is_sound, "{}", file.display());
     }

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, bail, ensure};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MAX_NODES};
-use kvorum_trace::trace::{System, TraceAnswer};
+use kvorum_trace::format::{System, TraceAnswer};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 

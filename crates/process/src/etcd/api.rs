@@ -13,7 +13,7 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use kvorum_trace::trace::Status;
+use kvorum_trace::format::Status;
 use serde_json::Value;
 use tokio::time::timeout;
 

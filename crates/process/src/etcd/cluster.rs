@@ -13,7 +13,7 @@ use kvorum_raft::NodeId;
 use kvorum_script::{CurlAnswer, Listing};
 use kvorum_sim::cluster::{Action, Operation};
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::trace::{Health, System, SystemInfo, TraceAnswer};
+use kvorum_trace::format::{Health, System, SystemInfo, TraceAnswer};
 use tokio::net::TcpListener;
 use tokio::task::{AbortHandle, JoinSet};
 

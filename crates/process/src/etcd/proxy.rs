@@ -20,7 +20,7 @@ use futures_util::{StreamExt, stream};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use kvorum_trace::trace::Fate;
+use kvorum_trace::format::Fate;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::mpsc::{Sender, channel};
@@ -320,7 +320,7 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use axum::routing::get;
-    use kvorum_trace::trace::SystemInfo;
+    use kvorum_trace::format::SystemInfo;
 
     use super::*;
     use crate::live::Journal;

@@ -4,7 +4,7 @@ use kvorum_raft::store::ClientId;
 use kvorum_raft::{Change, NodeId};
 use kvorum_script::{CurlAnswer, action_of, http_answer};
 use kvorum_sim::cluster::{ActionError, Answer, Operation};
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 
 use super::cluster::Cluster;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kvorum_raft::NodeId;
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::trace::Status;
+use kvorum_trace::format::Status;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 

@@ -6,8 +6,8 @@ use std::sync::Mutex;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
-use kvorum_trace::trace::{System, SystemInfo};
-use kvorum_trace::{TraceEvent, TraceEventKind, trace};
+use kvorum_trace::format::{System, SystemInfo};
+use kvorum_trace::{TraceEvent, TraceEventKind, format};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -148,7 +148,7 @@ fn now_ms() -> u64 {
 impl TraceBuffer {
     fn push(&mut self, event: &TraceEvent) {
         self.cluster.apply(event);
-        self.text.push_str(&trace::write(event));
+        self.text.push_str(&format::write(event));
         if self.text.len() > MAX_TRACE_BYTES {
             self.forget_half();
         }
@@ -166,7 +166,7 @@ impl TraceBuffer {
     fn mark_cut(&mut self) {
         let at = self.cluster.now();
         let lines =
-            self.cluster.retell().into_iter().map(|what| trace::write(&TraceEvent { at, what }));
+            self.cluster.retell().into_iter().map(|what| format::write(&TraceEvent { at, what }));
         self.cut = Some((self.text.len(), lines.collect()));
     }
 
@@ -181,7 +181,7 @@ impl TraceBuffer {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_trace::trace::Status;
+    use kvorum_trace::format::Status;
 
     use super::*;
 
@@ -207,7 +207,7 @@ mod tests {
             buffer.push(&TraceEvent { at: Time::ZERO, what });
         }
         buffer.forget_half();
-        let events = trace::read(&buffer.text).expect("the trace can be read");
+        let events = format::read(&buffer.text).expect("the trace can be read");
         let terms: Vec<u64> = events
             .iter()
             .filter_map(|event| match &event.what {

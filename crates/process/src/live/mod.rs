@@ -19,7 +19,7 @@ use futures_util::future::BoxFuture;
 use kvorum_raft::NodeId;
 use kvorum_script::{CurlAnswer, Listing};
 use kvorum_sim::cluster::{Action, Operation};
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 
 pub use journal::{Journal, span};
 pub(crate) use problems::{Problems, problem_kind};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
-use kvorum_trace::trace::{Fate, Mail};
+use kvorum_trace::format::{Fate, Mail};
 use kvorum_trace::{RaftMessage, TraceEventKind};
 use tokio::sync::watch;
 use tokio::time::Instant;

@@ -10,7 +10,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Operation};
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 use tokio::time::{Instant, sleep};
 
 use super::Journal;

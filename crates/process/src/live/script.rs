@@ -9,8 +9,8 @@ use anyhow::{Context, Result, anyhow, bail};
 use futures_util::FutureExt;
 use kvorum_script::{Answers, Command, Condition, Expect, Interpreter, Step, Wait, http_answer};
 use kvorum_sim::cluster::{Action, Answer};
-use kvorum_trace::trace;
-use kvorum_trace::trace::System;
+use kvorum_trace::format;
+use kvorum_trace::format::System;
 use tokio::time::{Instant, timeout_at};
 
 use super::{Journal, Live};
@@ -192,7 +192,7 @@ struct EventPrinter {
 
 impl EventPrinter {
     fn print_new(&mut self, journal: &Journal) {
-        for event in trace::read(&journal.read_from(&mut self.offset)).unwrap_or_default() {
+        for event in format::read(&journal.read_from(&mut self.offset)).unwrap_or_default() {
             self.cluster.apply(&event);
             for fact in self.cluster.facts().iter().filter(|fact| !fact.what.is_detail()) {
                 (self.print)(&format!("{} {}", fact.at, fact.what));
@@ -242,7 +242,7 @@ pub async fn run_script(cluster: Arc<impl Live>, text: &str, print: fn(&str)) ->
 mod tests {
     use futures_util::future::BoxFuture;
     use kvorum_trace::TraceEventKind;
-    use kvorum_trace::trace::{SystemInfo, TraceAnswer};
+    use kvorum_trace::format::{SystemInfo, TraceAnswer};
 
     use super::*;
 

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail, ensure};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Operation};
-use kvorum_trace::trace::{System, TraceAnswer};
+use kvorum_trace::format::{System, TraceAnswer};
 
 use super::cluster::Cluster;
 use super::node::Node;

@@ -8,8 +8,8 @@ use std::time::Duration;
 use anyhow::{Result, bail, ensure};
 use futures_util::future::BoxFuture;
 use kvorum_sim::cluster::Action;
-use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
-use kvorum_trace::{TraceEventKind, trace};
+use kvorum_trace::format::{System, SystemInfo, TraceAnswer};
+use kvorum_trace::{TraceEventKind, format};
 use serde_json::Value;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
@@ -109,7 +109,7 @@ impl Cluster {
 
     /// The last output of n1, for an error message. The other nodes run the same program.
     fn output_of_first_node(&self) -> String {
-        let events = trace::read(&self.journal.trace()).unwrap_or_default();
+        let events = format::read(&self.journal.trace()).unwrap_or_default();
         let lines = events.into_iter().filter_map(|event| match event.what {
             TraceEventKind::Printed { node: 1, line } => Some(format!("\n  n1 | {line}")),
             TraceEventKind::Problem { node: 1, sentence } => Some(format!("\n  n1: {sentence}")),

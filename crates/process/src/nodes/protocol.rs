@@ -5,7 +5,7 @@ use std::fmt;
 use kvorum_determinism::text::shortened;
 use kvorum_raft::store::Command;
 use kvorum_sim::cluster::Operation;
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
-use kvorum_trace::trace::Fate;
+use kvorum_trace::format::Fate;
 use kvorum_trace::{Interpreter, LearnedNames, RaftMessage};
 use serde_json::Value;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};

@@ -7,7 +7,8 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_script::{CurlAnswer, Listing, action_of, http_answer};
 use kvorum_sim::cluster::{Answer, Operation};
-use kvorum_trace::{UnsupportedCommand, members};
+use kvorum_trace::UnsupportedCommand;
+use kvorum_trace::cluster::members;
 
 use super::cluster::Cluster;
 use crate::live::{Live, LiveStore};

@@ -33,7 +33,7 @@ use kvorum_raft::NodeId;
 use kvorum_search::Fault;
 use kvorum_sim::check::Property;
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::trace::SystemInfo;
+use kvorum_trace::format::SystemInfo;
 use tokio::time::{Instant, timeout};
 
 use self::clients::Clients;

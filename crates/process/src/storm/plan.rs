@@ -6,7 +6,7 @@ use anyhow::{Error, Result, ensure};
 use kvorum_raft::store::ClientId;
 use kvorum_script::{Command, Wait, parse_command};
 use kvorum_search::{Fault, FaultChoice};
-use kvorum_trace::trace::System;
+use kvorum_trace::format::System;
 
 use super::{Topology, Workload};
 

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use kvorum_trace::trace::Mail;
-use kvorum_trace::{TraceEvent, TraceEventKind, trace};
+use kvorum_trace::format::Mail;
+use kvorum_trace::{TraceEvent, TraceEventKind, format};
 use tokio::sync::watch;
 
 use crate::live::Journal;
@@ -12,7 +12,7 @@ use crate::live::Journal;
 pub fn events<'a>(text: &'a str, kind: &str) -> impl Iterator<Item = TraceEvent> + use<'a> {
     let word = format!("{{\"{kind}\":");
     let lines = text.lines().filter(move |line| line.contains(&word));
-    lines.filter_map(|line| trace::read(line).ok()).flatten()
+    lines.filter_map(|line| format::read(line).ok()).flatten()
 }
 
 /// The messages between nodes that the journal has from `offset` on. Advances `offset`.

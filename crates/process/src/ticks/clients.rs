@@ -10,7 +10,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Value};
 use kvorum_sim::cluster::{Consistency, Operation};
 use kvorum_sim::program::{ClientOp, EffectKind};
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 use serde_json::Value as Json;
 
 use crate::nodes::protocol::{self, parse_answer};

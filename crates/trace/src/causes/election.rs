@@ -10,11 +10,11 @@ use kvorum_sim::cluster::{FactKind, RaftChange, Status};
 
 use super::faults::Faults;
 use super::{Arrival, Event, logged, note_detail, unseen};
-use crate::clue::Clue;
+use crate::cluster::member::Member;
+use crate::format::Role;
+use crate::format::message::Kind;
 use crate::leadership::Leadership;
-use crate::member::Member;
-use crate::message::Kind;
-use crate::trace::Role;
+use crate::leadership::clue::Clue;
 
 /// How many candidacies of a node are remembered.
 const MAX_CANDIDACIES: usize = 32;

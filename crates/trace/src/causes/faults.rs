@@ -7,7 +7,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FactKind, Fault};
 
 use super::Event;
-use crate::trace::{System, TraceEventKind};
+use crate::format::{System, TraceEventKind};
 
 /// The latest faults of each node and link.
 #[derive(Clone, Debug, Default)]

@@ -14,9 +14,9 @@ use kvorum_sim::cluster::{Action, FactKind, Operation, RaftChange};
 use super::election::Elections;
 use super::requests::Requests;
 use super::{Arrival, Event, note_detail, unseen};
-use crate::events::action_of;
-use crate::member::Member;
-use crate::message::{Entry, Kind};
+use crate::cluster::events::action_of;
+use crate::cluster::member::Member;
+use crate::format::message::{Entry, Kind};
 
 /// How many of a node's latest entries, commit indexes and acknowledgments are kept.
 const MAX_NOTES: usize = 256;

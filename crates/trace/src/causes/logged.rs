@@ -7,9 +7,9 @@ use kvorum_playground::view::CauseKind;
 use kvorum_script::recording::{Instant, RunPosition};
 
 use super::unseen;
-use crate::clue::Clue;
+use crate::format::symptom::SymptomKind;
 use crate::leadership::LeaderChange;
-use crate::symptom::SymptomKind;
+use crate::leadership::clue::Clue;
 
 pub(super) fn cause(clue: &Clue) -> CauseRef {
     let position = RunPosition { instant: Instant { events: clue.event, at: clue.at }, done: 0 };

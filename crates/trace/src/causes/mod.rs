@@ -33,11 +33,11 @@ use self::faults::Faults;
 use self::log::Entries;
 use self::requests::Requests;
 use super::cluster::Cluster;
-use super::flight::{Flight, MAX_FLIGHTS};
+use super::cluster::in_flight::{Flight, MAX_FLIGHTS};
+use super::format::message::{Kind, RaftMessage};
+use super::format::{Fate, Mail, System, TraceEvent, TraceEventKind};
 use super::leadership::Leadership;
-use super::message::{Kind, RaftMessage};
-use super::trace::{Fate, Mail, System, TraceEvent, TraceEventKind};
-use crate::deduction::agreement;
+use crate::cluster::inference::agreement;
 
 /// The causes of the cluster's known state at one instant.
 #[derive(Clone, Debug, Default)]

@@ -19,8 +19,8 @@ use super::election::Elections;
 use super::faults::Faults;
 use super::log::Entries;
 use super::{Arrival, Event, unseen};
-use crate::flight::Flight;
-use crate::message::Kind;
+use crate::cluster::in_flight::Flight;
+use crate::format::message::Kind;
 
 const MAX_TRAIL_LEN: usize = 6;
 

@@ -11,7 +11,7 @@ use super::learning::{LearnedNames, Learner};
 use super::names::{Field, Meaning, Rpc};
 use super::numbering::{AppendPosition, Numbering};
 use super::{Dialect, text};
-use crate::message::{Kind, RaftMessage};
+use crate::format::message::{Kind, RaftMessage};
 
 /// How many requests and elections are remembered.
 const MAX_REMEMBERED: usize = 10_000;

@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 use super::Dialect;
 use super::fields::{Fields, whole, word};
 use super::names::{Field, normalized};
-use crate::message::{Entry, NOOP_TEXT};
+use crate::format::message::{Entry, NOOP_TEXT};
 
 /// The longest JSON of a message that is kept, in characters.
 const MAX_JSON_CHARS: usize = 2_000;

@@ -8,8 +8,8 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 
 use super::{CAUSE_WINDOW, LATE_WINDOW, LeaderChange, Leadership, Series};
-use crate::clue::Clue;
-use crate::symptom::{Symptom, SymptomKind};
+use crate::format::symptom::{Symptom, SymptomKind};
+use crate::leadership::clue::Clue;
 
 /// How long a new member may take for its first answer. After that, it may have timed out.
 const FIRST_ANSWER_WINDOW: Duration = Duration::from_secs(5);

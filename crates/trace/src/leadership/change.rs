@@ -5,9 +5,9 @@ use std::fmt;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 
-use crate::clue::Clue;
-use crate::knowledge::span_text;
-use crate::symptom::SymptomKind;
+use crate::format::symptom::SymptomKind;
+use crate::leadership::beliefs::span_text;
+use crate::leadership::clue::Clue;
 
 /// An election, or the loss of a leader after which the logs end.
 #[derive(Clone, Debug)]

@@ -1,8 +1,10 @@
 //! Finds the changes of leader in the trace of logs: when each happened, how long no node led, and
 //! which lines explain it. The terminal lists them, and *Why?* gives the same lines as causes.
 
+pub(crate) mod beliefs;
 mod causes;
 mod change;
+pub(crate) mod clue;
 
 use std::collections::BTreeMap;
 
@@ -10,12 +12,13 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{FactKind, Fault};
 
+use self::beliefs::{CANDIDATE_SILENCE, Knowledge, Phases, merge_repeated_phases};
 pub use self::change::LeaderChange;
 use self::change::{ChangeKind, OpenElections, Outage};
-use crate::clue::Clue;
-use crate::knowledge::{CANDIDATE_SILENCE, Knowledge, Phases, merge_repeated_phases};
-use crate::symptom::{Symptom, SymptomKind, announced_name};
-use crate::{Report, Resolution, Role, TraceEvent, TraceEventKind};
+use self::clue::Clue;
+use crate::format::symptom::{Symptom, SymptomKind, announced_name};
+use crate::format::time_precision::Resolution;
+use crate::format::{Report, Role, TraceEvent, TraceEventKind};
 
 /// How long a line may come before the loss of a leader that it explains. Vault's followers wait up
 /// to 10 s for a heartbeat.

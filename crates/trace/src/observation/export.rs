@@ -14,9 +14,9 @@ use kvorum_playground::{Export, Exportable, Film, Format, StoryboardJob};
 use kvorum_sim::cluster::{Fact, FactKind};
 
 use super::{Moment, Observation};
-use crate::flight::Flight;
-use crate::requests::{answer_flight, request_flight};
-use crate::trace::{Fate, TraceEvent, TraceEventKind};
+use crate::cluster::in_flight::Flight;
+use crate::cluster::requests::{answer_flight, request_flight};
+use crate::format::{Fate, TraceEvent, TraceEventKind};
 
 /// A stretch of a trace that is played again.
 #[derive(Debug)]

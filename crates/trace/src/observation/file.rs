@@ -9,9 +9,9 @@ use kvorum_playground::{BadLink, ViewSource};
 use kvorum_script::recording::LIMITS;
 
 use super::{Observation, Source};
-use crate::readers::Import;
-use crate::trace::{TraceError, TraceEvent};
-use crate::{readers, trace};
+use crate::format::{TraceError, TraceEvent};
+use crate::import::Import;
+use crate::{format, import};
 
 /// The beginning of the fragment of a link to a trace.
 pub const TRACE_MARK: &str = "trace=";
@@ -23,10 +23,10 @@ impl Observation {
     /// Opens a trace file, at its beginning.
     pub fn of_file(text: &str) -> Result<Self, TraceError> {
         let read = |part| {
-            if trace::is_own(text) {
-                trace::read(part).and_then(Self::of_events)
+            if format::is_own(text) {
+                format::read(part).and_then(Self::of_events)
             } else {
-                readers::read_with_notes(part).and_then(Self::of_import)
+                import::read_with_notes(part).and_then(Self::of_import)
             }
         };
         match read(text) {
@@ -75,8 +75,8 @@ impl Observation {
     }
 
     fn file_lines(&self) -> impl Iterator<Item = String> + '_ {
-        let retold = self.retold().into_iter().map(|event| trace::write(&event));
-        retold.chain(self.events.iter().map(|event| trace::write(event)))
+        let retold = self.retold().into_iter().map(|event| format::write(&event));
+        retold.chain(self.events.iter().map(|event| format::write(event)))
     }
 
     /// The events that replace those that were forgotten: they describe the state before the first
@@ -122,7 +122,7 @@ impl Observation {
         let instant = instant.and_then(|(taken, at)| Some((taken.parse().ok()?, at.parse().ok()?)));
         let (taken, at) =
             instant.ok_or("this link is damaged: it does not begin with an instant")?;
-        let observation = trace::read(lines).and_then(Self::of_events);
+        let observation = format::read(lines).and_then(Self::of_events);
         let mut observation = observation.map_err(|why| format!("this link is damaged: {why}"))?;
         observation.go_to_event(taken);
         // The instant lies between the last event that is shown and the next one.

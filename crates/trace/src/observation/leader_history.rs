@@ -1,10 +1,10 @@
 //! The changes of leader up to the instant that an observation shows.
 
 use super::Observation;
-use crate::Resolution;
-use crate::knowledge::Phases;
+use crate::format::System;
+use crate::format::time_precision::Resolution;
+use crate::leadership::beliefs::Phases;
 use crate::leadership::{self, LeaderChange};
-use crate::trace::System;
 
 #[derive(Clone, Debug)]
 pub struct LeaderHistory {

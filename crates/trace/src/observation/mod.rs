@@ -31,9 +31,9 @@ use kvorum_sim::cluster::{Action, Fact};
 
 use super::causes::Causes;
 use super::cluster::Cluster;
+use super::cluster::projection::trace;
 use super::draining::draining;
-use super::projection::trace;
-use super::trace::{System, TraceEvent, TraceEventKind};
+use super::format::{System, TraceEvent, TraceEventKind};
 
 pub use file::TRACE_MARK;
 pub use leader_history::LeaderHistory;

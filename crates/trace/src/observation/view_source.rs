@@ -18,9 +18,9 @@ use kvorum_sim::check::Judgments;
 use kvorum_sim::cluster::{Action, RequestTrace, Status};
 
 use super::Observation;
-use crate::flight::Flight;
-use crate::projection::trace;
-use crate::trace::{Fate, TraceEventKind};
+use crate::cluster::in_flight::Flight;
+use crate::cluster::projection::trace;
+use crate::format::{Fate, TraceEventKind};
 
 /// A message's card can be opened for this many events after it was sent.
 const MAX_LOOKBACK_EVENTS: usize = 20_000;

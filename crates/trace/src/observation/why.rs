@@ -13,8 +13,8 @@ use kvorum_sim::check::{Evidence, Property};
 
 use super::{Observation, Source};
 use crate::causes::unseen;
-use crate::judges::{ConflictingFact, EventStamp};
-use crate::trace::TraceEventKind;
+use crate::checks::{ConflictingFact, EventStamp};
+use crate::format::TraceEventKind;
 
 impl Observation {
     /// The latest explanation.

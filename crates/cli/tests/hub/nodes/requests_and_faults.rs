@@ -8,7 +8,7 @@ use kvorum_process::nodes::Options;
 use kvorum_script::{Command, parse_command};
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 use serde_json::json;
 
 use crate::nodes::support::{Nodes, example, options, small};

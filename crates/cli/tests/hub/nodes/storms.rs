@@ -15,8 +15,8 @@ use kvorum_process::storm::{LATENCY, Plan, Report, Workload, read_duration};
 use kvorum_search::Fault;
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::CallEvent;
-use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
-use kvorum_trace::{Cluster, Observation, TraceEvent, TraceEventKind, trace};
+use kvorum_trace::format::{System, SystemInfo, TraceAnswer};
+use kvorum_trace::{Cluster, Observation, TraceEvent, TraceEventKind, format};
 
 use crate::nodes::support::{Nodes, example, options, small};
 
@@ -78,7 +78,7 @@ fn run(folder: &Scratch, words: &[&str]) -> (Option<i32>, String) {
 }
 
 fn actions(recording: &str) -> Vec<String> {
-    let events = trace::read(recording).expect("a trace").into_iter();
+    let events = format::read(recording).expect("a trace").into_iter();
     let action = |what| match what {
         TraceEventKind::Done { action } => Some(action),
         _ => None,
@@ -89,7 +89,7 @@ fn actions(recording: &str) -> Vec<String> {
 /// The number of keys that had too many open operations to be judged.
 fn undecided(recording: &str) -> u64 {
     let (mut cluster, mut judge) = (Cluster::default(), <Linearizability>::default());
-    for event in trace::read(recording).expect("a trace") {
+    for event in format::read(recording).expect("a trace") {
         cluster.apply(&event);
         for call in cluster.calls() {
             match call {
@@ -153,7 +153,7 @@ fn a_vote_that_is_not_saved_is_caught_and_recorded() {
     assert_eq!((contradictions[0].property, first.made_by.node), ("one-vote", second.made_by.node));
     let restart =
         TraceEventKind::Done { action: format!("restart {}", first.made_by.node.unwrap()) };
-    let mut events = trace::read(&recording).unwrap().into_iter();
+    let mut events = format::read(&recording).unwrap().into_iter();
     let between = first.made_by.at..=second.made_by.at;
     assert!(events.any(|event| event.what == restart && between.contains(&event.at)), "{said}");
 }
@@ -384,7 +384,7 @@ fn the_exit_status_tells_a_pass_from_a_command_that_is_not_possible() {
     let words = ["--on", &echo, "--storm", "0.2", "--workload", "echo", "--nodes", "1"];
     let (status, said) = run(&folder, &[&words[..], &["--save", "echo.trace"]].concat());
     assert!(status == Some(0) && said.contains("echo: holds"), "{said}");
-    assert!(kvorum_trace::readers::is_trace(
+    assert!(kvorum_trace::import::is_trace(
         &fs::read_to_string(folder.path().join("echo.trace")).unwrap()
     ));
     let impossible: [(&[&str], &str); 9] = [

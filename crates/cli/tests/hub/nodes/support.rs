@@ -8,7 +8,7 @@ use std::time::Duration;
 use kvorum_process::live::{Live, run_script};
 use kvorum_process::nodes::{Cluster, NodeCommand, Options};
 use kvorum_process::scratch::Scratch;
-use kvorum_trace::{TraceEventKind, trace};
+use kvorum_trace::{TraceEventKind, format};
 
 /// How long a test waits for something that must happen.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -76,7 +76,7 @@ impl Nodes {
     }
 
     pub(crate) fn events(&self) -> Vec<TraceEventKind> {
-        let events = trace::read(&self.cluster.journal().trace()).expect("a trace");
+        let events = format::read(&self.cluster.journal().trace()).expect("a trace");
         events.into_iter().map(|event| event.what).collect()
     }
 

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
 use kvorum_process::scratch::Scratch;
-use kvorum_trace::{Cluster, TraceEventKind, trace};
+use kvorum_trace::{Cluster, TraceEventKind, format};
 use rustix::process::{Pid, test_kill_process};
 
 const RAFT: &str = include_str!("../../../../../content/programs/nodes/raft.py");
@@ -69,7 +69,7 @@ impl Workspace {
     /// The properties that a saved trace breaks.
     fn broken_in(&self, name: &str) -> Vec<&'static str> {
         let mut cluster = Cluster::default();
-        trace::read(&self.read(name)).expect("a trace").iter().for_each(|it| cluster.apply(it));
+        format::read(&self.read(name)).expect("a trace").iter().for_each(|it| cluster.apply(it));
         cluster.broken()
     }
 }
@@ -126,7 +126,7 @@ fn a_script_reaches_clients_folders_and_clocks() {
         TraceEventKind::Printed { node: 3, line } if line.starts_with("starts in") => Some(line),
         _ => None,
     };
-    let events = trace::read(&dir.read("story.trace")).expect("a trace").into_iter();
+    let events = format::read(&dir.read("story.trace")).expect("a trace").into_iter();
     let starts: Vec<_> = events.filter_map(|event| last_start(event.what)).collect();
     assert_eq!(starts, ["starts in term 0 with 0 entries"; 2]);
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::{Consistency, Operation};
-use kvorum_trace::members;
+use kvorum_trace::cluster::members;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -18,7 +18,7 @@ use kvorum_raft::store::ClientId;
 use kvorum_script::{CurlAnswer, http_answer};
 use kvorum_sim::cluster::{Answer, Consistency, Operation};
 use kvorum_trace::TraceEventKind;
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 use tokio::sync::RwLock;
 
 pub(super) use self::error::ClientError;

@@ -2,7 +2,7 @@
 
 use kvorum_raft::store::{self, Command};
 use kvorum_sim::cluster::{Consistency, Operation};
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 use serde_json::{Value, json};
 
 use super::failover::{Access, Target};

@@ -7,7 +7,7 @@
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::Kind;
-use kvorum_trace::trace::Mail;
+use kvorum_trace::format::Mail;
 
 use crate::storm::nemesis::Nemesis;
 use crate::storm::watch::MessageWatcher;

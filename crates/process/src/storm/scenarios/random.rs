@@ -8,7 +8,7 @@ use kvorum_search::Fault;
 use kvorum_search::faults::scenarios;
 use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::Kind;
-use kvorum_trace::trace::Mail;
+use kvorum_trace::format::Mail;
 
 use crate::live::span;
 use crate::storm::Workload;

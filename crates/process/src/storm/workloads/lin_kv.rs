@@ -13,7 +13,7 @@ use futures_util::future::try_join_all;
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_trace::format::TraceAnswer;
 use tokio::time::Instant;
 
 use crate::nodes::{MAX_PROCESS_NODES, protocol};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::leader_term::Reign;
 use super::log::LogReading;
-use super::reign::Reign;
 use super::sample::{Sample, kinds, names};
 use super::{LearnedNames, is_usual, only_best};
 use crate::dialect::Dialect;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::LearnedNames;
-use super::reign::{MIN_ENTRIES, Reign};
+use super::leader_term::{MIN_ENTRIES, Reign};
 use super::sample::{MAX_NAMES, is_name, names};
 use crate::dialect::fields::whole;
 use crate::dialect::names::{Field, Meaning, Rpc};

@@ -3,8 +3,8 @@
 //! # Design
 //!
 //! The [`Learner`] keeps the first messages of a cluster, and searches them for a *reign*
-//! (`reign.rs`): a node asks all others something with a number, and then sends them lists with
-//! that number. `log.rs` tries every assignment of that message's fields against the rules of
+//! (`leader_term.rs`): a node asks all others something with a number, and then sends them lists
+//! with that number. `log.rs` tries every assignment of that message's fields against the rules of
 //! Raft's log, and `answers.rs` finds the votes and acknowledgments around it.
 //!
 //! A name is taken only if no other one behaves in the same way; a usual name breaks a tie. Until
@@ -12,8 +12,8 @@
 //! correct program.
 
 mod answers;
+mod leader_term;
 mod log;
-mod reign;
 mod sample;
 
 use std::collections::BTreeMap;
@@ -24,7 +24,7 @@ use serde_json::Value;
 use self::sample::Sample;
 use super::Dialect;
 use super::names::{FIELDS, Field, Meaning, Rpc, TYPES, normalized};
-use crate::message::{Kind, RaftMessage};
+use crate::format::message::{Kind, RaftMessage};
 
 /// The learner gives up after so many different messages, or so many bytes of them.
 const MAX_SAMPLES: usize = 4_000;
@@ -194,7 +194,7 @@ impl Learner {
 
 /// The names from the reign that shows the most.
 fn learn(samples: &[Sample]) -> Option<LearnedNames> {
-    let reigns = reign::all(samples);
+    let reigns = leader_term::all(samples);
     // The readings that begin with the same message are rivals.
     let mut rivals: BTreeMap<usize, Vec<_>> = BTreeMap::new();
     for reign in &reigns {

@@ -1,0 +1,262 @@
+//! A message between members of a real cluster. It has the fields of etcd's `raftpb.Message` that
+//! belong to Raft.
+
+use kvorum_playground::view::{Shape, label_of_type};
+use serde::{Deserialize, Serialize};
+
+/// The contents of a message. Unused fields keep their default values and aren't serialized.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RaftMessage {
+    /// The type of message.
+    pub kind: Kind,
+    /// Usually the sender's current term. Pre-vote requests and granted pre-votes carry the term of
+    /// the proposed election instead.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub term: u64,
+    /// The term of the entry at `index`.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub log_term: u64,
+    /// A log index whose meaning depends on `kind`. In `App`, it identifies the entry just before
+    /// the new ones, and in a successful `AppResp`, the last entry that the two nodes share. In a
+    /// vote request, it identifies the candidate's last entry, and in `Snap`, the last entry that
+    /// the snapshot covers.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub index: u64,
+    /// The log entries that the message carries.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub entries: Vec<Entry>,
+    /// The commit index that the leader is announcing to the follower.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub commit: u64,
+    /// Whether the sender rejected the request or denied the vote.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reject: bool,
+    /// When a follower rejects an append, this is the index of its last entry that might match the
+    /// leader's log.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub reject_hint: u64,
+    /// Whether the leader asked the candidate to start this election.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub transfer: bool,
+    /// The name that the sending program uses for this type of message.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub name: String,
+    /// The JSON that the program sent, truncated if it's long.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub json: String,
+}
+
+/// A log entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Entry {
+    /// The term in which the entry was created.
+    pub term: u64,
+    /// The entry's position in the log.
+    pub index: u64,
+    /// A short description of the entry, such as `set color blue` or `add a voter`. A no-op entry
+    /// is described as `empty`.
+    pub what: String,
+}
+
+impl Entry {
+    /// An entry. Only the beginning of a long text is kept.
+    pub fn new(term: u64, index: u64, what: String) -> Self {
+        Self { term, index, what: brief(what) }
+    }
+
+    /// Whether this is a leader's no-op entry. The trace format records that only in `what`.
+    pub(crate) fn is_noop(&self) -> bool {
+        self.what == NOOP_TEXT
+    }
+
+    /// The entry's text on the page.
+    pub(crate) fn words(&self) -> &str {
+        if self.is_noop() { "no-op" } else { &self.what }
+    }
+}
+
+/// The longest text of an entry, in characters.
+const MAX_ENTRY_CHARS: usize = 120;
+
+/// Truncates a text to the limit for entries.
+pub(crate) fn brief(mut text: String) -> String {
+    if let Some((cut, _)) = text.char_indices().nth(MAX_ENTRY_CHARS) {
+        text.truncate(cut);
+    }
+    text
+}
+
+/// A trace's text for the no-op entry with which a leader opens its term.
+pub(crate) const NOOP_TEXT: &str = "empty";
+
+/// The field with etcd's name of a message.
+pub(crate) const IN_ETCD: &str = "in etcd";
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
+/// The type of a message. The variants use etcd's names without the `Msg` prefix.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Kind {
+    /// A follower forwards a client's proposal to the leader.
+    Prop,
+    /// The leader asks a follower to append entries to its log (`AppendEntries`).
+    App,
+    /// A follower accepts or rejects an `App` message.
+    AppResp,
+    /// A candidate requests a vote (`RequestVote`).
+    Vote,
+    /// A node grants or denies a vote.
+    VoteResp,
+    /// The leader sends a snapshot to a follower (`InstallSnapshot`).
+    Snap,
+    /// The leader tells a follower that it's still running.
+    Heartbeat,
+    /// A follower acknowledges a heartbeat.
+    HeartbeatResp,
+    /// A node asks the leader to transfer leadership.
+    TransferLeader,
+    /// The leader tells its chosen successor to start an election immediately.
+    TimeoutNow,
+    /// A follower asks the leader how much of the log it needs to apply before it can serve a read.
+    ReadIndex,
+    /// The leader responds to `ReadIndex` with the index that the follower must wait for.
+    ReadIndexResp,
+    /// Before starting an election, a node asks whether the recipient would vote for it.
+    PreVote,
+    /// A node grants or denies a pre-vote.
+    PreVoteResp,
+    /// Any other message.
+    #[default]
+    Other,
+}
+
+impl Kind {
+    /// The paper's name if there is one, else the customary name.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Prop => "proposal",
+            Self::App | Self::Heartbeat => "AppendEntries",
+            Self::AppResp | Self::HeartbeatResp => "AppendEntriesResponse",
+            Self::Vote => "RequestVote",
+            Self::VoteResp => "RequestVoteResponse",
+            Self::PreVote => "PreVote",
+            Self::PreVoteResp => "PreVoteResponse",
+            Self::Snap => "InstallSnapshot",
+            Self::TransferLeader => "TransferLeader",
+            Self::TimeoutNow => "TimeoutNow",
+            Self::ReadIndex => "ReadIndex",
+            Self::ReadIndexResp => "ReadIndexResponse",
+            Self::Other => "message",
+        }
+    }
+
+    /// Etcd's name.
+    pub const fn name_in_etcd(self) -> &'static str {
+        match self {
+            Self::Prop => "MsgProp",
+            Self::App => "MsgApp",
+            Self::AppResp => "MsgAppResp",
+            Self::Vote => "MsgVote",
+            Self::VoteResp => "MsgVoteResp",
+            Self::Snap => "MsgSnap",
+            Self::Heartbeat => "MsgHeartbeat",
+            Self::HeartbeatResp => "MsgHeartbeatResp",
+            Self::TransferLeader => "MsgTransferLeader",
+            Self::TimeoutNow => "MsgTimeoutNow",
+            Self::ReadIndex => "MsgReadIndex",
+            Self::ReadIndexResp => "MsgReadIndexResp",
+            Self::PreVote => "MsgPreVote",
+            Self::PreVoteResp => "MsgPreVoteResp",
+            Self::Other => "another",
+        }
+    }
+
+    /// Whether only a leader sends it.
+    pub const fn is_leaders(self) -> bool {
+        matches!(self, Self::App | Self::Heartbeat | Self::Snap | Self::TimeoutNow)
+    }
+}
+
+impl RaftMessage {
+    /// The sender's term, if the message reveals it. A pre-vote request has the term of the planned
+    /// election, and messages forwarded to a leader have none.
+    pub fn term_of_sender(&self) -> Option<u64> {
+        let term = match self.kind {
+            Kind::PreVote => self.term.saturating_sub(1),
+            Kind::PreVoteResp if !self.reject => 0,
+            Kind::Prop | Kind::ReadIndex | Kind::ReadIndexResp | Kind::TransferLeader => 0,
+            _ => self.term,
+        };
+        Some(term).filter(|term| *term > 0)
+    }
+
+    /// The shape in which the message is drawn.
+    pub fn shape(&self) -> Shape {
+        match self.kind {
+            Kind::App if !self.entries.is_empty() => Shape::Append,
+            Kind::App | Kind::Heartbeat => Shape::Heartbeat,
+            Kind::AppResp if self.reject => Shape::AppendRefused,
+            Kind::AppResp | Kind::HeartbeatResp => Shape::AppendOk,
+            Kind::Vote | Kind::PreVote => Shape::VoteRequest,
+            Kind::VoteResp | Kind::PreVoteResp if self.reject => Shape::VoteRefused,
+            Kind::VoteResp | Kind::PreVoteResp => Shape::VoteGranted,
+            Kind::Snap => Shape::Snapshot,
+            Kind::TimeoutNow | Kind::TransferLeader => Shape::Handover,
+            Kind::Prop | Kind::ReadIndex => Shape::Request,
+            Kind::Other if !self.json.is_empty() || !self.name.is_empty() => Shape::Message,
+            Kind::ReadIndexResp | Kind::Other => Shape::Answer,
+        }
+    }
+
+    /// The label beside the message on the stage: `8` or `5-8` for entries.
+    pub fn label(&self) -> String {
+        match (self.kind, self.entries.first(), self.entries.last()) {
+            (Kind::PreVote | Kind::PreVoteResp, ..) => "pre".to_string(),
+            (Kind::Snap, ..) if self.index > 0 => self.index.to_string(),
+            (Kind::Other, ..) => label_of_type(&self.name),
+            (Kind::App, Some(first), Some(last)) if first.index == last.index => {
+                first.index.to_string()
+            }
+            (Kind::App, Some(first), Some(last)) => format!("{}-{}", first.index, last.index),
+            _ => String::new(),
+        }
+    }
+
+    /// The fields for display, with the paper's names.
+    pub fn fields(&self) -> Vec<(&'static str, String)> {
+        let mut fields = vec![(IN_ETCD, self.kind.name_in_etcd().to_string())];
+        let mut number = |name, number: u64| {
+            if number > 0 {
+                fields.push((name, number.to_string()));
+            }
+        };
+        number("term", self.term);
+        let (index, term) = match self.kind {
+            Kind::App | Kind::Snap => ("prev_log_index", "prev_log_term"),
+            Kind::Vote | Kind::PreVote => ("last_log_index", "last_log_term"),
+            Kind::AppResp if self.reject => ("prev_log_index", "log_term"),
+            Kind::AppResp => ("match_index", "log_term"),
+            _ => ("index", "log_term"),
+        };
+        number(index, self.index);
+        number(term, self.log_term);
+        number("leader_commit", self.commit);
+        number("last_entry", self.reject_hint);
+        match self.kind {
+            Kind::AppResp => fields.push(("success", (!self.reject).to_string())),
+            Kind::VoteResp | Kind::PreVoteResp => {
+                fields.push(("vote_granted", (!self.reject).to_string()));
+            }
+            _ => {}
+        }
+        let entry = |entry: &Entry| format!("{}: {}", entry.index, entry.words());
+        if !self.entries.is_empty() {
+            let entries: Vec<String> = self.entries.iter().map(entry).collect();
+            fields.push(("entries", entries.join(", ")));
+        }
+        fields
+    }
+}

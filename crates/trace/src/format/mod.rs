@@ -1,0 +1,365 @@
+//! The trace format: one observed event per line, as JSON. An observer writes it, a page reads it
+//! as it arrives, and a saved trace can be opened without the cluster.
+
+pub(crate) mod message;
+pub(crate) mod symptom;
+pub(crate) mod time_precision;
+
+use std::fmt;
+
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{Outcome, Value};
+use kvorum_raft::{NodeId, Refusal};
+use kvorum_sim::cluster::Answer;
+use serde::{Deserialize, Serialize};
+
+use self::message::RaftMessage;
+
+/// The longest trace that is read, in bytes: hours of a cluster at a speed that people can follow.
+pub const MAX_TRACE_BYTES: usize = 64 * 1024 * 1024;
+
+/// An observed event and the time at which it happened.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TraceEvent {
+    /// The time in microseconds since the cluster was started or first observed.
+    pub at: Time,
+    pub what: TraceEventKind,
+}
+
+/// What happened in a trace event. Nodes are identified by number, so 3 means `n3`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TraceEventKind {
+    /// The first event in a trace, which describes the system being observed.
+    Begun(SystemInfo),
+    /// The cluster reported its current membership.
+    Members { voters: Vec<u32>, learners: Vec<u32> },
+    /// A node's process started for the first time. Later kills and restarts are recorded as `done`
+    /// events.
+    Started { node: u32 },
+    /// A node's process exited on its own. `said` is the last line it printed.
+    Ended { node: u32, said: String },
+    /// A node wrote a line to its log file or to stderr.
+    Printed { node: u32, line: String },
+    /// A node didn't follow the protocol. `sentence` describes the problem and is displayed after
+    /// the node's name and a colon.
+    Problem { node: u32, sentence: String },
+    /// The tool that wrote the trace found a violation of `property`, which is described in
+    /// `sentence`. Some violations, such as a failed `liveness` or workload check, may not be
+    /// apparent from the other events.
+    Violated { property: String, sentence: String },
+    /// An action was performed on the cluster. `action` is written as a script command, such as
+    /// `kill n1`.
+    Done { action: String },
+    /// A node responded to a status request.
+    Status(Status),
+    /// A node recorded its own state in a log file or trace.
+    Reported(Report),
+    /// An update on a node's name, its address, and whether it's responding. It replaces any
+    /// earlier `health` event for that node.
+    Health(Health),
+    /// The contents of a node's store. `entries` lists the observed keys and values, `len` is the
+    /// total number of keys, and `digest` is a short hash of the store.
+    Stored { node: u32, entries: Vec<(String, String)>, len: usize, digest: String },
+    /// A node sent a message.
+    Sent(Mail),
+    /// A message is being held until its delay expires or someone releases it.
+    Held { id: u64 },
+    /// The network duplicated a message in flight. `copy` is the ID of the new message.
+    Duplicated { id: u64, copy: u64, arrives_at: Time },
+    /// A message arrived or was lost.
+    Over { id: u64, fate: Fate },
+    /// Kvorum couldn't decode some of the traffic between two nodes but forwarded it anyway.
+    Undecoded { from: u32, to: u32 },
+    /// A client sent a request. `action` is written as a script command, such as
+    /// `as c2 set color blue`.
+    Asked { request: u64, action: String, to: u32, arrives_at: Time },
+    /// A node sent its response to a client's request.
+    Replied { request: u64, arrives_at: Time },
+    /// The client received a response or gave up waiting for one.
+    Answered { request: u64, answer: TraceAnswer },
+}
+
+/// A description of the observed system.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SystemInfo {
+    /// The system's name and version, such as `etcd 3.5.1`.
+    pub engine: String,
+    /// The trace's start time in milliseconds since the Unix epoch, or 0 if it's unknown. If a
+    /// log's timestamps don't include a year, Kvorum assumes 1972.
+    #[serde(default)]
+    pub began_ms: u64,
+    /// The interval between the leader's heartbeats.
+    pub heartbeat: Duration,
+    /// The cluster's election timeout.
+    pub election_timeout: Duration,
+    /// The delay that Kvorum adds to each message to make the traffic easier to follow.
+    pub latency: Duration,
+    /// The kind of system being observed. The default is `etcd`.
+    #[serde(default, skip_serializing_if = "System::is_etcd")]
+    pub system: System,
+    /// Whether the nodes started with data left over from an earlier run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_old_data: bool,
+}
+
+/// The kind of system. It determines what can be observed and deduced, and which commands work.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum System {
+    /// The nodes run etcd or its Raft library, and the trace includes their messages.
+    #[default]
+    Etcd,
+    /// The nodes run some other program, and the trace includes their messages.
+    Program,
+    /// Kvorum observes an existing etcd cluster through its API, without writing to it.
+    Endpoints,
+    /// The same as `endpoints`, except that Kvorum is allowed to write to the cluster.
+    WritableEndpoints,
+    /// The trace was built from the nodes' log files. Some messages may be missing, and the nodes'
+    /// clocks may disagree.
+    Logs,
+}
+
+impl System {
+    pub(super) fn is_etcd(&self) -> bool {
+        *self == Self::Etcd
+    }
+
+    /// Whether it is seen only through its API.
+    pub fn is_endpoints(self) -> bool {
+        matches!(self, Self::Endpoints | Self::WritableEndpoints)
+    }
+}
+
+/// The health of a node that Kvorum observes through the cluster's API.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Health {
+    /// The node's number.
+    pub node: u32,
+    /// The node's name in the cluster.
+    pub name: String,
+    /// The URL that clients use to reach the node.
+    pub url: String,
+    /// The reason that the node's state is unknown, or `null` if the node is responding.
+    pub problem: Option<String>,
+    /// Any errors that the node itself reports, such as alarms.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub errors: Vec<String>,
+}
+
+/// A node's response to a status request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Status {
+    /// The node's number.
+    pub node: u32,
+    /// The node's current term.
+    pub term: u64,
+    /// The current leader according to this node, or `null` if it doesn't know of one.
+    pub leader: Option<u32>,
+    /// The index of the last entry that the node knows is committed.
+    pub commit_index: u64,
+    /// The index of the last entry that the node has applied to its store.
+    pub last_applied: u64,
+}
+
+/// A message on the wire.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Mail {
+    /// The ID that later events use to refer to this message.
+    pub id: u64,
+    /// The node that sent the message.
+    pub from: u32,
+    /// The node that the message is addressed to.
+    pub to: u32,
+    /// The time at which the message is due to arrive.
+    pub arrives_at: Time,
+    /// The contents of the message.
+    pub message: RaftMessage,
+}
+
+/// Whether a message arrived, or how it was lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Fate {
+    /// The message was delivered.
+    Arrived,
+    /// The message was dropped by a `drop` action or a fault.
+    Dropped,
+    /// The message was lost because the link was cut or the connection closed.
+    Cut,
+    /// The receiving node wasn't running.
+    Unreachable,
+    /// A log file mentions the message but doesn't say whether it arrived.
+    Unknown,
+}
+
+/// The result of a client's request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TraceAnswer {
+    /// The value was written.
+    Written,
+    /// The key was deleted.
+    Deleted,
+    /// The key to be deleted didn't exist.
+    NotFound,
+    /// A compare-and-set didn't find the expected value. The field holds the actual value, or
+    /// `null` if the key didn't exist.
+    Mismatch(Option<String>),
+    /// A read succeeded. The field holds the value, or `null` if the key didn't exist.
+    Value(Option<String>),
+    /// A write timed out, so it may or may not have taken effect.
+    Unknown,
+    /// A read timed out.
+    Unread,
+    /// The node rejected the request because it isn't a voter. The request had no effect.
+    NoVote { node: u32 },
+    /// A compare-and-set didn't find the expected value, and the node didn't report the actual one.
+    Differed,
+    /// The request failed with an error that guarantees it had no effect.
+    Failed(String),
+}
+
+impl From<&TraceAnswer> for Answer {
+    fn from(answer: &TraceAnswer) -> Self {
+        let value = |text: &Option<String>| text.clone().and_then(|text| Value::new(text).ok());
+        match answer {
+            TraceAnswer::Written => Self::Outcome(Outcome::Written),
+            TraceAnswer::Deleted => Self::Outcome(Outcome::Deleted),
+            TraceAnswer::NotFound => Self::Outcome(Outcome::NotFound),
+            TraceAnswer::Mismatch(found) => Self::Outcome(Outcome::Mismatch(value(found))),
+            TraceAnswer::Value(found) => Self::Value(value(found)),
+            TraceAnswer::Unknown => Self::Unknown,
+            TraceAnswer::Unread => Self::Unread,
+            TraceAnswer::Differed => Self::Differed,
+            TraceAnswer::Failed(error) => Self::Failed(error.as_str().into()),
+            TraceAnswer::NoVote { node } => Self::Refused(Refusal::NotVoter(NodeId(*node))),
+        }
+    }
+}
+
+/// A message from the hub to a page that shows a real cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FromObserver {
+    /// The next lines of the trace. The first message contains all lines so far.
+    Trace(String),
+    /// Output for the console.
+    Printed { text: String, is_problem: bool },
+    /// Why the command of a control can't be carried out.
+    Refused(String),
+}
+
+/// A message to the hub from a page that shows a real cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FromPage {
+    /// The user used a control. The text is the command in the script language.
+    Do(String),
+    /// The same, but a failure is not reported.
+    Try(String),
+    /// A line, or a script, was typed into the console.
+    Type(String),
+}
+
+/// Why a trace can't be read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TraceError {
+    TooLong,
+    Empty,
+    /// A line number, from 1, and the error in that line.
+    Line(usize, String),
+}
+
+impl fmt::Display for TraceError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooLong => {
+                write!(f, "the trace is larger than {} MB", MAX_TRACE_BYTES / 1_048_576)
+            }
+            Self::Empty => write!(f, "the trace contains no events"),
+            Self::Line(line, why) => write!(f, "line {line} of the trace can't be read: {why}"),
+        }
+    }
+}
+
+impl std::error::Error for TraceError {}
+
+/// Whether the text is in Kvorum's own trace format.
+pub fn is_own(text: &str) -> bool {
+    beginning(text)
+        .any(|line| line.contains("\"begun\"") && serde_json::from_str::<TraceEvent>(line).is_ok())
+}
+
+/// The first lines that look like JSON objects. Other output may precede them.
+fn beginning(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(str::trim).filter(|line| line.starts_with('{')).take(50)
+}
+
+/// Reads a trace, or a part of one. Fails at the first unreadable line.
+pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
+    if text.len() > MAX_TRACE_BYTES {
+        return Err(TraceError::TooLong);
+    }
+    // Skip other output before the trace.
+    let lines = (1..).zip(text.lines()).skip_while(|(_, line)| !line.trim_start().starts_with('{'));
+    let lines = lines.filter(|(_, line)| !line.trim().is_empty());
+    let read = |(number, line): (usize, &str)| {
+        serde_json::from_str(line).map_err(|error| TraceError::Line(number, error.to_string()))
+    };
+    lines.map(read).collect()
+}
+
+/// Serializes an event as a line, including the newline.
+pub fn write(event: &TraceEvent) -> String {
+    // Can't fail: events contain only strings, numbers and lists.
+    let mut line = serde_json::to_string(event).unwrap_or_default();
+    line.push('\n');
+    line
+}
+
+/// A node's own record of its state. Omitted fields are unchanged.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    /// The node's number.
+    pub node: u32,
+    /// The node's current role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<Role>,
+    /// The node's current term, or 0 if it's unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
+    /// The candidate that the node voted for in `term`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vote: Option<u32>,
+    /// The current leader according to this node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub leader: Option<u32>,
+    /// The index of the last entry that the node knows is committed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commit_index: Option<u64>,
+    /// The index of the last entry that the node has applied to its store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_applied: Option<u64>,
+    /// The index of the last entry in the node's log.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_index: Option<u64>,
+    /// Whether Kvorum should skip comparing this report with the node's previous one, for example
+    /// because the node may have restarted without logging it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub after_gap: bool,
+}
+
+/// A node's observed role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    /// The node accepts entries from a leader and responds to vote requests.
+    Follower,
+    /// The node is requesting pre-votes before it starts an election.
+    PreCandidate,
+    /// The node has started an election and is requesting votes.
+    Candidate,
+    /// The node has won the election for its term.
+    Leader,
+}

@@ -1,0 +1,129 @@
+//! The formats, and how each is recognized.
+
+mod by_table;
+mod crashes;
+mod false_leaders;
+mod fatal_lines;
+mod fields;
+mod groups;
+mod hashicorp;
+mod hashicorp_lines;
+mod identity;
+mod node_attribution;
+mod pattern;
+mod raft_trace;
+mod simple;
+mod table;
+
+use self::pattern::Line;
+use super::statement::ParsedLogs;
+use super::{LogFile, chronology, lines};
+use crate::format::System;
+
+pub use self::table::Patterns;
+
+/// The lines of etcd's server, and the usual ones of MIT's course.
+const ETCD: &str = include_str!("../../../../../content/programs/traces/etcd.patterns");
+const COURSE: &str = include_str!("../../../../../content/programs/traces/course.patterns");
+
+#[derive(Debug)]
+pub(super) enum Format {
+    Simple,
+    RaftTrace,
+    Hashicorp,
+    Etcd(Patterns),
+    Course(Patterns),
+    /// The user's own table.
+    Table(Patterns),
+}
+
+impl Format {
+    /// The format of the first line that has one. Any number of other lines may come before it.
+    pub(super) fn of(text: &str) -> Option<Self> {
+        let (etcd, course) = (Patterns::parse(ETCD).ok()?, Patterns::parse(COURSE).ok()?);
+        let mut line = Line::default();
+        for place in lines::lines(0, text) {
+            line.set(place.text);
+            if raft_trace::is_line(place.text) {
+                return Some(Self::RaftTrace);
+            } else if hashicorp::is_line(place) {
+                return Some(Self::Hashicorp);
+            } else if by_table::is_of_etcd(&etcd, &line) {
+                return Some(Self::Etcd(etcd));
+            } else if by_table::is_of_course(&course, &line) {
+                return Some(Self::Course(course));
+            } else if simple::is_line(place) {
+                return Some(Self::Simple);
+            }
+        }
+        None
+    }
+
+    /// Reads the files, and reads them again if one turns out to have its newest line first.
+    pub(super) fn read<'a>(&self, files: &[LogFile<'a>]) -> ParsedLogs<'a> {
+        let logs = self.read_in_order(files, vec![false; files.len()]);
+        if self.system() != System::Logs {
+            return logs;
+        }
+        let newest_first = chronology::newest_first(&logs, self.is_server());
+        if !newest_first.contains(&true) {
+            return logs;
+        }
+        drop(logs);
+        let mut logs = self.read_in_order(files, newest_first.clone());
+        for (file, _) in files.iter().zip(newest_first).filter(|(_, is_reversed)| *is_reversed) {
+            let name = if file.name.is_empty() { "The file" } else { file.name };
+            logs.notes
+                .push(format!("{name} has its newest line first, so Kvorum read it in reverse."));
+        }
+        logs
+    }
+
+    fn read_in_order<'a>(&self, files: &[LogFile<'a>], newest_first: Vec<bool>) -> ParsedLogs<'a> {
+        let mut logs = ParsedLogs::new(newest_first);
+        match self {
+            Self::Simple => simple::read(files, &mut logs),
+            Self::RaftTrace => raft_trace::read(files, &mut logs),
+            Self::Hashicorp => hashicorp::read(files, &mut logs),
+            Self::Etcd(table) => by_table::read_etcd(table, files, &mut logs),
+            Self::Course(table) | Self::Table(table) => by_table::read(table, files, &mut logs),
+        }
+        if self.is_server() {
+            crashes::add(files, &mut logs);
+            chronology::complete_dates(&mut logs);
+        }
+        logs
+    }
+
+    /// Names for the files and for the software that wrote them, for use in a sentence.
+    pub(super) const fn names(&self) -> (&'static str, &'static str) {
+        match self {
+            Self::Simple => ("a simple trace", "a program"),
+            Self::RaftTrace => ("a trace from etcd's raft library", "etcd's raft library"),
+            Self::Hashicorp => ("hashicorp/raft logs", "hashicorp/raft (from logs)"),
+            Self::Etcd(_) => ("etcd logs", "etcd (from logs)"),
+            Self::Course(_) => ("MIT 6.5840 lab logs", "a lab of 6.5840 (from logs)"),
+            Self::Table(_) => ("logs matching your patterns", "a program (from logs)"),
+        }
+    }
+
+    pub(super) const fn system(&self) -> System {
+        match self {
+            Self::Simple => System::Program,
+            Self::RaftTrace => System::Etcd,
+            _ => System::Logs,
+        }
+    }
+
+    /// Whether these are the logs of servers in production. They come as excerpts from some of the
+    /// nodes, and may mix clusters; the output of a test has all nodes of one.
+    pub(super) const fn is_server(&self) -> bool {
+        matches!(self, Self::Etcd(_) | Self::Hashicorp)
+    }
+
+    /// Whether every start of a node is logged, and every line shows the current state. Only then
+    /// is a decreasing term the node's fault.
+    pub(super) const fn is_exact(&self) -> bool {
+        matches!(self, Self::Simple | Self::RaftTrace | Self::Etcd(_))
+    }
+}

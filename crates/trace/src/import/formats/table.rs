@@ -1,0 +1,150 @@
+//! A table that maps line patterns to their meanings. `docs/test-your-system/logs.md` describes the
+//! file format.
+
+use super::pattern::{Line, Pattern, PatternMatch, Placeholder};
+use crate::format::Role;
+use crate::format::symptom::SymptomKind;
+use crate::import::{lines, timestamp};
+
+/// The meaning of a log line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Meaning {
+    Becomes(Role),
+    State,
+    Asks,
+    Polls,
+    Quorum,
+    Grants,
+    Refuses,
+    GotVote,
+    GotRefusal,
+    Appends,
+    Start,
+    Stop,
+    Adds,
+    Removes,
+    Mentions,
+    Symptom(SymptomKind),
+    Show,
+    Run,
+    Failed,
+}
+
+/// The first word of a row, its meaning, and the placeholders that its pattern needs.
+const MEANINGS: [(&str, Meaning, &[Placeholder]); 21] = [
+    ("follower", Meaning::Becomes(Role::Follower), &[]),
+    ("pre-candidate", Meaning::Becomes(Role::PreCandidate), &[]),
+    ("candidate", Meaning::Becomes(Role::Candidate), &[]),
+    ("leader", Meaning::Becomes(Role::Leader), &[]),
+    ("state", Meaning::State, &[]),
+    ("asks", Meaning::Asks, &[Placeholder::Peer, Placeholder::Term]),
+    ("polls", Meaning::Polls, &[Placeholder::Peer]),
+    ("quorum", Meaning::Quorum, &[Placeholder::Count]),
+    ("grants", Meaning::Grants, &[Placeholder::Peer, Placeholder::Term]),
+    ("refuses", Meaning::Refuses, &[Placeholder::Peer, Placeholder::Term]),
+    ("got-vote", Meaning::GotVote, &[Placeholder::Peer]),
+    ("got-refusal", Meaning::GotRefusal, &[Placeholder::Peer]),
+    ("appends", Meaning::Appends, &[Placeholder::Peer]),
+    ("start", Meaning::Start, &[]),
+    ("stop", Meaning::Stop, &[]),
+    ("adds", Meaning::Adds, &[Placeholder::Peer]),
+    ("removes", Meaning::Removes, &[Placeholder::Peer]),
+    ("mentions", Meaning::Mentions, &[Placeholder::Peer]),
+    ("show", Meaning::Show, &[]),
+    ("run", Meaning::Run, &[]),
+    ("failed", Meaning::Failed, &[]),
+];
+
+/// All rows of `MEANINGS`, and one for each symptom. The end of a process has its row there, and
+/// `{leader}` names a new leader. Crashes are recognized without a table.
+fn meanings() -> impl Iterator<Item = (&'static str, Meaning, &'static [Placeholder])> {
+    use SymptomKind::{
+        AddedPeer, Candidacy, Crash, LostEntries, NewLeader, Stop, UnclearWriter, Vote,
+    };
+    let symptoms = SymptomKind::all().filter(|kind| {
+        !matches!(kind, Stop | NewLeader | UnclearWriter | Vote | AddedPeer | Candidacy)
+            && !matches!(kind, Crash | LostEntries)
+    });
+    MEANINGS.into_iter().chain(symptoms.map(|kind| (kind.name(), Meaning::Symptom(kind), &[][..])))
+}
+
+/// The most rows of a table: each is tried on every line.
+const MAX_ROWS: usize = 200;
+
+/// A table of patterns for the lines of a log.
+#[derive(Clone, Debug, Default)]
+pub struct Patterns {
+    rows: Vec<(Meaning, Pattern)>,
+    /// If lines begin with a numeric timestamp: its unit in microseconds.
+    unit: Option<f64>,
+}
+
+impl Patterns {
+    /// Parses a patterns file. An error in a row begins with its line number: `line 3: ...`.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let mut table = Self::default();
+        for row in lines::lines(0, text) {
+            table.add(row.text).map_err(|why| format!("line {}: {why}", row.line))?;
+        }
+        if table.rows.is_empty() {
+            Err("this file contains no patterns".to_string())
+        } else {
+            Ok(table)
+        }
+    }
+
+    fn add(&mut self, row: &str) -> Result<(), String> {
+        let (word, rest) = row.split_once(char::is_whitespace).unwrap_or((row, ""));
+        if word.eq_ignore_ascii_case("clock") {
+            let wrong = "`clock` needs a unit such as 1s, 1ms, 100us, or 1ns";
+            self.unit = Some(unit(rest.trim()).ok_or(wrong)?);
+            return Ok(());
+        }
+        let known = meanings().find(|(name, ..)| name.eq_ignore_ascii_case(word));
+        let Some((word, meaning, needed)) = known else {
+            let (word, all) = (
+                lines::printable(word),
+                meanings().map(|meaning| meaning.0).collect::<Vec<_>>().join(", "),
+            );
+            return Err(format!(
+                "`{word}` is not a keyword. A row must begin with {all}, or clock"
+            ));
+        };
+        let pattern = Pattern::parse(rest)?;
+        if let Some(hole) = needed.iter().find(|hole| !pattern.has(**hole)) {
+            return Err(format!("a pattern for `{word}` must include {{{}}}", hole.name()));
+        }
+        if self.rows.len() == MAX_ROWS {
+            return Err(format!("a file can contain at most {MAX_ROWS} patterns"));
+        }
+        self.rows.push((meaning, pattern));
+        Ok(())
+    }
+
+    /// The first row that fits a line.
+    pub(super) fn find<'a>(&self, line: &'a Line) -> Option<(Meaning, PatternMatch<'a>)> {
+        self.rows.iter().find_map(|(meaning, pattern)| Some((*meaning, pattern.find(line)?)))
+    }
+
+    /// Whether lines name their node. Otherwise their file does.
+    pub(super) fn names_nodes(&self) -> bool {
+        self.rows.iter().any(|(_, pattern)| pattern.has(Placeholder::Node))
+    }
+
+    pub(super) fn time(&self, line: &Line) -> Option<u64> {
+        let counted = || {
+            let first = line.text.split(' ').next()?.trim_matches(['[', ']', ':']);
+            timestamp::scaled(first.parse().ok()?, self.unit?)
+        };
+        counted().or_else(|| timestamp::of_line(&line.text))
+    }
+}
+
+/// Parses a unit such as `100us` to microseconds.
+fn unit(text: &str) -> Option<f64> {
+    let (count, unit) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
+    let units = [("s", 1e6), ("ms", 1e3), ("us", 1.0), ("µs", 1.0), ("ns", 1e-3)];
+    let (_, micros) = units.into_iter().find(|(name, _)| *name == unit.trim())?;
+    let count: u32 = if count.is_empty() { 1 } else { count.parse().ok()? };
+    (count > 0).then(|| f64::from(count) * micros)
+}
