@@ -12,6 +12,15 @@
 //! In a *class*, other people join the live run as *participants*. They follow what the host is
 //! showing, send requests to the cluster, and answer the host's questions.
 //!
+//! # Where things are
+//!
+//! - `messages/` defines the messages and their encoding, and `limits.rs` lists their limits.
+//! - `requests/` responds to HTTP clients and to the participants in a class.
+//! - `run/` describes changes to a run so that others can follow it.
+//! - `class/` defines the state of a class and its questions.
+//! - `following/` lets a tab follow a store.
+//! - `lab.rs` reports the build status of a Go lab.
+//!
 //! # Connections
 //!
 //! A tab opens a WebSocket to the server that it was loaded from, using one of these paths:
@@ -22,7 +31,7 @@
 //! | `/hub/class` | A participant in a class |
 //! | `/hub/etcd` | A tab that shows a real cluster, whether or not it runs etcd |
 //!
-//! Each binary frame contains one message, encoded as described in `message.rs`. If the server
+//! Each binary frame contains one message, encoded as described in `messages/mod.rs`. If the server
 //! closes a connection because of a message it received, the close frame explains why. On networks
 //! that block WebSockets, the first two kinds of connection fall back to HTTP polling (see
 //! `crates/server/src/polling.rs`).
@@ -73,48 +82,36 @@
 //!
 //! See `docs/reference/hub-messages.md` for the limits and for examples of encoded messages.
 
-mod batch;
-mod capacity;
-mod client_request;
+mod class;
 mod following;
-mod gateway;
-mod host_message;
 mod lab;
 mod limits;
-mod lineage;
-mod live_request;
-mod message;
-mod news;
-mod participant;
-mod prepared_questions;
-mod repair;
-mod run_change;
-mod state;
-mod status;
-mod store_request;
+mod messages;
+mod requests;
+mod run;
 
-pub use batch::{BatchError, add, split, split_at_most};
-pub use capacity::{MAX_STORE_BYTES, MAX_STORE_KEYS};
-pub use client_request::{ClientRequest, ClientRequestError};
+pub use class::prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};
+pub use class::{ClassQuestion, ClassView, Command, HostView, Person, RequestPolicy};
 pub use following::{
     Cursor, Feed, Follower, FromFollower, Replacement, Seen, ToFollower, WholeRun,
 };
-pub use gateway::{Completion, Gateway};
-pub use host_message::{HubMessage, PageMessage, StoreLocation};
 pub use kvorum_playground::tidy;
 pub use lab::{BuildState, LAB_PATH, LabStatus, MAX_MODULE_NODES, MODULES_PATH};
 pub use limits::{LIMITS, Limits};
-pub use lineage::{contains_actions, is_successor, is_untouched};
-pub use live_request::LiveRequest;
-pub use message::{
+pub use messages::batch::{BatchError, add, split, split_at_most};
+pub use messages::host::{HubMessage, PageMessage, StoreLocation};
+pub use messages::participant::{FromParticipant, ToParticipant};
+pub use messages::{
     FromHub, FromPage, LiveRun, Message, MessageError, OfferedRun, StorageEntry, VERSION, read,
     write,
 };
-pub use news::{Extent, Position, RunUpdate, UpdateTracker};
-pub use participant::{FromParticipant, ToParticipant};
-pub use prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};
-pub use repair::{has_experiment, repair_advice};
-pub use run_change::{RunChange, follow};
-pub use state::{ClassQuestion, ClassView, Command, HostView, Person, RequestPolicy};
-pub use status::{health_answer, observed_state};
-pub use store_request::{StoreRequest, outside_answer};
+pub use requests::capacity::{MAX_STORE_BYTES, MAX_STORE_KEYS};
+pub use requests::client::{ClientRequest, ClientRequestError};
+pub use requests::gateway::{Completion, Gateway};
+pub use requests::live::LiveRequest;
+pub use requests::repair::{has_experiment, repair_advice};
+pub use requests::status::{health_answer, observed_state};
+pub use requests::store::{StoreRequest, outside_answer};
+pub use run::change::{RunChange, follow};
+pub use run::lineage::{contains_actions, is_successor, is_untouched};
+pub use run::update::{Extent, Position, RunUpdate, UpdateTracker};

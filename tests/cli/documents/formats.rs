@@ -50,7 +50,7 @@ fn the_formats_document_has_examples_that_other_readers_can_read() {
     let parts: [Part; 12] = [
         ("recording", block("text", &recording)),
         ("file", block("text", &file)),
-        ("position", types("crates/hub-protocol/src/news.rs", &["Position"])),
+        ("position", types("crates/hub-protocol/src/run/update/mod.rs", &["Position"])),
         ("link", block("text", &link)),
         ("unpacked", block("text", &unpacked)),
         ("introduced", block("text", &unpack(&said.to_fragment(), "run="))),

@@ -9,7 +9,8 @@ use kvorum_script::{Command, parse_recorded};
 use kvorum_sim::cluster::Action;
 
 use super::{Cursor, Seen, ToFollower, is_experiment};
-use crate::{Position, capacity};
+use crate::requests::capacity;
+use crate::run::update::Position;
 
 /// A page that lags by more runs begins again from the latest base.
 const MAX_ENDED_RUNS: usize = 2;

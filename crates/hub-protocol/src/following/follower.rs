@@ -12,7 +12,7 @@ use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::cluster::Action;
 
 use super::{Cursor, FromFollower, Seen, ToFollower, is_experiment, majority};
-use crate::Position;
+use crate::run::update::Position;
 
 /// This many untold requests are a stream. A `set` and its `get` are still told.
 const STREAM_REQUESTS: usize = 3;

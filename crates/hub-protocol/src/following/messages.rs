@@ -4,7 +4,7 @@ use kvorum_determinism::time::Time;
 use kvorum_script::recording::Instant;
 use serde::{Deserialize, Serialize};
 
-use crate::Position;
+use crate::run::update::Position;
 
 /// A place among the store's actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -19,7 +19,7 @@ mod messages;
 use kvorum_playground::Playground;
 use kvorum_sim::cluster::{Action, Hold};
 
-use crate::repair::repairs;
+use crate::requests::repair::repairs;
 
 pub use feed::{Feed, WholeRun};
 pub use follower::Follower;

@@ -17,6 +17,10 @@
 //! receiver rejects it and says why. It never allocates memory based on a length prefix before the
 //! data has arrived.
 
+pub(crate) mod batch;
+pub(crate) mod host;
+pub(crate) mod participant;
+
 use std::fmt;
 
 use kvorum_script::CurlAnswer;
@@ -24,12 +28,13 @@ use kvorum_trace::format;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::news::{Position, RunUpdate};
-use super::participant::{FromParticipant, ToParticipant};
-use super::state::{Command, HostView};
-use super::store_request::StoreRequest;
+use self::participant::{FromParticipant, ToParticipant};
+use super::class::{Command, HostView};
+use super::requests::store::StoreRequest;
+use super::run::update::{Position, RunUpdate};
+use crate::requests::live::LiveRequest;
 
-/// The version of the messages. A new version adds variants to the types in `host_message.rs`, and
+/// The version of the messages. A new version adds variants to the types in `host.rs`, and
 /// changes none that exist.
 pub const VERSION: u16 = 5;
 
@@ -118,6 +123,16 @@ pub enum FromHub {
     /// A request from a participant, as a line of the script language with the participant's
     /// client: `as c1 set city Oslo`.
     Request { ticket: u64, line: String },
+}
+
+impl LiveRequest {
+    /// The message that forwards the request to the host's page.
+    pub fn to_host(&self, ticket: u64) -> FromHub {
+        match self.clone() {
+            Self::Store(request) => FromHub::Ask { ticket, request },
+            Self::Client(request) => FromHub::Request { ticket, line: request.to_string() },
+        }
+    }
 }
 
 /// A run as it is handed over.

@@ -5,9 +5,8 @@ use kvorum_raft::store::{ClientId, Command};
 use kvorum_script::{CurlAnswer, Route};
 use kvorum_sim::cluster::Operation;
 
-use super::client_request::ClientRequest;
-use super::message::FromHub;
-use super::store_request::StoreRequest;
+use super::client::ClientRequest;
+use super::store::StoreRequest;
 
 /// A request to the live run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,14 +49,6 @@ impl LiveRequest {
         match Route::try_from(self) {
             Ok(Route::Request(Operation::Write(command), _)) => Some(command),
             _ => None,
-        }
-    }
-
-    /// The message that forwards the request to the host's page.
-    pub fn to_host(&self, ticket: u64) -> FromHub {
-        match self.clone() {
-            Self::Store(request) => FromHub::Ask { ticket, request },
-            Self::Client(request) => FromHub::Request { ticket, line: request.to_string() },
         }
     }
 }

@@ -3,9 +3,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::news::RunUpdate;
-use super::state::ClassView;
-use super::store_request::StoreRequest;
+use crate::class::ClassView;
+use crate::requests::store::StoreRequest;
+use crate::run::update::RunUpdate;
 
 /// A message from a participant to the hub.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

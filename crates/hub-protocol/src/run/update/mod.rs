@@ -8,7 +8,7 @@ use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, RecordingError, TimedAction};
 use serde::{Deserialize, Serialize};
 
-use crate::RunChange;
+use crate::run::change::RunChange;
 
 /// The changes since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

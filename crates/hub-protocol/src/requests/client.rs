@@ -10,7 +10,7 @@ use kvorum_script::{Command, CurlAnswer, Mistake, Statement, parse_statement};
 use kvorum_sim::cluster::{Action, Operation};
 
 use super::gateway::{self, Submission};
-use super::limits::LIMITS;
+use crate::limits::LIMITS;
 
 /// The longest line: the limit of a participant's message, plus room for the client's name.
 const MAX_LINE_BYTES: usize = LIMITS.participant_message_bytes + 16;

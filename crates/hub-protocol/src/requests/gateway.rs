@@ -10,7 +10,9 @@ use kvorum_raft::store::{ClientId, Outcome};
 use kvorum_script::{CurlAnswer, http_answer};
 use kvorum_sim::cluster::{Action, ActionError, Answer, Operation, Timing};
 
-use crate::{LiveRequest, capacity, outside_answer};
+use crate::requests::capacity;
+use crate::requests::live::LiveRequest;
+use crate::requests::store::outside_answer;
 
 /// A session that lasts at least this long can't expire within the few seconds that a request
 /// takes, as long as no clock is off by more than [`MAX_CLOCK_ERROR`].

@@ -15,8 +15,8 @@ use std::fmt;
 
 use kvorum_playground::tidy;
 
-use super::LIMITS;
-use super::state::{ClassQuestion, Command};
+use super::{ClassQuestion, Command};
+use crate::limits::LIMITS;
 
 /// The greatest length of the text, in characters.
 pub const MAX_QUESTIONS_CHARS: usize = 20_000;

@@ -4,8 +4,7 @@
 use kvorum_playground::{Chain, Input, Playground, SavedRun};
 use kvorum_script::recording::RecordingError;
 
-use crate::news::add_lines;
-use crate::{Position, RunUpdate, UpdateTracker};
+use crate::run::update::{Position, RunUpdate, UpdateTracker, add_lines};
 
 /// The content of a [`RunUpdate`].
 #[derive(Clone, Debug)]

@@ -4,9 +4,9 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    FromFollower, FromHub, FromPage, LIMITS, Message, MessageError, OfferedRun, ToFollower, read,
-};
+use crate::following::{FromFollower, ToFollower};
+use crate::limits::LIMITS;
+use crate::messages::{FromHub, FromPage, Message, MessageError, OfferedRun, read};
 
 /// The version that introduced these types.
 const FIRST_VERSION: u16 = 4;

@@ -1,9 +1,11 @@
 //! The state of a class: its participants, their permissions, and the current question.
 
+pub(crate) mod prepared_questions;
+
 use kvorum_playground::tidy;
 use serde::{Deserialize, Serialize};
 
-use super::LIMITS;
+use super::limits::LIMITS;
 
 /// Whether participants may send requests to the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,8 +8,8 @@ use kvorum_script::{CurlAnswer, Route};
 use kvorum_sim::cluster::{Answer, CLIENT_TIMEOUT, Operation};
 use serde::{Deserialize, Serialize};
 
-use crate::gateway::{self, Submission};
-use crate::{repair, status};
+use crate::requests::gateway::{self, Submission};
+use crate::requests::{repair, status};
 
 /// A request over HTTP.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
