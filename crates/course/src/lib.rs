@@ -4,11 +4,22 @@
 //! of the app. Nothing here depends on a browser, so the app and the command-line tool share the
 //! same code.
 //!
+//! # Where things are
+//!
+//! - `course_file/` parses the files of lessons and challenges.
+//! - `catalog/` lists the built-in lessons, challenges, counterexamples, and incidents.
+//! - `lesson/` takes a student through a lesson, and `class/` puts its questions to a class.
+//! - `walkthrough/` records, shares, and stores a teacher's own lessons.
+//! - `challenge/` grades and builds challenges, and `attempt/` follows a student's work on one.
+//! - `exercises/` has the programming exercises, and `protocols/` has the alternatives to Raft.
+//! - `homework/` defines assignments and submissions, and `grading/` turns them into grades.
+//! - `help_search/` searches the course for the answer to a question.
+//!
 //! # Course files
 //!
 //! Lessons and challenges are scripts in `content/lessons/` and `content/challenges/`, and you can
-//! also execute them with `kvorum run`. Start reading at `file.rs`, which parses these files, and
-//! `directives.rs`, which interprets their comments.
+//! also execute them with `kvorum run`. Start reading at `course_file/mod.rs`, which parses these
+//! files, and `course_file/directives.rs`, which interprets their comments.
 //!
 //! The first two lines of a file give its title and summary. Each step starts with a `#:` comment
 //! that contains its caption. The lines below the comment perform actions, wait for a condition, or
@@ -47,42 +58,29 @@
 #[cfg(test)]
 extern crate self as kvorum_course;
 
-mod ask;
 mod attempt;
-mod caption;
 mod catalog;
 mod challenge;
 mod class;
-mod counterexamples;
-mod directives;
+mod course_file;
+mod csv_table;
 mod exercises;
-mod feedback;
-mod file;
-mod full_speed;
+mod grading;
+mod help_search;
 mod homework;
-mod incidents;
+mod lecture_plans;
 mod lesson;
-mod plans;
-mod player;
 mod playthrough;
 mod progress;
 mod protocols;
-mod quiz;
-mod rehearsal;
-mod scene;
-mod spreadsheet;
-mod subject;
-mod submissions;
-mod summary;
-mod talk;
-mod teacher;
+mod thumbnails;
 mod tour;
+mod walkthrough;
 
-pub use crate::ask::faq::CommonQuestion;
-pub use crate::ask::{CourseSearch, Passage};
 pub use crate::attempt::preparation::Preparation;
 pub use crate::attempt::{Attempt, ChallengeView, GradingStatus};
-pub use crate::caption::{Caption, Outcome, Prediction, Question, StepProblem};
+pub use crate::catalog::counterexamples::{COUNTEREXAMPLES, RuleCounterexample};
+pub use crate::catalog::incidents::{INCIDENTS, Incident};
 pub use crate::catalog::{CHALLENGES, Entry, LESSONS, REMEDIES, STORIES, is_story, remedy_of};
 pub use crate::challenge::builder::{
     Commands, Draft, DraftError, DraftGoal, DraftStart, is_early_enough,
@@ -90,69 +88,72 @@ pub use crate::challenge::builder::{
 pub use crate::challenge::facts::{Fact, facts};
 pub use crate::challenge::grading::{Grade, Grader, Grading, GradingError, SolutionPoint, grade};
 pub use crate::challenge::soundness::{SoundnessError, check_challenge, try_solution};
-pub use crate::challenge::{Challenge, Goal, GoalTiming, Script, Start};
 pub use crate::class::lesson_questions::{LessonQuestions, question_of};
 pub use crate::class::tallies::Tallies;
-pub use crate::class::wording::for_all;
-pub use crate::counterexamples::{COUNTEREXAMPLES, RuleCounterexample};
-pub use crate::directives::MAX_TEXT_CHARS;
+pub use crate::course_file::challenge::{Challenge, Goal, GoalTiming, Script, Start};
+pub use crate::course_file::directives::MAX_TEXT_CHARS;
+pub use crate::course_file::lesson::{Choice, Heading, Lesson, LessonStep, Slug};
+pub use crate::course_file::subject::step_subjects;
+pub use crate::course_file::{CourseError, CourseFile};
+pub use crate::csv_table::{CsvStyle, cell};
 pub use crate::exercises::{
     Clue, EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT,
     TRIALS_PER_EXERCISE, Verdict,
 };
-pub use crate::feedback::Feedback;
-pub use crate::file::{CourseError, CourseFile};
+pub use crate::grading::gradebook::{Gradebook, StudentRecord};
+pub use crate::grading::gradescope::{gradescope_results, gradescope_uploaders};
+pub use crate::grading::misconceptions::CommonMisconception;
+pub use crate::grading::overview::{
+    HardTask, Mark, Overview, Student, Task, assigned_tasks, task_title,
+};
+pub use crate::grading::platform_sheet::{FilledSheet, GradeSheet, Platform, SheetError};
+pub use crate::grading::submissions::compat::{
+    AnswerGrading, ClassGrader, GradeRow, grades_as_csv,
+};
+pub use crate::grading::submissions::export::{
+    ListedAnswer, listed_answers, submissions_as_csv, submissions_as_json,
+};
+pub use crate::grading::submissions::graded::{
+    ChallengeResult, ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
+};
+pub use crate::grading::submissions::grader::SubmissionGrader;
+pub use crate::grading::submissions::handouts::Handouts;
+pub use crate::grading::submissions::identity::Identity;
+pub use crate::grading::submissions::pending::PendingGrade;
+pub use crate::grading::submissions::practice::{CheckedAnswer, PracticeResult};
+pub use crate::grading::submissions::score::{
+    InvalidPoints, PASSING_PERCENT, PointValues, Points, Score, pass_mark,
+};
+pub use crate::grading::submissions::{
+    MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions,
+};
+pub use crate::help_search::faq::CommonQuestion;
+pub use crate::help_search::{CourseSearch, Passage};
+pub use crate::homework::effort::Effort;
+pub use crate::homework::names::same_name;
 pub use crate::homework::practice::{AssignedSet, PracticeSubmission};
 pub use crate::homework::solutions::Solutions;
+pub use crate::homework::stopwatch::Stopwatch;
 pub use crate::homework::{
     ANSWER_MARK, ASSIGNMENT_MARK, Answer, Assignment, BadHomework, MAX_ASSIGNMENT_PARTS, Part,
     homework_in,
 };
-pub use crate::incidents::{INCIDENTS, Incident};
-pub use crate::lesson::{Choice, Heading, Lesson, LessonStep, Slug};
-pub use crate::plans::{LECTURE_PLANS, LecturePart, LecturePlan};
-pub use crate::player::Player;
+pub use crate::lecture_plans::{LECTURE_PLANS, LecturePart, LecturePlan};
+pub use crate::lesson::caption::{Caption, Outcome, Prediction, Question, StepProblem};
+pub use crate::lesson::feedback::Feedback;
+pub use crate::lesson::player::Player;
+pub use crate::lesson::quiz::{Quiz, QuizScore};
+pub use crate::lesson::rehearsal::{PlayedStep, Rehearsal};
+pub use crate::lesson::wording::for_all;
+pub use crate::lesson::worksheet::{Worksheet, WorksheetQuestion};
 pub use crate::progress::{BestResult, LessonProgress, Progress};
 pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service, Weakness};
-pub use crate::quiz::{Quiz, QuizScore};
-pub use crate::rehearsal::{PlayedStep, Rehearsal};
-pub use crate::scene::{Scene, ScenePlayer};
-pub use crate::spreadsheet::{CsvStyle, cell};
-pub use crate::subject::step_subjects;
-pub use crate::submissions::compat::{AnswerGrading, ClassGrader, GradeRow, grades_as_csv};
-pub use crate::submissions::export::{
-    ListedAnswer, listed_answers, submissions_as_csv, submissions_as_json,
-};
-pub use crate::submissions::graded::{
-    ChallengeResult, ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
-};
-pub use crate::submissions::grader::SubmissionGrader;
-pub use crate::submissions::handouts::Handouts;
-pub use crate::submissions::identity::Identity;
-pub use crate::submissions::names::same_name;
-pub use crate::submissions::pending::PendingGrade;
-pub use crate::submissions::practice::{CheckedAnswer, PracticeResult};
-pub use crate::submissions::score::{
-    InvalidPoints, PASSING_PERCENT, PointValues, Points, Score, pass_mark,
-};
-pub use crate::submissions::{
-    MAX_FORM_FIELD_CHARS, MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions,
-};
-pub use crate::talk::link::{TALK_MARK, talk_fragment, talk_in};
-pub use crate::talk::recorder::{Recorder, RecordingStatus};
-pub use crate::talk::shelf::Talks;
-pub use crate::talk::{Talk, TalkChoice, TalkQuestion, TalkStep};
-pub use crate::teacher::effort::Effort;
-pub use crate::teacher::gradebook::{Gradebook, StudentRecord};
-pub use crate::teacher::gradescope::{gradescope_results, gradescope_uploaders};
-pub use crate::teacher::misconceptions::CommonMisconception;
-pub use crate::teacher::overview::{
-    HardTask, Mark, Overview, Student, Task, assigned_tasks, task_title,
-};
-pub use crate::teacher::sheet::{FilledSheet, GradeSheet, Platform, SheetError};
-pub use crate::teacher::stopwatch::Stopwatch;
-pub use crate::teacher::worksheet::{Worksheet, WorksheetQuestion};
+pub use crate::thumbnails::{Scene, ScenePlayer};
 pub use crate::tour::{ACTS, Act, Tour};
+pub use crate::walkthrough::link::{TALK_MARK, talk_fragment, talk_in};
+pub use crate::walkthrough::recorder::{Recorder, RecordingStatus};
+pub use crate::walkthrough::storage::Talks;
+pub use crate::walkthrough::{Talk, TalkChoice, TalkQuestion, TalkStep};
 
 #[cfg(test)]
 mod tests;

@@ -5,8 +5,8 @@ use kvorum_determinism::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::challenge::grading::SolutionPoint;
+use crate::course_file::lesson::Slug;
 use crate::exercises::Exercise;
-use crate::lesson::Slug;
 
 /// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;

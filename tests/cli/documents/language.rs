@@ -93,7 +93,7 @@ fn the_languages_document_has_the_tables_of_the_code() {
 #[test]
 fn every_directive_of_a_lesson_is_explained() {
     let text = read("docs/reference/lessons.md");
-    for name in names_of_table("crates/course/src/directives.rs", "DIRECTIVES") {
+    for name in names_of_table("crates/course/src/course_file/directives.rs", "DIRECTIVES") {
         assert!(text.contains(&format!("| `#{name}")), "#{name} is not explained");
     }
 }

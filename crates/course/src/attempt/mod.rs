@@ -10,10 +10,10 @@ use kvorum_script::recording::{Recording, RunPosition};
 
 use crate::attempt::preparation::Preparation;
 use crate::challenge::grading::{Grade, Grader, SolutionPoint};
-use crate::challenge::{Challenge, Start};
-use crate::file::CourseError;
+use crate::course_file::CourseError;
+use crate::course_file::challenge::{Challenge, Start};
 use crate::homework::Answer;
-use crate::player::is_seeking_or_opening;
+use crate::lesson::player::is_seeking_or_opening;
 
 /// The maximum number of events graded in one call. The goals of an untrusted file can make each
 /// event slow.

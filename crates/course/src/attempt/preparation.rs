@@ -8,8 +8,8 @@ use kvorum_raft::Behavior;
 
 use crate::attempt::Attempt;
 use crate::challenge::grading::Grader;
-use crate::challenge::{Challenge, ScriptPlayback, Start};
-use crate::file::CourseError;
+use crate::course_file::CourseError;
+use crate::course_file::challenge::{Challenge, ScriptPlayback, Start};
 use crate::playthrough::Playthrough;
 
 /// The number of events per batch.

@@ -18,9 +18,9 @@ use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::challenge::soundness::{SoundnessError, check_challenge};
-use crate::challenge::{Challenge, GoalTiming, Start};
-use crate::file::CourseError;
-use crate::lesson::Slug;
+use crate::course_file::CourseError;
+use crate::course_file::challenge::{Challenge, GoalTiming, Start};
+use crate::course_file::lesson::Slug;
 
 /// The id prefix of teachers' own challenges, which prevents collisions with the built-in ones.
 const OWN_ID_PREFIX: &str = "own-";
@@ -311,5 +311,5 @@ fn id(title: &str) -> Slug {
 
 /// Whether a challenge can start at this instant without exceeding the event limit of a set-up.
 pub fn is_early_enough(instant: Instant) -> bool {
-    instant.events <= crate::challenge::MAX_SET_UP_EVENTS
+    instant.events <= crate::course_file::challenge::MAX_SET_UP_EVENTS
 }

@@ -7,8 +7,8 @@ use kvorum_raft::store::Word;
 use kvorum_script::Claim;
 use kvorum_sim::check::Metric;
 
-use crate::challenge::GoalTiming;
 use crate::challenge::builder::DraftStart;
+use crate::course_file::challenge::GoalTiming;
 use crate::playthrough::{MAX_EVENTS, Playthrough};
 
 /// A statement about an instant, which can become a part of the goal.

@@ -15,9 +15,9 @@ use kvorum_raft::Behavior;
 use kvorum_script::recording::{Recording, RunPosition};
 use kvorum_sim::cluster::Action;
 
-use crate::challenge::timing::Timing;
-use crate::challenge::{Challenge, GoalTiming, Start};
-use crate::file::CourseError;
+use crate::challenge::timing_fingerprint::Timing;
+use crate::course_file::CourseError;
+use crate::course_file::challenge::{Challenge, GoalTiming, Start};
 use crate::playthrough::Playthrough;
 
 /// The maximum number of events of a graded run: a few seconds of work.
@@ -320,4 +320,12 @@ pub fn grade(
     end: RunPosition,
 ) -> Result<Grade, GradingError> {
     Grading::begin(challenge, recording, end)?.finish()
+}
+
+impl Challenge {
+    /// The texts of the goals that a run does not meet.
+    pub(crate) fn missed_goals(&self, grade: &Grade) -> Vec<String> {
+        let goals = self.goals.iter().zip(&grade.goals);
+        goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| goal.told.clone()).collect()
+    }
 }

@@ -9,8 +9,8 @@ use kvorum_playground::Playground;
 use kvorum_script::recording::{Instant, Recording, RunPosition};
 
 use crate::challenge::grading::{Grade, Grader, SolutionPoint};
-use crate::challenge::{Challenge, Start, play};
-use crate::file::CourseError;
+use crate::course_file::CourseError;
+use crate::course_file::challenge::{Challenge, Start, play};
 
 /// How long the check waits without acting, in cluster time and in events.
 const IDLE_TIME: Duration = Duration::from_secs(60);

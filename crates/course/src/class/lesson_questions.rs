@@ -2,8 +2,8 @@
 
 use kvorum_hub_protocol::{ClassQuestion, Command};
 
-use super::wording::for_all;
-use crate::Caption;
+use crate::lesson::caption::Caption;
+use crate::lesson::wording::for_all;
 
 /// The question that a lesson asks at its step, without a tally; `None` where it asks nothing.
 pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {

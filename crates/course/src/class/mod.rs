@@ -1,6 +1,4 @@
-//! The course in front of a class: a lesson's sentences and questions for everybody, and the counts
-//! of their answers.
+//! Puts a lesson's questions to a whole class, and counts the answers.
 
 pub(crate) mod lesson_questions;
 pub(crate) mod tallies;
-pub(crate) mod wording;

@@ -4,7 +4,7 @@
 use kvorum_hub_protocol::{ClassQuestion, HostView};
 use serde::{Deserialize, Serialize};
 
-use crate::spreadsheet::{as_csv, cell};
+use crate::csv_table::{as_csv, cell};
 
 /// The version of the text; another one is refused.
 const VERSION: u32 = 1;

@@ -14,8 +14,8 @@ mod table;
 mod verdict;
 mod versions;
 
+use crate::course_file::lesson::Slug;
 use crate::exercises::scenarios::ExerciseScenario;
-use crate::lesson::Slug;
 
 pub use crate::exercises::clues::Clue;
 pub(super) use similarity::CodeFingerprint;

@@ -5,10 +5,13 @@
 //! so it can't claim a result that its run does not reach. The answer to an exercise has a program
 //! instead (`programs.rs`), and the answer to a practice set has responses (`practice.rs`).
 
+pub(crate) mod effort;
+pub(crate) mod names;
 mod old_digests;
 pub(crate) mod practice;
 mod programs;
 pub(super) mod solutions;
+pub(crate) mod stopwatch;
 
 use std::fmt;
 use std::rc::Rc;
@@ -23,12 +26,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::catalog::Entry;
-use crate::challenge::Challenge;
 use crate::challenge::grading::{Grade, Grading, GradingError, SolutionPoint};
-use crate::file::{CourseError, CourseFile};
+use crate::course_file::challenge::Challenge;
+use crate::course_file::lesson::Slug;
+use crate::course_file::{CourseError, CourseFile};
 use crate::homework::practice::AssignedSet;
-use crate::lesson::Slug;
-use crate::talk::Talk;
+use crate::walkthrough::Talk;
 
 /// The prefixes of the URL fragments of an assignment and of an answer.
 pub const ASSIGNMENT_MARK: &str = "assignment=";

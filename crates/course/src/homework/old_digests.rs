@@ -3,7 +3,7 @@
 
 use kvorum_determinism::digest::Digest;
 
-use crate::challenge::Challenge;
+use crate::course_file::challenge::Challenge;
 use crate::homework::is_built_in;
 
 /// The ID and digest of each earlier wording of a built-in challenge.

@@ -15,8 +15,8 @@ use kvorum_sim::cluster::ClusterConfig;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::course_file::lesson::Slug;
 use crate::homework::{Answer, Part};
-use crate::lesson::Slug;
 
 /// Short seeds keep a set's ID readable in the gradebook's exports.
 const MAX_SEED: u64 = 999_999;

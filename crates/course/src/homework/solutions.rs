@@ -9,10 +9,10 @@ use kvorum_determinism::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::challenge::grading::SolutionPoint;
+use crate::course_file::lesson::Slug;
 use crate::homework::Answer;
+use crate::homework::names::same_name;
 use crate::homework::practice::PracticeSubmission;
-use crate::lesson::Slug;
-use crate::same_name;
 
 /// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;

@@ -16,7 +16,7 @@ use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Status;
 use kvorum_sim::program::{EffectKind, Event, ProgramValue};
 
-use crate::Protocol;
+use crate::protocols::Protocol;
 
 /// How long the run of an experiment takes to watch.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);

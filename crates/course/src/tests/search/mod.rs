@@ -1,8 +1,8 @@
 //! The search answers questions about Raft, and finds nothing for questions about other subjects.
 //!
-//! Both lists are model-written, and the thresholds in `ask/index.rs` were tuned on them. Most of
-//! the off-topic questions share a word or two with the course. Matching words can't separate the
-//! two lists perfectly, so each test allows a few mistakes.
+//! Both lists are model-written, and the thresholds in `help_search/index.rs` were tuned on them.
+//! Most of the off-topic questions share a word or two with the course. Matching words can't
+//! separate the two lists perfectly, so each test allows a few mistakes.
 
 use crate::{CourseSearch, LESSONS, Lesson};
 

@@ -1,0 +1,298 @@
+//! Lists the built-in course material. This file has the lessons and challenges in order, and its
+//! modules have the counterexamples and incidents.
+
+pub(crate) mod counterexamples;
+pub(crate) mod incidents;
+
+use crate::course_file::heading;
+use crate::course_file::lesson::Slug;
+
+/// A file of the course.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// Equals both the file's name and its `#id` directive.
+    pub id: &'static str,
+    /// The whole file.
+    pub text: &'static str,
+}
+
+macro_rules! entries {
+    ($folder:literal: $($id:literal),* $(,)?) => {
+        &[$(Entry {
+            id: $id,
+            text: include_str!(concat!("../../../../content/", $folder, "/", $id, ".kvorum")),
+        }),*]
+    };
+}
+
+/// All lessons, in the order of the course.
+pub const LESSONS: &[Entry] = entries![
+    "lessons":
+    "one-copy",
+    "who-leads",
+    "state-machine",
+    "first-election",
+    "split-vote",
+    "one-write",
+    "leader-lost",
+    "log-matching",
+    "log-repair",
+    "safety",
+    "partition-and-heal",
+    "restart-from-disk",
+    "stable-leaders",
+    "stale-read",
+    "linearizability",
+    "timeouts-and-retries",
+    "node-joins",
+    "changing-members",
+    "growing-old",
+    "build-a-counterexample",
+    "primary-backup",
+    "quorum",
+    "paxos",
+    "two-phase-commit",
+];
+
+/// Keeps each rating next to its challenge. [`Entry`] is public, so it can't gain a field for it.
+macro_rules! challenges {
+    ($($id:literal: $difficulty:literal, $minutes:literal minutes;)*) => {
+        /// All challenges, in the order in which the app suggests them.
+        pub const CHALLENGES: &[Entry] = entries!["challenges": $($id),*];
+
+        const CHALLENGE_RATINGS: &[Rating] =
+            &[$(Rating { difficulty: $difficulty, minutes: $minutes }),*];
+    };
+}
+
+challenges! {
+    "quiet-election": "easy", 3 minutes;
+    "two-believe": "easy", 4 minutes;
+    "patient-client": "easy", 5 minutes;
+    "old-news": "easy", 6 minutes;
+    "leaderless-terms": "medium", 7 minutes;
+    "erased-entry": "medium", 8 minutes;
+    "unnoticed": "medium", 9 minutes;
+    "broken-lease": "medium", 10 minutes;
+    "lost-write": "hard", 11 minutes;
+    "figure-8": "hard", 12 minutes;
+    "one-term-two-leaders": "hard", 13 minutes;
+    "five-new-nodes": "hard", 14 minutes;
+    "outdated-leader": "medium", 7 minutes;
+    "unsaved-vote": "medium", 10 minutes;
+    "unsaved-entry": "hard", 12 minutes;
+    "unchecked-append": "hard", 12 minutes;
+}
+
+struct Rating {
+    difficulty: &'static str,
+    minutes: usize,
+}
+
+/// The talks that tell the counterexamples and the incidents, each under the name of its rule or
+/// script.
+pub const STORIES: &[Entry] = entries![
+    "stories":
+    "akka-raft-gap-in-log",
+    "c5-deaf-node",
+    "canonical-raft-unseeded-timeouts",
+    "check-quorum",
+    "clickhouse-keeper-slow-snapshot",
+    "cloudflare-broken-switch",
+    "cockroachdb-deaf-leader",
+    "cockroachdb-rebalance",
+    "commit-before-change",
+    "consistency-check",
+    "consul-dead-servers-count",
+    "consul-follower-returns",
+    "consul-two-servers",
+    "copycat-change-before-commit",
+    "current-term-commit",
+    "curvine-retry-after-failover",
+    "duplicate-suppression",
+    "election-restriction",
+    "etcd-mistyped-member",
+    "etcd-old-leader-reads",
+    "etcd-paused-leader-reads",
+    "etcd-single-node-durability",
+    "first-node-leads",
+    "joint-consensus",
+    "kubernetes-deleted-pod-returns",
+    "leader-stickiness",
+    "lease-drift",
+    "liferaft-shorter-log-wins",
+    "log-on-disk",
+    "logcabin-old-term-commit",
+    "majority-quorum",
+    "nats-deferred-fsync",
+    "nats-empty-disk-votes",
+    "nats-one-power-failure",
+    "no-op",
+    "noraft-older-term-wins",
+    "one-change-at-a-time",
+    "openraft-old-leader-blocks",
+    "prevote",
+    "pysyncobj-vote-not-saved",
+    "ra-old-leader-applies",
+    "random-timeouts",
+    "read-confirmation",
+    "redisraft-isolated-leader-removes",
+    "redisraft-no-no-op",
+    "seaweedfs-minority-elects",
+    "sessions-in-snapshots",
+    "sofa-jraft-lease-and-election",
+    "step-down",
+    "summitdb-failed-write-applies",
+    "term-grows",
+    "tikv-lease-and-drift",
+    "vote-on-disk",
+    "willemt-raft-reboot",
+];
+
+/// The talks that show a story's remedy at work. Each has a cluster of its own, because a broken
+/// property stays broken for the rest of a run.
+pub const REMEDIES: &[Entry] = entries![
+    "remedies":
+    "akka-raft-gap-in-log-remedy",
+    "canonical-raft-unseeded-timeouts-remedy",
+    "check-quorum-remedy",
+    "cockroachdb-rebalance-remedy",
+    "commit-before-change-remedy",
+    "consistency-check-remedy",
+    "consul-dead-servers-count-remedy",
+    "current-term-commit-remedy",
+    "curvine-retry-after-failover-remedy",
+    "duplicate-suppression-remedy",
+    "election-restriction-remedy",
+    "etcd-mistyped-member-remedy",
+    "etcd-paused-leader-reads-remedy",
+    "etcd-single-node-durability-remedy",
+    "first-node-leads-remedy",
+    "joint-consensus-remedy",
+    "leader-stickiness-remedy",
+    "lease-drift-remedy",
+    "log-on-disk-remedy",
+    "majority-quorum-remedy",
+    "nats-deferred-fsync-remedy",
+    "nats-empty-disk-votes-remedy",
+    "nats-one-power-failure-remedy",
+    "no-op-remedy",
+    "noraft-older-term-wins-remedy",
+    "one-change-at-a-time-remedy",
+    "openraft-old-leader-blocks-remedy",
+    "prevote-remedy",
+    "ra-old-leader-applies-remedy",
+    "random-timeouts-remedy",
+    "read-confirmation-remedy",
+    "seaweedfs-minority-elects-remedy",
+    "sessions-in-snapshots-remedy",
+    "sofa-jraft-lease-and-election-remedy",
+    "step-down-remedy",
+    "term-grows-remedy",
+    "vote-on-disk-remedy",
+];
+
+impl Entry {
+    /// Finds a lesson, a challenge, a story or a remedy by id.
+    #[inline(never)]
+    pub fn named(id: &str) -> Option<&'static Self> {
+        LESSONS.iter().chain(CHALLENGES).chain(STORIES).chain(REMEDIES).find(|entry| entry.id == id)
+    }
+
+    /// The entry and first step that a URL's parameters request: `?lesson=split-vote&step=3`,
+    /// `?challenge=quiet-election`. `get` returns the value of a parameter. `None` if the URL
+    /// requests neither.
+    ///
+    /// Fails for an unknown name, with a message that lists the known ones.
+    pub fn asked_for(
+        get: impl Fn(&str) -> Option<String>,
+    ) -> Result<Option<(&'static Self, usize)>, String> {
+        for parameter in ["lesson", "challenge"] {
+            let Some(name) = get(parameter) else { continue };
+            let entry = Self::of_parameter(parameter, &name)?;
+            let step = get("step").and_then(|step| step.parse().ok()).unwrap_or(1);
+            return Ok(Some((entry, step)));
+        }
+        Ok(None)
+    }
+
+    /// Every visit calls [`Self::asked_for`]. Inlined there, this would put all texts of the course
+    /// into the page's first download.
+    #[inline(never)]
+    fn of_parameter(parameter: &str, name: &str) -> Result<&'static Self, String> {
+        let is_challenge = parameter == "challenge";
+        Self::named(name).filter(|entry| entry.is_challenge() == is_challenge).ok_or_else(|| {
+            let entries = if is_challenge { CHALLENGES } else { LESSONS };
+            let known: Vec<&str> = entries.iter().map(|known| known.id).collect();
+            let known = known.join(", ");
+            format!("There is no {parameter} “{name}” here. Choose one of these: {known}.")
+        })
+    }
+
+    pub fn title(&self) -> &'static str {
+        heading(self.text, 0)
+    }
+
+    /// A one-sentence summary.
+    pub fn about(&self) -> &'static str {
+        heading(self.text, 1)
+    }
+
+    /// The name of its chapter.
+    pub fn chapter(&self) -> &'static str {
+        self.text.lines().find_map(|line| line.strip_prefix("#chapter ")).unwrap_or_default().trim()
+    }
+
+    /// The estimated time to read and answer a lesson, or to solve a challenge.
+    pub fn minutes(&self) -> usize {
+        match self.place_of_challenge() {
+            Some(index) => CHALLENGE_RATINGS[index].minutes,
+            None => reading_minutes(self.text),
+        }
+    }
+
+    /// Each challenge has its own rating, while most lessons are rated by their chapter.
+    pub fn difficulty(&self) -> Option<&'static str> {
+        if let Some(index) = self.place_of_challenge() {
+            return Some(CHALLENGE_RATINGS[index].difficulty);
+        }
+
+        Some(match self.chapter() {
+            _ if self.id == "safety" => "hard",
+            _ if self.id == "node-joins" => "medium",
+            "why-a-cluster" | "elections" => "easy",
+            "logs" | "faults" | "reads" | "other-protocols" => "medium",
+            _ => "hard",
+        })
+    }
+
+    fn place_of_challenge(&self) -> Option<usize> {
+        CHALLENGES.iter().position(|challenge| challenge.id == self.id)
+    }
+
+    pub fn is_challenge(&self) -> bool {
+        self.place_of_challenge().is_some()
+    }
+}
+
+/// Whether a lesson is one of the [`STORIES`] or [`REMEDIES`].
+pub fn is_story(id: &Slug) -> bool {
+    STORIES.iter().chain(REMEDIES).any(|story| story.id == id.as_str())
+}
+
+/// The talk that follows a story, unless the story shows its remedy itself.
+pub fn remedy_of(story: &str) -> Option<&'static Entry> {
+    let mut lines = Entry::named(story)?.text.lines();
+    Entry::named(lines.find_map(|line| line.strip_prefix("# Remedy: "))?)
+}
+
+/// How long the lesson with this text takes.
+pub(crate) fn reading_minutes(text: &str) -> usize {
+    let letters: usize =
+        text.lines().filter_map(|line| line.strip_prefix("#: ")).map(str::len).sum();
+    let count = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
+    // 15 characters per second of reading, 12 seconds of animation per sentence, 45 seconds of
+    // thought per question.
+    let seconds = letters / 15 + 12 * count("#: ") + 45 * count("#predict ");
+    seconds.div_ceil(60).max(1)
+}

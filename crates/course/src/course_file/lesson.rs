@@ -1,0 +1,123 @@
+//! The data of a lesson.
+
+use std::fmt;
+
+use kvorum_playground::Input;
+use kvorum_script::Claim;
+use kvorum_sim::cluster::ClusterConfig;
+use serde::{Deserialize, Serialize};
+
+use crate::course_file::{CourseError, CourseFile};
+
+/// The stable id of a lesson, a challenge or a chapter: lowercase letters, digits and hyphens.
+/// Progress, URLs and homework refer to it, so the order of the course can change.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Slug(String);
+
+impl Slug {
+    const MAX_LEN: usize = 60;
+
+    /// `None` if the text has other characters, or is empty or too long.
+    pub fn new(text: &str) -> Option<Self> {
+        let is_fine = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        let fits = (1..=Self::MAX_LEN).contains(&text.len());
+        (fits && text.chars().all(is_fine)).then(|| Self(text.to_string()))
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// As a heading: `growing-old` is `Growing old`.
+    pub fn as_heading(&self) -> String {
+        let words = self.0.replace('-', " ");
+        let mut letters = words.chars();
+        letters.next().map_or_else(String::new, |first| {
+            first.to_ascii_uppercase().to_string() + letters.as_str()
+        })
+    }
+}
+
+impl fmt::Display for Slug {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl TryFrom<String> for Slug {
+    type Error = &'static str;
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        Self::new(&text).ok_or("a name can have only lowercase letters, digits and hyphens")
+    }
+}
+
+impl From<Slug> for String {
+    fn from(slug: Slug) -> Self {
+        slug.0
+    }
+}
+
+/// The heading of a lesson or a challenge.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Heading {
+    pub title: String,
+    /// A one-sentence summary.
+    pub about: String,
+    pub id: Slug,
+    pub chapter: Slug,
+    /// Whether the questions have the same outcomes with any seed.
+    pub any_seed: bool,
+    /// The takeaways, each a sentence or two.
+    pub after: Vec<String>,
+}
+
+/// A lesson that can be played.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lesson {
+    pub heading: Heading,
+    pub cluster_config: ClusterConfig,
+    /// In their order; at least one.
+    pub steps: Vec<LessonStep>,
+}
+
+impl Lesson {
+    /// Reads a lesson's file.
+    ///
+    /// Fails like [`CourseFile::parse`], and if the file is a challenge.
+    pub fn parse(text: &str) -> Result<Self, CourseError> {
+        match CourseFile::parse(text)? {
+            CourseFile::Lesson(lesson) => Ok(lesson),
+            CourseFile::Challenge(_) => Err(CourseError::Lacks("steps: it is a challenge")),
+        }
+    }
+
+    /// Whether it gives the nodes a program, and so needs an engine for programs.
+    pub fn has_program(&self) -> bool {
+        let mut inputs = self.steps.iter().flat_map(|step| &step.inputs);
+        inputs.any(|input| matches!(input, Input::Follow(command) if command.is_program()))
+    }
+}
+
+/// A step of a lesson: a sentence, or a question.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LessonStep {
+    /// The sentence that is shown, or the question.
+    pub sentence: String,
+    /// The possible answers; `None` if the step asks nothing. Exactly one comes true.
+    pub choices: Option<Vec<Choice>>,
+    /// The explanation of the outcome, shown once the outcome is known.
+    pub because: Option<String>,
+    /// Notes for the teacher.
+    pub notes: Vec<String>,
+    /// The actions and waits, in order. In a question they run after the answer.
+    pub inputs: Vec<Input>,
+}
+
+/// An answer to a question.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Choice {
+    pub label: String,
+    /// Holds at the end of the step if this answer is right.
+    pub claim: Claim,
+}

@@ -1,0 +1,113 @@
+//! Exports grades as CSV or JSON, with one row for each student.
+//!
+//! Teachers' scripts depend on the order of the columns, so new ones go at the end.
+
+use serde_json::{Map, Value, json};
+
+use crate::csv_table::{CsvStyle, CsvTable, cell};
+use crate::grading::gradebook::{Gradebook, StudentRecord};
+use crate::grading::overview::{Overview, Student, Task};
+
+type Row<'a> = (&'a Student, &'a StudentRecord);
+
+impl Gradebook {
+    /// Writes the gradebook as CSV, leaving out the optional columns that no student needs.
+    pub fn to_csv(&self, style: CsvStyle) -> String {
+        let rows: Vec<Row<'_>> = self.students().collect();
+        let mut table = results_table(&rows, &self.overview.tasks);
+        if self.shows_points {
+            table.add("points", |(_, record)| style.number(record.points));
+        }
+
+        table.add_notes("same_as", |(_, record)| &record.copies);
+        table.add_notes("unreadable", |(_, record)| &record.unreadable);
+        table.add_notes("flagged", |(_, record)| &record.flagged);
+
+        if self.records.iter().any(|record| record.identity.is_unique()) {
+            table.add("email", |(_, record)| record.identity.email.clone());
+            table.add("id", |(_, record)| record.identity.id.clone());
+        }
+        table.add_flag("late", |(_, record)| record.is_late);
+        table.add_notes("remarks", |(_, record)| &record.remarks);
+
+        table.finish(style.delimiter)
+    }
+
+    pub fn to_json(&self) -> Value {
+        self.students().map(|(student, record)| self.student_as_json(student, record)).collect()
+    }
+
+    fn student_as_json(&self, student: &Student, record: &StudentRecord) -> Value {
+        let mut marks = Map::new();
+        for (task, best) in self.overview.tasks.iter().zip(&student.best) {
+            marks.insert(task.id.clone(), json!(best.map(|(_, mark)| mark.words())));
+        }
+
+        let mut object = json!({
+            "name": record.identity.name,
+            "email": record.identity.email,
+            "id": record.identity.id,
+            "passed": student.passed,
+            "minutes": student.minutes,
+            "hints": student.hints,
+            "tasks": marks,
+            "same_as": record.copies,
+        });
+
+        if !record.unreadable.is_empty() {
+            object["unreadable"] = json!(record.unreadable);
+        }
+        if self.shows_points {
+            object["practice"] = self.scores_as_json(record);
+            object["points"] = record.points.to_json();
+        }
+        if !record.flagged.is_empty() {
+            object["flagged"] = json!(record.flagged);
+        }
+        if record.is_late {
+            object["late"] = json!(true);
+        }
+        if !record.remarks.is_empty() {
+            object["remarks"] = json!(record.remarks);
+        }
+        object
+    }
+
+    fn scores_as_json(&self, record: &StudentRecord) -> Value {
+        let mut scores = json!({});
+        for (task, score) in self.overview.tasks.iter().zip(&record.scores) {
+            let Some(score) = score else { continue };
+            scores[&task.id] = json!({
+                "correct": score.correct,
+                "problems": score.problems,
+                "points": score.share_of(self.values.of(&task.id)).to_json(),
+            });
+        }
+        scores
+    }
+}
+
+pub(super) fn overview_as_csv(overview: &Overview, delimiter: Option<char>) -> String {
+    let empty_record = StudentRecord::default();
+    let rows: Vec<_> = overview.students.iter().map(|student| (student, &empty_record)).collect();
+    results_table(&rows, &overview.tasks).finish(delimiter)
+}
+
+fn results_table<'a>(rows: &'a [Row<'a>], tasks: &[Task]) -> CsvTable<'a, Row<'a>> {
+    let mut table = CsvTable::new(rows);
+    table.add("name", |(student, _)| student.name.clone());
+    table.add("passed", |(student, _)| student.passed.to_string());
+    table.add("minutes", |(student, _)| cell(student.minutes));
+    table.add("hints", |(student, _)| student.hints.to_string());
+
+    for (index, task) in tasks.iter().enumerate() {
+        table.add(&task.exported_title(), |(student, record)| {
+            match (record.scores.get(index), student.best.get(index)) {
+                (Some(Some(score)), _) => score.to_string(),
+                (_, Some(Some((_, mark)))) => mark.words().to_string(),
+                _ => String::new(),
+            }
+        });
+    }
+    table
+}

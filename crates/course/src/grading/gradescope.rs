@@ -1,0 +1,125 @@
+//! Reads and writes the files that Gradescope exchanges with an autograder.
+//!
+//! The formats are described in `docs/specs.md` and `docs/submission_metadata.md` at
+//! github.com/gradescope/autograder_samples.
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::grading::overview::{Mark, Overview, Task};
+use crate::grading::remarks::remarks;
+use crate::grading::submissions::graded::{GradedSubmission, Ungraded};
+use crate::grading::submissions::identity::Identity;
+use crate::grading::submissions::roster::RosterEntry;
+use crate::grading::submissions::score::{PointValues, Points};
+use crate::grading::submissions::skipped::SkipReason;
+use crate::homework::Assignment;
+
+/// The number of unreadable files that each test mentions. The summary lists all of them.
+const MAX_REASONS: usize = 5;
+
+/// Reads the students from `submission_metadata.json`. A group submission has several.
+pub fn gradescope_uploaders(metadata: &str) -> Result<Vec<Identity>, serde_json::Error> {
+    #[derive(Deserialize)]
+    struct Metadata {
+        users: Vec<User>,
+    }
+
+    #[derive(Deserialize)]
+    struct User {
+        name: Option<String>,
+        email: Option<String>,
+    }
+
+    let metadata: Metadata = serde_json::from_str(metadata)?;
+    let identity = |user: User| Identity {
+        name: user.name.unwrap_or_default(),
+        email: user.email.unwrap_or_default(),
+        id: String::new(),
+    };
+    Ok(metadata.users.into_iter().map(identity).collect())
+}
+
+/// Builds `results.json`, with a test for each task. Gradescope grades one upload at a time, so all
+/// the submissions count for the same student. `skipped` pairs each unread file with the reason.
+pub fn gradescope_results(
+    graded: &[GradedSubmission],
+    skipped: &[(String, String)],
+    assignment: &Assignment,
+    values: &PointValues,
+) -> Value {
+    let student = RosterEntry { submissions: (0..graded.len()).collect(), ..Default::default() };
+    let overview = Overview::of_roster(&[student], graded, Some(assignment));
+    let best_submissions = &overview.students[0].best;
+
+    let mut tests = Vec::new();
+    let mut earned = Vec::new();
+    for (task, best) in overview.tasks.iter().zip(best_submissions) {
+        let (points, output) = match *best {
+            Some((index, mark)) => (graded[index].points(values), describe(&graded[index], mark)),
+            None => (Points::ZERO, explain_missing(graded, skipped)),
+        };
+        let has_passed = best.is_some_and(|(_, mark)| mark.has_passed());
+
+        earned.push(points);
+        tests.push(json!({
+            "name": task.exported_title(),
+            "score": points.to_json(),
+            "max_score": values.of(&task.id).to_json(),
+            "status": if has_passed { "passed" } else { "failed" },
+            "output": output,
+        }));
+    }
+
+    json!({
+        "score": earned.into_iter().sum::<Points>().to_json(),
+        "output": summary(graded, skipped, &overview.tasks),
+        // The default is HTML, and students choose the names of their files.
+        "output_format": "text",
+        "tests": tests,
+    })
+}
+
+fn summary(graded: &[GradedSubmission], skipped: &[(String, String)], tasks: &[Task]) -> String {
+    let mut text = String::new();
+    for submission in graded {
+        if tasks.iter().all(|task| task.id != submission.task) {
+            text += &format!("{} does not count: {}\n", submission.source, submission.reason());
+        }
+    }
+    for (file, reason) in skipped {
+        text += &format!("{file} was skipped: {reason}\n");
+    }
+    for remark in remarks(&graded.iter().collect::<Vec<_>>()) {
+        text += &format!("{remark}\n");
+    }
+    text
+}
+
+fn describe(submission: &GradedSubmission, mark: Mark) -> String {
+    let mut lines = vec![format!("{}: {}", submission.source, mark.words())];
+    lines.extend(submission.score().map(|score| score.to_string()));
+    if !submission.passed() {
+        lines.push(submission.reason());
+    }
+    lines.extend(submission.likeness());
+    lines.join("\n")
+}
+
+/// A damaged link doesn't reveal its task, so any unreadable file could be the missing submission.
+fn explain_missing(graded: &[GradedSubmission], skipped: &[(String, String)]) -> String {
+    let unreadable = graded
+        .iter()
+        .filter(|submission| submission.task.is_empty() && !submission.is_blank())
+        .map(|submission| format!("{}: {}", submission.source, submission.reason()));
+    let skipped = skipped
+        .iter()
+        .filter(|(_, message)| SkipReason::from_message(message) != Some(SkipReason::SystemFile))
+        .map(|(file, message)| format!("{file}: {message}"));
+
+    let reasons: Vec<String> = unreadable.chain(skipped).take(MAX_REASONS).collect();
+    if reasons.is_empty() {
+        return Ungraded::Blank.to_string();
+    }
+    format!("no answer to this task could be read\n{}", reasons.join("\n"))
+}

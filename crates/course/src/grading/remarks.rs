@@ -1,0 +1,109 @@
+//! Notes about a student's practice sets that the score alone doesn't show.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use crate::grading::overview::task_title;
+use crate::grading::submissions::graded::GradedSubmission;
+use crate::grading::submissions::practice::Authorship;
+
+pub(super) enum Remark<'a> {
+    /// The app keeps only the first answer to each problem. If two submissions of one attempt
+    /// disagree, the student started over elsewhere, perhaps after seeing the solutions.
+    ChangedAnswers {
+        source: &'a str,
+        earlier_source: &'a str,
+    },
+    UncheckedName {
+        source: &'a str,
+        typed_name: &'a str,
+    },
+    Accepted {
+        task: &'a str,
+    },
+    SeveralAttempts {
+        task: &'a str,
+        count: usize,
+    },
+}
+
+impl Remark<'_> {
+    /// Whether the student may have received points that they didn't earn.
+    pub(super) fn is_urgent(&self) -> bool {
+        matches!(self, Self::ChangedAnswers { .. } | Self::UncheckedName { .. })
+    }
+}
+
+impl fmt::Display for Remark<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::ChangedAnswers { source, earlier_source } => write!(
+                f,
+                "{source}: the first answers differ from those in {earlier_source}, although the \
+                 problems are the same"
+            ),
+            Self::UncheckedName { source, typed_name } => write!(
+                f,
+                "{source}: the name “{typed_name}” couldn't be verified because your class list \
+                 uses a different writing system"
+            ),
+            Self::Accepted { task } => write!(f, "{}: accepted by the teacher", task_title(task)),
+            Self::SeveralAttempts { task, count } => {
+                write!(f, "{}: the best of {count} attempts counts", task_title(task))
+            }
+        }
+    }
+}
+
+/// Returns the remarks about one student's submissions.
+pub(super) fn remarks<'a>(work: &[&'a GradedSubmission]) -> Vec<Remark<'a>> {
+    let mut remarks = changed_answers(work);
+    let mut seeds_by_task: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
+
+    for submission in work {
+        let Some(practice) = submission.practice() else { continue };
+        let source = &submission.source;
+        match practice.authorship {
+            Authorship::Flagged(_) => continue,
+            Authorship::Plausible => {}
+            Authorship::Accepted => remarks.push(Remark::Accepted { task: &submission.task }),
+            Authorship::DifferentScript => {
+                remarks.push(Remark::UncheckedName { source, typed_name: &practice.typed_name });
+            }
+        }
+        seeds_by_task.entry(&submission.task).or_default().insert(practice.seed);
+    }
+
+    for (task, seeds) in seeds_by_task {
+        if seeds.len() > 1 {
+            remarks.push(Remark::SeveralAttempts { task, count: seeds.len() });
+        }
+    }
+    remarks
+}
+
+fn changed_answers<'a>(work: &[&'a GradedSubmission]) -> Vec<Remark<'a>> {
+    let mut remarks = Vec::new();
+    let mut first_answers = BTreeMap::new();
+
+    for submission in work {
+        let Some(practice) = submission.practice() else { continue };
+        let source = submission.source.as_str();
+
+        let mut conflicting_source = None;
+        for answer in &practice.answers {
+            // Skipping unanswered problems lets a student hand in a set and finish it later.
+            let Some(response) = &answer.response else { continue };
+            let (first_response, first_source) =
+                *first_answers.entry((practice.seed, answer.problem)).or_insert((response, source));
+            if first_response != response {
+                conflicting_source = Some(first_source);
+            }
+        }
+
+        if let Some(earlier_source) = conflicting_source {
+            remarks.push(Remark::ChangedAnswers { source, earlier_source });
+        }
+    }
+    remarks
+}

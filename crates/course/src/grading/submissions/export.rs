@@ -1,0 +1,205 @@
+//! Exports grades as CSV or JSON, with one row for each submission.
+//!
+//! Both formats start with the fields of [`GradeRow`]. Teachers' scripts depend on their order, so
+//! new columns go at the end.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value, json};
+
+use crate::csv_table::{CsvStyle, CsvTable, cell};
+use crate::grading::submissions::compat::GradeRow;
+use crate::grading::submissions::graded::GradedSubmission;
+use crate::grading::submissions::identity::Identity;
+use crate::grading::submissions::roster::roster;
+use crate::grading::submissions::score::PointValues;
+
+/// A row in the table of submissions.
+#[derive(Clone, Debug)]
+pub struct ListedAnswer<'a> {
+    /// The submission's index among all the graded submissions.
+    pub index: usize,
+    pub graded: &'a GradedSubmission,
+    pub student: Identity,
+    /// The submission's own cells or, if it has none, the student's cells in a class list.
+    pub cells: &'a [String],
+    pub is_late: bool,
+}
+
+/// Returns the rows to show, in their original order. `columns` are the headers for their cells.
+///
+/// A class list has no links, so its row for a student is merged into that student's submissions
+/// instead of being reported as "nothing was handed in".
+pub fn listed_answers<'a>(
+    graded: &'a [GradedSubmission],
+    columns: &[String],
+) -> Vec<ListedAnswer<'a>> {
+    let mut listed = BTreeMap::new();
+    for student in roster(graded, columns) {
+        let is_class_list_row = |row: &GradedSubmission| {
+            row.is_blank()
+                && student.work(graded).any(|other| !other.is_blank() && file(other) != file(row))
+        };
+        let class_list_row = student.work(graded).find(|row| is_class_list_row(row));
+
+        for &index in &student.submissions {
+            let submission = &graded[index];
+            if is_class_list_row(submission) {
+                continue;
+            }
+
+            let table_row = match class_list_row {
+                Some(row) if submission.cells.is_empty() => row,
+                _ => submission,
+            };
+            let answer = ListedAnswer {
+                index,
+                graded: submission,
+                student: student.identity.clone(),
+                cells: &table_row.cells,
+                is_late: submission.is_late() || table_row.is_late(),
+            };
+            listed.insert(index, answer);
+        }
+    }
+    listed.into_values().collect()
+}
+
+fn file(submission: &GradedSubmission) -> &str {
+    submission.source.rsplit_once(':').map_or(&submission.source, |(file, _line)| file)
+}
+
+/// Writes the grades as CSV. The `columns` of the teacher's own tables come first.
+pub fn submissions_as_csv(
+    graded: &[GradedSubmission],
+    columns: &[String],
+    values: &PointValues,
+    style: CsvStyle,
+) -> String {
+    let rows: Vec<GradeRow> = graded.iter().map(GradeRow::from).collect();
+    write_csv(graded, &rows, columns, values, style)
+}
+
+/// `rows` are the same submissions as `graded`. They're passed separately because a library user
+/// may have edited them in ways that a [`GradedSubmission`] can't represent.
+pub(super) fn write_csv(
+    graded: &[GradedSubmission],
+    rows: &[GradeRow],
+    columns: &[String],
+    values: &PointValues,
+    style: CsvStyle,
+) -> String {
+    let listed = listed_answers(graded, columns);
+    let mut table = CsvTable::new(&listed);
+    for (index, header) in columns.iter().enumerate() {
+        table.add(header, |answer| cell(answer.cells.get(index)));
+    }
+    add_row_fields(&mut table, rows, style);
+
+    if has_scores(graded) {
+        table.add("correct", |answer| cell(answer.graded.score().map(|score| score.correct)));
+        table.add("problems", |answer| cell(answer.graded.score().map(|score| score.problems)));
+    }
+    if shows_points(graded, values) {
+        table.add("points", |answer| style.number(answer.graded.points(values)));
+    }
+
+    if listed.iter().any(|answer| answer.student.is_unique()) {
+        table.add("email", |answer| answer.student.email.clone());
+        table.add("id", |answer| answer.student.id.clone());
+    }
+    table.add_flag("late", |answer| answer.is_late);
+    table.add_flag("accepted", |answer| answer.graded.is_accepted());
+
+    table.finish(style.delimiter)
+}
+
+fn add_row_fields(table: &mut CsvTable<'_, ListedAnswer<'_>>, rows: &[GradeRow], style: CsvStyle) {
+    let mut add = |header: &str, field: &dyn Fn(&GradeRow) -> String| {
+        table.add(header, |answer| field(&rows[answer.index]));
+    };
+
+    add("from", &|row| row.from.clone());
+    add("name", &|row| row.name.clone());
+    add("challenge", &|row| row.challenge.clone());
+    add("passed", &|row| row.passed.to_string());
+    add("why", &|row| row.why.clone());
+    add("actions", &|row| cell(row.actions));
+    add("par", &|row| cell(row.par));
+    add("hints", &|row| cell(row.hints));
+    add("seconds", &|row| style.number(cell(row.seconds)));
+    add("same_as", &|row| row.same_as.clone());
+    add("watched", &|row| row.watched.to_string());
+    add("minutes", &|row| cell(row.minutes));
+
+    if rows.iter().any(|row| row.stage.is_some()) {
+        add("stage", &|row| cell(row.stage));
+        add("storms", &|row| cell(row.trials_passed()));
+        add("lines", &|row| cell(row.lines));
+    }
+}
+
+/// Writes the grades as a JSON array. Keys that don't apply to a submission are left out.
+pub fn submissions_as_json(
+    graded: &[GradedSubmission],
+    columns: &[String],
+    values: &PointValues,
+) -> Value {
+    let shows_points = shows_points(graded, values);
+
+    let mut objects = Vec::new();
+    for answer in listed_answers(graded, columns) {
+        let mut object = result_as_json(answer.graded);
+        if shows_points {
+            object["points"] = answer.graded.points(values).to_json();
+        }
+        add_student_details(&mut object, &answer, columns);
+        objects.push(object);
+    }
+    Value::Array(objects)
+}
+
+fn result_as_json(graded: &GradedSubmission) -> Value {
+    let mut object = json!(GradeRow::without_practice_fields(graded));
+    if let Some(score) = graded.score() {
+        object["correct"] = json!(score.correct);
+        object["problems"] = json!(score.problems);
+    }
+    if graded.is_flagged() {
+        object["flagged"] = json!(true);
+    }
+    if graded.is_accepted() {
+        object["accepted"] = json!(true);
+    }
+    object
+}
+
+fn add_student_details(object: &mut Value, answer: &ListedAnswer<'_>, columns: &[String]) {
+    let cells: Map<_, _> = columns
+        .iter()
+        .zip(answer.cells)
+        .filter(|(_, cell)| !cell.is_empty())
+        .map(|(header, cell)| (header.clone(), json!(cell)))
+        .collect();
+    if !cells.is_empty() {
+        object["columns"] = Value::Object(cells);
+    }
+
+    for (key, text) in [("email", &answer.student.email), ("id", &answer.student.id)] {
+        if !text.is_empty() {
+            object[key] = json!(text);
+        }
+    }
+    if answer.is_late {
+        object["late"] = json!(true);
+    }
+}
+
+fn has_scores(graded: &[GradedSubmission]) -> bool {
+    graded.iter().any(|submission| submission.score().is_some())
+}
+
+/// Without partial credit or custom values, the points would only repeat the `passed` column.
+fn shows_points(graded: &[GradedSubmission], values: &PointValues) -> bool {
+    has_scores(graded) || values.is_customized()
+}

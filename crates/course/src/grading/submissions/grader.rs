@@ -1,0 +1,374 @@
+//! Decides how to grade each submission, and checks that it's the student's own work.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use kvorum_playground::{Bookmark, Introduction};
+
+use crate::course_file::CourseFile;
+use crate::course_file::challenge::Challenge;
+use crate::exercises::{
+    CodeFingerprint, Exercise, ExerciseFailure, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict,
+};
+use crate::grading::submissions::account::{Account, anonymous_downloads};
+use crate::grading::submissions::columns::Columns;
+use crate::grading::submissions::duplicates::{Originals, Work};
+use crate::grading::submissions::graded::{
+    ExerciseResult, Failure, GradedSubmission, TaskResult, Ungraded,
+};
+use crate::grading::submissions::identity::Identity;
+use crate::grading::submissions::pending::{Job, PendingGrade, Replay};
+use crate::grading::submissions::practice::{Authorship, Flag, PracticeGrading};
+use crate::grading::submissions::roster::roster_by;
+use crate::grading::submissions::{NoAnswer, Submission, Submissions};
+use crate::homework::names::{NameMatch, names_fit, use_different_scripts};
+use crate::homework::practice::{AssignedSet, PracticeSubmission};
+use crate::homework::{Answer, Assignment, BadHomework};
+
+/// Grades the submissions of one class.
+#[derive(Clone, Debug, Default)]
+pub struct SubmissionGrader {
+    /// A submission for one of these challenges must have been made for exactly this text.
+    challenges: Vec<Rc<Challenge>>,
+    exercises: Vec<&'static Exercise>,
+    sets: Vec<AssignedSet>,
+    /// With an assignment, only the tasks above are accepted.
+    has_assignment: bool,
+
+    /// Cached verdicts, keyed by the text of each `ExerciseProgram`.
+    verdicts: BTreeMap<String, Verdict>,
+    columns: Columns,
+    anonymous_downloads: BTreeSet<String>,
+    uploaders: Vec<Identity>,
+    originals: Originals,
+}
+
+impl SubmissionGrader {
+    /// Accepts submissions for any task, including the teacher's own `challenges`.
+    pub fn new(challenges: Vec<Rc<Challenge>>) -> Self {
+        Self { challenges, ..Self::default() }
+    }
+
+    /// Accepts only submissions for the assignment's tasks.
+    pub fn of(assignment: &Assignment) -> Result<Self, BadHomework> {
+        let mut grader = Self { has_assignment: true, ..Self::default() };
+        for part in &assignment.parts {
+            if let Some(exercise) = part.stage() {
+                grader.exercises.push(exercise);
+            } else if let Some(set) = AssignedSet::of(part) {
+                grader.sets.push(set);
+            } else if let CourseFile::Challenge(challenge) = part.file()? {
+                grader.challenges.push(challenge);
+            }
+        }
+        Ok(grader)
+    }
+
+    /// Works out who handed in each submission. Call this before grading any of them.
+    pub fn identify(&mut self, class: &Submissions) {
+        self.columns = Columns::new(&class.columns);
+        self.anonymous_downloads = anonymous_downloads(&class.answers);
+
+        for submission in &class.answers {
+            let Ok(answer) = &submission.answer else { continue };
+            let account = self.account(submission);
+            let listed = self.columns.identity(account.as_ref(), &submission.cells);
+            self.originals.record_signature(answer, &submission.from, &listed.name);
+        }
+    }
+
+    /// Requires every practice set to be in the name of one of these students. On Gradescope,
+    /// students choose their own file names, so those can't be trusted to identify anyone.
+    pub fn set_uploaders(&mut self, uploaders: Vec<Identity>) {
+        self.uploaders = uploaders;
+    }
+
+    /// Lists the distinct programs that still need to be tested. A program can be slow on purpose,
+    /// so run them with a time limit and pass the results to [`Self::learn`].
+    pub fn trials(&self, submissions: &[Submission]) -> Vec<ExerciseProgram> {
+        let mut seen = BTreeSet::new();
+        let needs_testing = |program: &ExerciseProgram| {
+            let text = program.to_string();
+            self.accepts(program.stage) && !self.verdicts.contains_key(&text) && seen.insert(text)
+        };
+
+        submissions
+            .iter()
+            .filter_map(|submission| submission.answer.as_ref().ok()?.trial())
+            .filter(needs_testing)
+            .collect()
+    }
+
+    pub fn learn(&mut self, program: &ExerciseProgram, verdict: Verdict) {
+        self.verdicts.insert(program.to_string(), verdict);
+    }
+
+    /// Starts grading a submission.
+    pub fn begin(&mut self, submission: &Submission) -> PendingGrade {
+        let account = self.account(submission);
+        let listed = self.columns.identity(account.as_ref(), &submission.cells);
+        let mut graded = GradedSubmission {
+            source: submission.from.clone(),
+            name: display_name(submission, &listed).to_string(),
+            cells: submission.cells.clone(),
+            listed_name: submission.listed_name(account.as_ref()),
+            has_late_status: self.columns.has_late_status(&submission.cells),
+            account,
+            ..GradedSubmission::default()
+        };
+
+        let job = match &submission.answer {
+            Ok(answer) => self.begin_task(answer, &listed, &mut graded),
+            Err(_) if submission.is_upload() => Err(Ungraded::Upload),
+            Err(NoAnswer::Missing) => Err(Ungraded::Blank),
+            Err(error) => Err(Ungraded::Unreadable(error.to_string())),
+        };
+        let job = job.unwrap_or_else(|ungraded| Job::Done(TaskResult::Ungraded(ungraded)));
+        PendingGrade { graded, job }
+    }
+
+    /// Returns a placeholder for each assigned task that a student left out. Students without any
+    /// readable submission are skipped, because their existing rows already say so.
+    pub fn missing(&self, graded: &[GradedSubmission]) -> Vec<GradedSubmission> {
+        if !self.has_assignment {
+            return Vec::new();
+        }
+
+        let mut roster = roster_by(graded, &self.columns);
+        roster.sort_unstable_by_key(|student| student.submissions.first().copied());
+
+        let mut missing = Vec::new();
+        for student in roster {
+            let readable = student.work(graded).find(|submission| !submission.task.is_empty());
+            let Some(readable) = readable else { continue };
+
+            for task in self.task_ids() {
+                if student.work(graded).all(|submission| submission.task != task) {
+                    missing.push(placeholder(task, &student.identity, readable));
+                }
+            }
+        }
+        missing
+    }
+
+    fn task_ids(&self) -> impl Iterator<Item = &str> {
+        let challenges = self.challenges.iter().map(|challenge| challenge.id().as_str());
+        let exercises = self.exercises.iter().map(|exercise| exercise.id);
+        let sets = self.sets.iter().map(|set| set.id().as_str());
+        challenges.chain(exercises).chain(sets)
+    }
+
+    fn accepts(&self, exercise: &Exercise) -> bool {
+        !self.has_assignment || self.exercises.contains(&exercise)
+    }
+
+    fn account(&self, submission: &Submission) -> Option<Account> {
+        let account = submission.account()?;
+        match &account.moodle_download {
+            Some(download) if self.anonymous_downloads.contains(download) => {
+                Some(account.into_anonymous())
+            }
+            _ => Some(account),
+        }
+    }
+
+    /// `listed` is the student according to a platform or a table, and may be empty.
+    fn begin_task(
+        &mut self,
+        answer: &Answer,
+        listed: &Identity,
+        graded: &mut GradedSubmission,
+    ) -> Result<Job, Ungraded> {
+        graded.task = answer.challenge.to_string();
+        graded.same_as = self.originals.signed_by_other(answer, &listed.name);
+
+        // Without some name, a student's second submission would look like a copy of the first.
+        let name = if graded.listed_name.is_empty() { &graded.name } else { &graded.listed_name };
+        let mut student = listed.clone();
+        if student.name.is_empty() {
+            student.name.clone_from(name);
+        }
+
+        if let Some(practice) = PracticeSubmission::of(answer) {
+            return self.begin_practice(practice?, &listed.name, &student, graded);
+        }
+
+        graded.hints = Some(answer.hints);
+        graded.watched = answer.watched;
+        graded.minutes = answer.minutes;
+
+        if answer.stage().is_some() {
+            let result = self.grade_program(answer, &student, graded)?;
+            Ok(Job::Done(TaskResult::Exercise(result)))
+        } else {
+            Ok(Job::Replay(Box::new(self.begin_replay(answer, &student, graded)?)))
+        }
+    }
+
+    fn begin_practice(
+        &mut self,
+        practice: PracticeSubmission,
+        listed_name: &str,
+        student: &Identity,
+        graded: &mut GradedSubmission,
+    ) -> Result<Job, Ungraded> {
+        if self.has_assignment && !self.sets.contains(&practice.set) {
+            return Err(Ungraded::Flagged("this isn't the practice set that was assigned".into()));
+        }
+
+        let authorship = if practice.name.trim().is_empty() {
+            Authorship::Flagged(Flag::Unnamed)
+        } else if !practice.is_variant_for(&practice.name) {
+            Authorship::Flagged(Flag::OtherVariant)
+        } else {
+            self.mark_shared_variant(&practice, student, graded);
+            self.check_name(&practice.name, listed_name, graded.account.as_ref())
+        };
+        Ok(Job::Practice(PracticeGrading::new(practice, authorship)))
+    }
+
+    fn check_name(&self, typed: &str, listed: &str, account: Option<&Account>) -> Authorship {
+        if !self.uploaders.is_empty() {
+            if self.uploaders.iter().any(|uploader| names_fit(typed, &uploader.name)) {
+                return Authorship::Plausible;
+            }
+            return Authorship::Flagged(Flag::OtherName);
+        }
+
+        if account.is_some_and(|account| account.is_anonymous) || names_fit(typed, listed) {
+            return Authorship::Plausible;
+        }
+
+        // We can't tell whether "Wang Ming" is 王明, so we assume it unless a classmate also
+        // handed in work under that name.
+        if use_different_scripts(typed, listed) && !self.originals.is_name_shared(typed) {
+            return Authorship::DifferentScript;
+        }
+        Authorship::Flagged(Flag::OtherName)
+    }
+
+    fn mark_shared_variant(
+        &mut self,
+        practice: &PracticeSubmission,
+        student: &Identity,
+        graded: &mut GradedSubmission,
+    ) {
+        let original = self.record_work(Work::Variant(practice.seed), graded, student);
+
+        // Students who have the same name can get the same variant through no fault of their own.
+        let is_own_name = NameMatch::of(&practice.name, &student.name) == NameMatch::Whole;
+        if graded.same_as.is_none() && !is_own_name {
+            graded.same_as =
+                self.originals.owner_of_name(&practice.name, &graded.task).or(original);
+        }
+    }
+
+    /// Tests the program right away if it has no verdict yet.
+    fn grade_program(
+        &mut self,
+        answer: &Answer,
+        student: &Identity,
+        graded: &mut GradedSubmission,
+    ) -> Result<ExerciseResult, BadHomework> {
+        let program = answer.trial().ok_or(BadHomework::Damaged)?;
+        let exercise = program.stage;
+        let code = program.source.text();
+        if !self.accepts(exercise) {
+            return Err(BadHomework::NotAssigned);
+        }
+
+        if exercise.is_example(code) {
+            graded.same_as = Some("the example raft.js".to_string());
+        } else {
+            let work = Work::Program(exercise.number, CodeFingerprint::of(code));
+            let original = self.record_work(work, graded, student);
+            if original.is_some() && CodeFingerprint::is_distinctive(exercise, code) {
+                graded.same_as = original;
+            }
+        }
+
+        let verdict = self
+            .verdicts
+            .entry(program.to_string())
+            .or_insert_with(|| program.play(TRIALS_PER_EXERCISE, &|_| true));
+        Ok(ExerciseResult {
+            number: exercise.number,
+            trials_passed: verdict.storms,
+            lines_changed: exercise.lines_changed(code),
+            failure: verdict.failed.as_ref().map(|failure| program_failure(exercise, failure)),
+        })
+    }
+
+    fn begin_replay(
+        &mut self,
+        answer: &Answer,
+        student: &Identity,
+        graded: &mut GradedSubmission,
+    ) -> Result<Replay, BadHomework> {
+        let same_run = self.record_work(Work::Run(answer.run.to_fragment()), graded, student);
+
+        let known = self.challenges.iter().find(|challenge| *challenge.id() == answer.challenge);
+        let challenge = match known {
+            Some(challenge) => {
+                answer.check_text(challenge)?;
+                Rc::clone(challenge)
+            }
+            None if self.has_assignment => return Err(BadHomework::NotAssigned),
+            None => answer.challenge()?,
+        };
+        graded.par = Some(challenge.par);
+
+        let grading = answer.grading(&challenge)?;
+        Ok(Replay { answer: answer.clone(), challenge, grading, same_run })
+    }
+
+    /// Remembers the work. If another student handed it in earlier, returns that source.
+    fn record_work(
+        &mut self,
+        work: Work,
+        graded: &GradedSubmission,
+        student: &Identity,
+    ) -> Option<String> {
+        // If a known copy were recorded first, its real author would be marked as well.
+        if graded.same_as.is_some() {
+            return None;
+        }
+        self.originals.record(work, &graded.source, student)
+    }
+}
+
+fn display_name<'a>(submission: &'a Submission, listed: &'a Identity) -> &'a str {
+    if !listed.name.is_empty() {
+        return &listed.name;
+    }
+    match &submission.answer {
+        Ok(answer) if !answer.name.is_empty() => &answer.name,
+        _ => &submission.beside,
+    }
+}
+
+/// Stands in for a missing task. It borrows the identifying details of another submission.
+fn placeholder(task: &str, student: &Identity, other: &GradedSubmission) -> GradedSubmission {
+    GradedSubmission {
+        // In a `GradeRow`, the platform's file name is the only record of the student's ID.
+        source: if other.account.is_some() { other.source.clone() } else { String::new() },
+        name: student.name.clone(),
+        task: task.to_string(),
+        result: TaskResult::Ungraded(Ungraded::NotHandedIn),
+        cells: other.cells.clone(),
+        account: other.account.clone(),
+        ..GradedSubmission::default()
+    }
+}
+
+fn program_failure(exercise: &Exercise, failure: &ExerciseFailure) -> Failure {
+    // A missing reply or leader violates no property, so the replay needs a note to explain it.
+    let note = format!("Not passed: {failure}.").replace('`', "\"");
+    let introduction = Introduction::new(&exercise.heading(), &note);
+
+    Failure {
+        reason: failure.to_string(),
+        mistake: Some(failure.mistake.clone()),
+        trial: failure.storm().map(|run| Box::new(Bookmark { introduction, ..run })),
+    }
+}

@@ -1,0 +1,132 @@
+//! The plans of lectures: lists of lessons, challenges and free play.
+
+use crate::catalog::Entry;
+use crate::course_file::lesson::Slug;
+use crate::homework::{Assignment, Part};
+
+#[derive(Debug, PartialEq, Eq)]
+pub struct LecturePlan {
+    pub minutes: usize,
+    pub parts: &'static [LecturePart],
+    /// The IDs of the challenges that students solve at home.
+    pub homework: &'static [&'static str],
+}
+
+impl LecturePlan {
+    pub fn assignment(&self) -> Assignment {
+        let parts = self.homework.iter().filter_map(|id| Slug::new(id)).map(Part::Known);
+        Assignment {
+            title: "Raft homework".to_string(),
+            parts: parts.collect(),
+            ..Assignment::default()
+        }
+    }
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub struct LecturePart {
+    /// When it begins.
+    pub minute: usize,
+    /// The id of a lesson or a challenge; `None` for free play on the cluster that is shown.
+    pub id: Option<&'static str>,
+    /// The question or task for the room: after a lesson, or during any other part.
+    pub prompt: &'static str,
+}
+
+impl LecturePart {
+    pub fn entry(&self) -> Option<&'static Entry> {
+        Entry::named(self.id?)
+    }
+
+    pub fn title(&self) -> &'static str {
+        self.entry().map_or("Play freely", Entry::title)
+    }
+}
+
+const fn part(minute: usize, id: &'static str, prompt: &'static str) -> LecturePart {
+    LecturePart { minute, id: Some(id), prompt }
+}
+
+// Both plans use these discussion questions.
+const ONE_COPY: &str = "Which of the services you use every day could survive losing a machine?";
+const FIRST_ELECTION: &str = "Why must any two majorities have at least one node in common?";
+const ONE_WRITE: &str =
+    "What could go wrong if the leader replied before a majority had the entry?";
+const PARTITION: &str = "Why was it safe to discard Lima, and why did Oslo have to survive?";
+
+pub const LECTURE_PLANS: &[LecturePlan] = &[
+    LecturePlan {
+        minutes: 45,
+        parts: &[
+            part(0, "one-copy", ONE_COPY),
+            part(8, "first-election", FIRST_ELECTION),
+            part(16, "one-write", ONE_WRITE),
+            part(24, "partition-and-heal", PARTITION),
+            LecturePart {
+                minute: 33,
+                id: None,
+                prompt: "What should we break next, and what do you think will happen?",
+            },
+            part(40, "quiet-election", "This challenge is the first part of your homework."),
+            part(42, "two-believe", "This challenge is the second part of your homework."),
+        ],
+        homework: &["quiet-election", "two-believe"],
+    },
+    LecturePlan {
+        minutes: 90,
+        parts: &[
+            part(0, "one-copy", ONE_COPY),
+            part(8, "who-leads", "How can a follower tell a crashed leader from a slow one?"),
+            part(16, "first-election", FIRST_ELECTION),
+            part(24, "split-vote", "Can you think of another way to prevent split votes?"),
+            part(33, "one-write", ONE_WRITE),
+            part(
+                41,
+                "leader-lost",
+                "Over the break, think about how a retried write could be applied twice.",
+            ),
+            part(55, "log-matching", "Why does the check compare terms as well as indexes?"),
+            part(
+                63,
+                "log-repair",
+                "What would we lose if the longest log always won the election?",
+            ),
+            part(70, "partition-and-heal", PARTITION),
+            part(
+                79,
+                "quiet-election",
+                "Solve this challenge in pairs, and then show us your solution.",
+            ),
+            part(87, "two-believe", "This is the first of your two homework challenges."),
+        ],
+        homework: &["two-believe", "patient-client"],
+    },
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::LESSONS;
+
+    #[test]
+    fn a_plan_follows_the_order_of_the_course() {
+        for plan in LECTURE_PLANS {
+            let position =
+                |part: &LecturePart| LESSONS.iter().position(|it| Some(it.id) == part.id);
+            assert!(plan.parts.iter().filter_map(position).is_sorted(), "{}", plan.minutes);
+            assert!(plan.parts.iter().all(|part| part.id.is_some() == part.entry().is_some()));
+        }
+    }
+
+    #[test]
+    fn the_homework_of_a_plan_is_a_valid_assignment_with_a_short_link() {
+        for plan in LECTURE_PLANS {
+            assert!(
+                plan.homework.iter().all(|id| Entry::named(id).is_some_and(Entry::is_challenge))
+            );
+            let link = plan.assignment().to_fragment();
+            assert!(link.len() < 160, "{link}");
+            assert_eq!(Assignment::parse(&link).unwrap().parts.len(), plan.homework.len());
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The page's view of a lesson: the current step, its question, and the outcome of the answer.
+
+use kvorum_playground::view::Sentence;
+
+use crate::course_file::lesson::Slug;
+
+/// The user's answer to a question, and its outcome.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Prediction {
+    /// The index of the choice; `None` if the user chose to watch without guessing.
+    pub chosen: Option<usize>,
+    /// `None` until the step has been played to its end.
+    pub outcome: Option<Outcome>,
+}
+
+/// The actual outcome of a question.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outcome {
+    /// The choice that came true, from 0; `None` if the user has changed the run so much that none
+    /// did.
+    pub right: Option<usize>,
+    /// The event that made it true, if one did since the question.
+    pub because: Option<Sentence>,
+    /// The events since the question, without details.
+    pub events: Vec<Sentence>,
+}
+
+/// Why a step does not continue.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StepProblem {
+    /// An input was refused, since the user has changed something.
+    Refused(String),
+    /// The step has waited too long for a condition.
+    Late(String),
+    /// The user has changed the run, so the rest of the lesson may be wrong.
+    Disturbed,
+    /// A property broke during a wait and paused the cluster. Describes the violation.
+    Broken(String),
+}
+
+/// The page's view of a lesson's current step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Caption {
+    pub id: Slug,
+    pub title: String,
+    pub sentence: String,
+    /// The number of the step, from 1, and the number of all steps.
+    pub number: usize,
+    pub of: usize,
+    /// Whether time passes until a condition is met.
+    pub is_waiting: bool,
+    pub trouble: Option<StepProblem>,
+    pub goes_on_by_itself: bool,
+    /// The question that the step asks, if it asks one.
+    pub question: Option<Question>,
+    /// Notes for the teacher.
+    pub notes: Vec<String>,
+    /// The sentence of the next step, for the teacher.
+    pub next: Option<String>,
+    /// The takeaways; empty until the lesson is over.
+    pub after: Vec<String>,
+}
+
+/// A question as the page shows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Question {
+    pub choices: Vec<String>,
+    /// The explanation of the outcome, if the lesson has one.
+    pub because: Option<String>,
+    /// `None` until it is answered. Time is paused until then.
+    pub prediction: Option<Prediction>,
+}
+
+impl Caption {
+    /// Whether the step is waiting for the user's answer.
+    pub fn asks(&self) -> bool {
+        self.question.as_ref().is_some_and(|question| question.prediction.is_none())
+    }
+
+    pub fn is_last(&self) -> bool {
+        self.number == self.of
+    }
+}

@@ -1,0 +1,15 @@
+//! Takes a student through a lesson.
+//!
+//! `player.rs` runs a lesson step by step, and `rehearsal.rs` runs it all at once. The other
+//! modules provide its captions, feedback, score, and worksheet. The lesson's file is parsed in
+//! `course_file/`.
+
+pub(crate) mod caption;
+pub(crate) mod feedback;
+mod full_speed;
+pub(crate) mod player;
+pub(crate) mod quiz;
+pub(crate) mod rehearsal;
+pub(crate) mod summary;
+pub(crate) mod wording;
+pub(crate) mod worksheet;
