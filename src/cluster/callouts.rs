@@ -6,8 +6,8 @@
 //! knows where the messages are in each frame.
 
 use kvorum_playground::view::Shape;
-use kvorum_render::display::callouts::{Callout, LARGE_FONT_SIZE, TIMER_LABEL, TimerCallout};
-use kvorum_render::display::messages::FlyingMessage;
+use kvorum_render::display_list::callouts::{Callout, LARGE_FONT_SIZE, TIMER_LABEL, TimerCallout};
+use kvorum_render::display_list::messages::FlyingMessage;
 use kvorum_render::drawing::colors::hue;
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Rect;

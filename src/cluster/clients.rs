@@ -2,7 +2,7 @@
 //! all remaining clients. Each box shows its latest request and the response.
 
 use kvorum_playground::view::MessageEnd;
-use kvorum_render::data::LastRequest;
+use kvorum_render::content::LastRequest;
 use kvorum_render::format::columns::{fitted, has_right_to_left};
 use kvorum_render::geometry::clients::{Lines, MIN_WIDTH_FOR_TEXT, MIN_WIDTH_FOR_TWO};
 use kvorum_render::geometry::layout::{Layout, Rect};

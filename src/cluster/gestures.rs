@@ -9,7 +9,7 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use kvorum_raft::NodeId;
-use kvorum_render::display::messages::message_at;
+use kvorum_render::display_list::messages::message_at;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::{Point, message_path, partition_line};
 use wasm_bindgen::JsCast;

@@ -8,12 +8,12 @@ use kvorum_playground::view::{
     CommittedData, FailedCheck, Membership, NetworkView, NodeView, RequestFacts, Subject, View,
 };
 use kvorum_raft::NodeId;
-use kvorum_render::data::log_marks::{LogMarks, MarkSources, reference_node};
-use kvorum_render::data::{
+use kvorum_render::content::log_marks::{LogMarks, MarkSources, reference_node};
+use kvorum_render::content::{
     CardNote, LastRequest, StoreRows, card_notes, has_data, keys_of_requests, last_requests,
     row_count, store_rows,
 };
-use kvorum_render::display::stage::Network;
+use kvorum_render::display_list::stage::Network;
 use kvorum_render::geometry::layout::{Density, Layout};
 use yew::Callback;
 

@@ -10,8 +10,8 @@ use kvorum_playground::Input;
 use kvorum_playground::view::{
     BranchDivergence, BranchView, DivergentStep, NodeView, RequestFacts, Subject, View,
 };
-use kvorum_render::data::StoreRows;
-use kvorum_render::display::stage::Network;
+use kvorum_render::content::StoreRows;
+use kvorum_render::display_list::stage::Network;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::abridged;
 use kvorum_render::format::words::side_letter;

@@ -101,7 +101,7 @@ pub mod drawing {
     }
 
     pub mod sheet {
-        pub use kvorum_render::drawing::sheet::{Reader, sheet};
+        pub use kvorum_render::drawing::lesson::sheet::{Reader, sheet};
     }
 
     pub mod stage {

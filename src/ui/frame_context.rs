@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use kvorum_playground::view::{MessageFilter, NodeRole, Traffic};
 use kvorum_raft::NodeId;
-use kvorum_render::data::label_messages;
-use kvorum_render::display::callouts::TimerCallout;
-use kvorum_render::display::messages::{FlyingMessage, Viewing, messages};
+use kvorum_render::content::label_messages;
+use kvorum_render::display_list::callouts::TimerCallout;
+use kvorum_render::display_list::messages::{FlyingMessage, Viewing, messages};
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_render::geometry::message_path::stop_at_cracks;

@@ -7,7 +7,7 @@
 use std::cell::Cell;
 
 use kvorum_raft::NodeId;
-use kvorum_render::display::Focus;
+use kvorum_render::display_list::Focus;
 use web_sys::Element;
 
 use crate::browser::page;

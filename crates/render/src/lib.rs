@@ -5,16 +5,17 @@
 //!
 //! - [`mod@format`] produces labels, times, and sentences.
 //! - [`geometry`] positions cards, messages, and axes.
-//! - [`data`] chooses which keys and values to show.
-//! - [`display`] describes a diagram as a list of shapes that can be drawn on a canvas or as SVG.
-//! - [`drawing`] creates SVG images, animations, and printable sheets.
+//! - [`content`] chooses the keys, values, notes, and explanations to show.
+//! - [`display_list`] describes a diagram as a list of shapes that can be drawn on a canvas or as
+//!   SVG.
+//! - [`drawing`] creates SVG images, animations, and a lesson's slides and printable sheets.
 //!
 //! This crate depends on the `playground` and `course` crates, rather than the other way around,
 //! because pictures are drawn from a run's history and printable sheets are built from the course
 //! material.
 
-pub mod data;
-pub mod display;
+pub mod content;
+pub mod display_list;
 pub mod drawing;
 pub mod format;
 pub mod geometry;

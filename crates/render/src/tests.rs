@@ -13,8 +13,8 @@ use kvorum_playground::{Exportable, Input, Playground, ViewSource, card_keys};
 use kvorum_raft::NodeId;
 use test_support::sweep;
 
-use crate::data::{Absence, StoreRows, label_messages, last_requests, row_count, store_rows};
-use crate::display::messages::{FlyingMessage, Layer, Viewing, messages};
+use crate::content::{Absence, StoreRows, label_messages, last_requests, row_count, store_rows};
+use crate::display_list::messages::{FlyingMessage, Layer, Viewing, messages};
 use crate::format::sentences::nodes_in;
 use crate::geometry::clients::{ClientNeeds, MIN_WIDTH_FOR_TEXT, with_large_clients};
 use crate::geometry::layout::Layout;

@@ -7,8 +7,8 @@ use std::rc::Rc;
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::Traffic;
-use kvorum_render::display::messages::{FlyingMessage, Layer};
-use kvorum_render::display::pulse;
+use kvorum_render::display_list::messages::{FlyingMessage, Layer};
+use kvorum_render::display_list::pulse;
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::message_path::sign_scale;

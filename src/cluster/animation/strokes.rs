@@ -1,8 +1,8 @@
 //! Draws the lines on a cluster view's canvas, such as tails, pulses, and the user's partition line.
 
 use kvorum_determinism::sorted::SortedMap;
-use kvorum_render::display::messages::{FlyingMessage, TAIL_OPACITY, TAIL_WIDTH};
-use kvorum_render::display::pulse::Band;
+use kvorum_render::display_list::messages::{FlyingMessage, TAIL_OPACITY, TAIL_WIDTH};
+use kvorum_render::display_list::pulse::Band;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_render::geometry::message_path::inside_of;
 use kvorum_render::geometry::signs::Color;

@@ -1,8 +1,8 @@
 //! The badges on the bottom edge of a card, which report faults and other unusual states.
 
 use kvorum_playground::view::{DiskState, NodeView, Status};
-use kvorum_render::data::CardNote;
-use kvorum_render::data::log_marks::{rejection_note, short_rejection_note};
+use kvorum_render::content::CardNote;
+use kvorum_render::content::log_marks::{rejection_note, short_rejection_note};
 use kvorum_render::format::words::blocked_words;
 use kvorum_render::geometry::layout::Density;
 use yew::{Html, html};

@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use kvorum_playground::view::{NodeView, Part};
 use kvorum_raft::NodeId;
-use kvorum_render::data::StoreRows;
-use kvorum_render::format::explanations;
+use kvorum_render::content::StoreRows;
+use kvorum_render::content::explanations;
 use kvorum_render::geometry::layout::Layout;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 

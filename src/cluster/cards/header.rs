@@ -8,7 +8,7 @@ use std::rc::Rc;
 use kvorum_playground::director::Tally;
 use kvorum_playground::view::{Membership, NodeView, Part, Status};
 use kvorum_raft::NodeId;
-use kvorum_render::data::candidate_tally;
+use kvorum_render::content::candidate_tally;
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::format::words::{outsider_words, role_words, shown_vote};
 use kvorum_render::geometry::layout::Density;

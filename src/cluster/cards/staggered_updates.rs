@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum_playground::view::{NodeView, RoleView};
-use kvorum_render::data::StoreRows;
+use kvorum_render::content::StoreRows;
 use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 
 /// If nothing else causes a render within this time, all cards catch up. It's longer than the frame

@@ -1,7 +1,7 @@
 //! The keys and values on a card.
 
 use kvorum_playground::view::NodeView;
-use kvorum_render::data::{KeyRow, Staleness, StoreRows};
+use kvorum_render::content::{KeyRow, Staleness, StoreRows};
 use yew::{Html, html};
 
 use crate::ui::widgets::value::{direction, value};

@@ -2,7 +2,7 @@
 
 use kvorum_playground::director::{Tally, TallyKind};
 use kvorum_playground::view::RoleView;
-use kvorum_render::data::{CardTally, TallyDot, tally_description};
+use kvorum_render::content::{CardTally, TallyDot, tally_description};
 use kvorum_render::geometry::layout::Density;
 use yew::{Html, html};
 

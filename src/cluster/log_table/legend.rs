@@ -1,7 +1,7 @@
 //! The legend below the log table.
 
 use kvorum_playground::view::Subject;
-use kvorum_render::data::log_marks::rejection_note;
+use kvorum_render::content::log_marks::rejection_note;
 use yew::{Html, html};
 
 use super::Logs;

@@ -10,7 +10,7 @@ use std::rc::Rc;
 use gloo_timers::callback::Timeout;
 use kvorum_playground::view::{FailedCheck, NodeView, Subject};
 use kvorum_raft::NodeId;
-use kvorum_render::data::log_marks::{MarkSources, current_leader, reference_node};
+use kvorum_render::content::log_marks::{MarkSources, current_leader, reference_node};
 use yew::{UseForceUpdateHandle, use_force_update, use_mut_ref};
 
 use crate::browser::page;

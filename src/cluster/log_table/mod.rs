@@ -19,8 +19,8 @@ use std::rc::Rc;
 use kvorum_board::Naming;
 use kvorum_playground::view::{NodeView, Part, Subject};
 use kvorum_raft::NodeId;
-use kvorum_render::data::log_marks::MarkSources;
-use kvorum_render::data::log_table::{Column, ColumnKind, TableLayout, TableSpace};
+use kvorum_render::content::log_marks::MarkSources;
+use kvorum_render::content::log_table::{Column, ColumnKind, TableLayout, TableSpace};
 use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, side_letter};
 use web_sys::{Element, Event, KeyboardEvent, MouseEvent};
 use yew::{

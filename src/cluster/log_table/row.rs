@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use kvorum_playground::view::{EntryView, NodeView, RoleView, Safety, Status};
-use kvorum_render::data::log_marks::{LogMarks, rejection_note};
-use kvorum_render::data::log_table::label::entry_label;
-use kvorum_render::data::log_table::{Column, ColumnKind, entry_at};
+use kvorum_render::content::log_marks::{LogMarks, rejection_note};
+use kvorum_render::content::log_table::label::entry_label;
+use kvorum_render::content::log_table::{Column, ColumnKind, entry_at};
 use kvorum_render::format::words::{safety_key, safety_words};
 use kvorum_render::geometry::signs;
 use yew::{Html, Properties, component, html};

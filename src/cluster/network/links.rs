@@ -5,8 +5,8 @@
 
 use std::rc::Rc;
 
-use kvorum_render::display::stage::{Network, network as display_list};
-use kvorum_render::display::{Item, Paint};
+use kvorum_render::display_list::stage::{Network, network as display_list};
+use kvorum_render::display_list::{Item, Paint};
 use kvorum_render::drawing::colors::hue;
 use kvorum_render::format::decimals::Fixed;
 use kvorum_render::geometry::layout::Layout;

@@ -10,9 +10,9 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MessageDetail;
+use kvorum_render::content::explanations;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
-use kvorum_render::format::explanations;
 use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};

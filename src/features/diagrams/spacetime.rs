@@ -11,7 +11,7 @@ use kvorum_playground::Input;
 use kvorum_playground::history::message_trace::{Fate, MessageTrace, Spacetime};
 use kvorum_playground::view::{MessageEnd, Shape};
 use kvorum_raft::NodeId;
-use kvorum_render::display::spacetime;
+use kvorum_render::display_list::spacetime;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
 use kvorum_render::format::words::MESSAGES;

@@ -9,7 +9,7 @@ use kvorum_playground::Film;
 use kvorum_playground::jobs::film::next_frame;
 use kvorum_render::drawing::film;
 use kvorum_render::drawing::film::Animation;
-use kvorum_render::drawing::slide::slide;
+use kvorum_render::drawing::lesson::slide::slide;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::{

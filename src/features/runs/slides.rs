@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use kvorum_course::{Feedback, Lesson, PlayedStep, Rehearsal};
 use kvorum_playground::Playground;
-use kvorum_render::drawing::deck::deck;
-use kvorum_render::drawing::slide::{SLIDE, caption_of, slide};
+use kvorum_render::drawing::lesson::deck::deck;
+use kvorum_render::drawing::lesson::slide::{SLIDE, caption_of, slide};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;

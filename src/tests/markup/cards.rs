@@ -10,8 +10,8 @@ use kvorum_playground::view::{
 };
 use kvorum_playground::{Input, Playground};
 use kvorum_raft::{Config, Index, NodeId};
-use kvorum_render::data::log_marks::LogMarks;
-use kvorum_render::data::{CardNote, KeyRow, Staleness, StoreRows};
+use kvorum_render::content::log_marks::LogMarks;
+use kvorum_render::content::{CardNote, KeyRow, Staleness, StoreRows};
 use kvorum_render::geometry::layout::{Density, Rect};
 use roxmltree::{Document, Node};
 use yew::{Callback, LocalServerRenderer};

@@ -1,6 +1,6 @@
 //! Draws a display list on a canvas.
 
-use kvorum_render::display::{Align, DisplayList, Font, Item, Paint, Stroke};
+use kvorum_render::display_list::{Align, DisplayList, Font, Item, Paint, Stroke};
 use wasm_bindgen::JsValue;
 use web_sys::CanvasRenderingContext2d;
 

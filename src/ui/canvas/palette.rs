@@ -4,7 +4,7 @@
 //! that uses it as its text color, and the probe's computed style gives the value in the current
 //! theme.
 
-use kvorum_render::display::Paint;
+use kvorum_render::display_list::Paint;
 use kvorum_render::geometry::signs::Color;
 use wasm_bindgen::JsCast;
 use web_sys::{CssStyleDeclaration, Document, Element, HtmlElement};

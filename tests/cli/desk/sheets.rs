@@ -2,7 +2,7 @@
 
 use kvorum_course::{Entry, Feedback, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::escaped;
-use kvorum_render::drawing::sheet::{Reader, sheet, sheet_with_feedback};
+use kvorum_render::drawing::lesson::sheet::{Reader, sheet, sheet_with_feedback};
 
 fn sheet_of(text: &str) -> Result<Worksheet, String> {
     Worksheet::of(&Lesson::parse(text).expect("a lesson"))

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Exportable, Input, Playground, Speed};
-use kvorum_render::data::label_messages;
-use kvorum_render::display::messages::{Viewing, messages};
+use kvorum_render::content::label_messages;
+use kvorum_render::display_list::messages::{Viewing, messages};
 use kvorum_render::drawing::film::{Animation, SIZE, frame};
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::stage::{PICTURE, stage, stage_of_facts};

@@ -256,7 +256,10 @@ async fn a_caption_runs_in_the_direction_of_its_script() -> Outcome {
             let played = kvorum_course::Rehearsal::of(&lesson).steps;
             let file = files::output_path("votes.html");
             let feedback = kvorum_course::Feedback::of(HEBREW);
-            std::fs::write(&file, kvorum_render::drawing::deck::deck(&lesson, &feedback, &played))?;
+            std::fs::write(
+                &file,
+                kvorum_render::drawing::lesson::deck::deck(&lesson, &feedback, &played),
+            )?;
             page.load(&format!("file://{}", file.display())).await?;
             let is_loaded =
                 "() => location.protocol === 'file:' && document.readyState === 'complete'";

@@ -7,7 +7,7 @@ use kvorum_playground::view::{Part, RoleView, Status};
 
 use super::card::Card;
 use super::svg::{Svg, TextStyle, cut};
-use crate::data::{CardTally, TallyDot, candidate_tally};
+use crate::content::{CardTally, TallyDot, candidate_tally};
 use crate::format::words::{outsider_words, role_words, shown_vote};
 use crate::geometry::layout::Density;
 use crate::geometry::{Point, signs};

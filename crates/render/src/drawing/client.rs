@@ -3,7 +3,7 @@
 use kvorum_playground::view::{AnswerKind, MessageEnd};
 
 use super::svg::{Svg, TextStyle};
-use crate::data::LastRequest;
+use crate::content::LastRequest;
 use crate::format::columns::{columns, fitted};
 use crate::geometry::clients::{Lines, MIN_WIDTH_FOR_TEXT, MIN_WIDTH_FOR_TWO};
 use crate::geometry::layout::Rect;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::display::Paint;
+use crate::display_list::Paint;
 use crate::geometry::signs::Color;
 
 /// The number of colors that terms cycle through.

@@ -4,7 +4,7 @@
 //! out of the file.
 
 use super::svg::{Svg, TextStyle};
-use crate::display::{Align, DisplayList, Font, Item, Stroke};
+use crate::display_list::{Align, DisplayList, Font, Item, Stroke};
 use crate::geometry::Point;
 use crate::geometry::layout::Rect;
 

@@ -5,7 +5,7 @@ use kvorum_playground::view::{Frame, StageFacts};
 
 use super::stage::stage_of_facts;
 use super::svg::{Svg, TextStyle, cut};
-use crate::data::facts_of_released;
+use crate::content::facts_of_released;
 use crate::format::clock::clock_text;
 
 /// The size of a frame in pixels, and how much of its height is below the stage.

@@ -1,8 +1,8 @@
 //! Writes the messages in flight and the leaders' pulses as SVG.
 
 use super::svg::Svg;
-use crate::display::messages::{FlyingMessage, TAIL_OPACITY, TAIL_WIDTH};
-use crate::display::pulse::Band;
+use crate::display_list::messages::{FlyingMessage, TAIL_OPACITY, TAIL_WIDTH};
+use crate::display_list::pulse::Band;
 use crate::geometry::layout::Layout;
 use crate::geometry::message_path::sign_scale;
 

@@ -6,8 +6,8 @@ use kvorum_playground::history::stale_reads::StaleReads;
 
 use super::svg::{Svg, TextStyle};
 use super::{CHART_WIDTH, WIDTH, display};
-use crate::display::operations::OperationsPainter;
-use crate::display::{Align, Font};
+use crate::display_list::operations::OperationsPainter;
+use crate::display_list::{Align, Font};
 use crate::format::columns::columns;
 use crate::geometry::operations::{Chart, LEFT, TOP, height};
 

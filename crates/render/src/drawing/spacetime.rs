@@ -5,7 +5,7 @@ use kvorum_playground::history::message_trace::Spacetime;
 
 use super::svg::Svg;
 use super::{CHART_WIDTH, WIDTH, display};
-use crate::display::spacetime::draw;
+use crate::display_list::spacetime::draw;
 use crate::geometry::spacetime::{BOTTOM, Chart, TOP};
 
 /// Between two lines, in pixels.

@@ -6,14 +6,14 @@ use super::card::{Card, draw_tag};
 use super::client::draw_client;
 use super::svg::Svg;
 use super::{display, message};
-use crate::data::{
+use crate::content::{
     card_notes, facts_of_released, keys_of_requests, label_messages, last_requests, row_count,
     store_rows,
 };
-use crate::display::callouts::{TIMER_LABEL, TimerCallout};
-use crate::display::messages::{Layer, Viewing, messages};
-use crate::display::pulse;
-use crate::display::stage::{Network, network};
+use crate::display_list::callouts::{TIMER_LABEL, TimerCallout};
+use crate::display_list::messages::{Layer, Viewing, messages};
+use crate::display_list::pulse;
+use crate::display_list::stage::{Network, network};
 use crate::geometry::clients::{ClientNeeds, with_large_clients};
 use crate::geometry::layout::Layout;
 use crate::geometry::message_path::stop_at_cracks;

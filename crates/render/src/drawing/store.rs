@@ -2,7 +2,7 @@
 //! gets an outline, which is dashed until its entry is on disk.
 
 use super::svg::{Svg, TextStyle};
-use crate::data::{KeyRow, Staleness};
+use crate::content::{KeyRow, Staleness};
 use crate::format::columns::{columns, fitted};
 use crate::geometry::Point;
 use crate::geometry::layout::Rect;

@@ -6,7 +6,6 @@ pub mod clock;
 pub mod columns;
 pub mod decimals;
 pub mod durations;
-pub mod explanations;
 pub mod glossary;
 pub mod sentences;
 pub mod words;

@@ -421,3 +421,8 @@ pub fn readable_layout(width: f64, height: f64, nodes: &[NodeId]) -> Layout {
     let min_roomy_width = if nodes.len() <= 5 { READABLE_WIDTH } else { 0.0 };
     Layout::with_sizes(width, height, nodes, &is_allowed, min_roomy_width)
 }
+
+/// Whether there are so many cards that only the shortest labels fit between them.
+pub(crate) fn is_crowded(layout: &Layout) -> bool {
+    layout.density.is_small() && layout.nodes.len() > 9
+}

@@ -14,8 +14,8 @@ use kvorum_playground::Input;
 use kvorum_playground::history::operation_history::{
     Bar, KeyHistory, OperationStatus, Operations, Version,
 };
-use kvorum_render::display::operations::OperationsPainter;
-use kvorum_render::display::{Align, Font};
+use kvorum_render::display_list::operations::OperationsPainter;
+use kvorum_render::display_list::{Align, Font};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
 use kvorum_render::format::sentences::abridged;

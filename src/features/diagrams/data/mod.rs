@@ -8,7 +8,7 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_playground::ServedStore;
 use kvorum_playground::view::{NodeView, Part, RoleView, Status};
 use kvorum_raft::NodeId;
-use kvorum_render::data::table::{Query, Table, table};
+use kvorum_render::content::table::{Query, Table, table};
 use web_sys::InputEvent;
 use yew::{Html, Properties, UseStateHandle, component, html, use_memo, use_state_eq};
 

@@ -3,8 +3,8 @@
 use kvorum_raft::NodeId;
 
 use super::{LAPTOP, Run};
-use crate::display::stage::{Network, network};
-use crate::display::{Item, Paint};
+use crate::display_list::stage::{Network, network};
+use crate::display_list::{Item, Paint};
 
 fn network_of(run: &Run) -> Network {
     let view = run.0.view();

@@ -13,7 +13,7 @@ use super::callouts::{Callout, place_callouts};
 use super::labels::{longest_stretch, place_labels, sign_size};
 use super::obstacles::Obstacles;
 use crate::geometry::Point;
-use crate::geometry::layout::{Layout, Rect};
+use crate::geometry::layout::{Layout, Rect, is_crowded};
 use crate::geometry::message_path::{self, MessagePath, distance_between, inside_of, sign_scale};
 use crate::geometry::signs::{self, Color, Sign};
 
@@ -77,12 +77,8 @@ pub struct Viewing<'a> {
     pub reserved: &'a [Rect],
 }
 
-/// Whether there are so many cards that only the shortest labels fit between them.
-pub(crate) fn is_crowded(layout: &Layout) -> bool {
-    layout.density.is_small() && layout.nodes.len() > 9
-}
-
-/// Places the [labeled](crate::data::label_messages) messages, and sorts them from back to front.
+/// Places the [labeled](crate::content::label_messages) messages, and sorts them from back to
+/// front.
 pub fn messages<'a>(
     messages: &'a [MessageFacts],
     layout: &Layout,

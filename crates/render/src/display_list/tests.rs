@@ -12,7 +12,7 @@ use kvorum_raft::{MessageKind, NodeId};
 
 use super::callouts::Callout;
 use super::messages::{Viewing, message_at, messages};
-use crate::data::{LastRequest, facts_of_released, label_messages, last_requests};
+use crate::content::{LastRequest, facts_of_released, label_messages, last_requests};
 use crate::drawing::picture::{Picture, PictureOptions};
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::{MessagePath, closest, distance_between, link, pairs};

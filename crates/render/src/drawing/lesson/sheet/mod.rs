@@ -5,9 +5,9 @@ mod styles;
 
 use kvorum_course::{Feedback, Worksheet, WorksheetQuestion};
 
-use super::html_file;
-use super::stage::stage;
-use super::svg::escaped;
+use crate::drawing::html_file;
+use crate::drawing::stage::stage;
+use crate::drawing::svg::escaped;
 use crate::format::glossary::words_in;
 use crate::format::sentences::{Piece, pieces};
 
@@ -120,7 +120,7 @@ fn paragraphs<'a>(texts: impl IntoIterator<Item = &'a String>) -> String {
 }
 
 /// A sentence as markup.
-pub(super) fn marked(text: &str) -> String {
+pub(crate) fn marked(text: &str) -> String {
     let piece = |piece| match piece {
         Piece::Plain(text) | Piece::Node(text) => escaped(text),
         Piece::Code(code) => format!("<code>{}</code>", escaped(code)),

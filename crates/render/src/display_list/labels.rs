@@ -7,10 +7,10 @@
 
 use kvorum_playground::view::{MessageView, Shape};
 
-use super::messages::{FlyingMessage, is_crowded};
+use super::messages::FlyingMessage;
 use super::obstacles::Obstacles;
 use crate::geometry::Point;
-use crate::geometry::layout::{Layout, Rect};
+use crate::geometry::layout::{Layout, Rect, is_crowded};
 use crate::geometry::message_path::{MessagePath, sign_scale};
 use crate::geometry::signs;
 

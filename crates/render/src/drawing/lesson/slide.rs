@@ -3,8 +3,8 @@
 use kvorum_course::{LessonStep, PlayedStep};
 use kvorum_playground::view::{StageFacts, View};
 
-use super::stage::stage_of_facts;
-use super::svg::{Svg, TextStyle};
+use crate::drawing::stage::stage_of_facts;
+use crate::drawing::svg::{Svg, TextStyle};
 use crate::format::columns::columns;
 
 /// The size of a picture of a step, in pixels.

@@ -10,7 +10,7 @@ use kvorum_raft::NodeId;
 use super::labels::sign_size;
 use super::messages::{FlyingMessage, Layer};
 use super::obstacles::Obstacles;
-use crate::data::field_lines;
+use crate::content::field_lines;
 use crate::format::columns::columns;
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::{self, FULL_SIGN_SCALE, sign_scale};

@@ -5,9 +5,8 @@ use kvorum_raft::Payload;
 use kvorum_sim::cluster::Operation;
 
 use super::write::Write;
-use crate::display::messages::is_crowded;
 use crate::format::columns::{columns, fitted};
-use crate::geometry::layout::Layout;
+use crate::geometry::layout::{Layout, is_crowded};
 use crate::geometry::signs::MAX_LABEL_CHARS;
 
 /// The longest label that quotes a user's keys and values.

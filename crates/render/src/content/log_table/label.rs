@@ -4,7 +4,7 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{EntryText, EntryView, NodeView};
 use kvorum_raft::{Config, NodeId, Payload};
 
-use crate::data::write::Write;
+use crate::content::write::Write;
 use crate::format::columns::{self, fitted, has_right_to_left, with_ellipsis};
 
 /// As a percentage of the font size.

@@ -8,9 +8,9 @@ use kvorum_playground::{Input, Playground, ViewSource};
 use kvorum_raft::{MessageKind, NodeId};
 use test_support::sweep;
 
-use crate::data::label_messages;
-use crate::display::callouts::TimerCallout;
-use crate::display::messages::{FlyingMessage, Viewing, messages};
+use crate::content::label_messages;
+use crate::display_list::callouts::TimerCallout;
+use crate::display_list::messages::{FlyingMessage, Viewing, messages};
 use crate::geometry::clients::{ClientNeeds, with_large_clients};
 use crate::geometry::layout::{Layout, Rect, readable_layout};
 use crate::geometry::message_path::stop_at_cracks;

@@ -6,9 +6,9 @@ use kvorum_playground::{Input, Playground, ViewSource};
 use kvorum_raft::NodeId;
 
 use super::{LAPTOP, Run};
-use crate::data::label_messages;
-use crate::display::messages::{Viewing, messages};
-use crate::display::pulse;
+use crate::content::label_messages;
+use crate::display_list::messages::{Viewing, messages};
+use crate::display_list::pulse;
 use crate::geometry::layout::Layout;
 use crate::geometry::signs;
 

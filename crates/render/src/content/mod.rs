@@ -5,6 +5,7 @@
 //! grow.
 
 mod clients;
+pub mod explanations;
 mod fields;
 mod labels;
 pub mod log_marks;

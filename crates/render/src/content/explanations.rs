@@ -6,7 +6,7 @@ use kvorum_playground::view::{
 };
 use kvorum_raft::Payload;
 
-use crate::data::{Absence, KeyRow, Staleness};
+use crate::content::{Absence, KeyRow, Staleness};
 
 pub fn entry(node: &NodeView, entry: &EntryView) -> String {
     let EntryView { index, term, what, .. } = entry;

@@ -3,10 +3,10 @@
 
 use kvorum_course::{Feedback, Lesson, LessonStep, PlayedStep};
 
-use super::html_file;
 use super::sheet::marked;
-use super::stage::stage_of_facts;
-use super::svg::escaped;
+use crate::drawing::html_file;
+use crate::drawing::stage::stage_of_facts;
+use crate::drawing::svg::escaped;
 
 /// The size of each picture in pixels.
 const SIZE: (f64, f64) = (1280.0, 600.0);

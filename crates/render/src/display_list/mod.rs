@@ -1,9 +1,9 @@
 //! Display lists: the diagrams that both the page and the exports show, as primitives with colors
 //! by meaning.
 //!
-//! One function for each diagram fills a list. `src/canvas/display.rs` draws it on a canvas in the
-//! current theme, and `drawing/display.rs` writes it as SVG. The network under the stage's cards is
-//! SVG on the page too (`src/cluster/network/links.rs`).
+//! One function for each diagram fills a list. `src/ui/canvas/display.rs` draws it on a canvas in
+//! the current theme, and `drawing/display.rs` writes it as SVG. The network under the stage's
+//! cards is SVG on the page too (`src/cluster/network/links.rs`).
 
 mod axis;
 pub mod callouts;
