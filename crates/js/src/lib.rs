@@ -6,11 +6,12 @@
 //!
 //! # Design
 //!
-//! Programs run on the Boa interpreter (`boa_engine`). A *machine*, defined in `machine.rs`, is a
-//! Boa context with a program loaded into it. To keep runs reproducible, the `sandbox` module
-//! removes everything from the context that is nondeterministic or could hold hidden state.
+//! Programs run on the Boa interpreter (`boa_engine`). First, `analysis/` checks and instruments a
+//! program's source. A *machine*, defined in `machine/`, is a Boa context with a program loaded
+//! into it. To keep runs reproducible, `machine/sandbox/` removes everything from the context that
+//! is nondeterministic or could hold hidden state.
 //!
-//! A node handles one event in each *step*. Afterward, the `memory` module copies the node's state
+//! A node handles one event in each *step*. Afterward, `machine/memory/` copies the node's state
 //! (its *memory*) out of the context. Rebuilding the JavaScript objects for that state would take
 //! up most of the next step, so the machine caches them. The cache never affects the results.
 //!
@@ -19,15 +20,8 @@
 //! event. Runaway steps, such as infinite loops, aren't retried, since they'd fail on any machine.
 
 mod analysis;
-mod evaluations;
-mod failure;
-mod line_counts;
 mod machine;
-mod memory;
-mod node;
 mod program;
-mod sandbox;
-mod step_trace;
 
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;

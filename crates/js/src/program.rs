@@ -5,10 +5,10 @@ use std::mem;
 use kvorum_program::{EffectKind, Evaluation, Failure, LineCount, Source, StepOutput, StepTrace};
 
 use crate::analysis::{self, InstrumentedSource, Outline, mark_sites, restore, trace};
-use crate::failure::Limit;
-use crate::line_counts::LineCounter;
+use crate::machine::failure::Limit;
+use crate::machine::sandbox::MAX_LOOP_ITERATIONS;
+use crate::machine::tracing::line_counts::LineCounter;
 use crate::machine::{Budget, Machine, Step};
-use crate::sandbox::MAX_LOOP_ITERATIONS;
 
 /// The maximum number of instructions for one step plus the top-level code: a few hundredths of a
 /// second.

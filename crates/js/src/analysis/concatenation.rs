@@ -4,7 +4,7 @@
 //!
 //! The engine has no limit for `+`. So the program runs with ` $joined=` in front of each
 //! expression that may concatenate strings. An assignment has the value of its right side, and
-//! `$joined` is a setter that measures it (`sandbox/guards.rs`). Line numbers don't change;
+//! `$joined` is a setter that measures it (`machine/sandbox/guards.rs`). Line numbers don't change;
 //! [`restore`] corrects the column and the message of a failure.
 //!
 //! `return node.send(…)` gets the assignment too. The engine notes no position for a call whose

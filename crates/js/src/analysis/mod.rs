@@ -24,7 +24,6 @@ use boa_engine::parser::{Error, Parser};
 use kvorum_program::Failure;
 
 use self::forbidden::Rules;
-use crate::failure::at;
 
 pub(crate) use self::concatenation::{JOINED, restore};
 pub(crate) use self::probes::{InstrumentedSource, NOTE, Probe, trace, trace_branches};
@@ -123,4 +122,22 @@ fn at_span(span: Span, why: &str) -> Failure {
 
 fn refuse(span: Span, why: &str) -> CheckResult {
     ControlFlow::Break(at_span(span, why))
+}
+
+pub(crate) fn at(place: Option<Place>, why: impl Into<std::sync::Arc<str>>) -> Failure {
+    Failure { place, why: why.into() }
+}
+
+/// The program's source does not evaluate to an object.
+pub(crate) fn no_object() -> Failure {
+    at(None, "the program must end with an object in parentheses: ({ start(node) { … } })")
+}
+
+/// The line and column of a byte offset, counted from 1.
+pub(crate) fn position(text: &str, start: usize) -> Place {
+    let before = &text[..start];
+    let line = before.matches('\n').count();
+    let column = before.rsplit('\n').next().unwrap_or_default().chars().count();
+    let from_one = |count: usize| u32::try_from(count + 1).unwrap_or(u32::MAX);
+    (from_one(line), from_one(column))
 }

@@ -12,7 +12,7 @@ use boa_engine::interner::Interner;
 use kvorum_program::Failure;
 
 use super::place;
-use crate::failure::at;
+use crate::analysis::at;
 
 /// The first name that a block declares again.
 pub(super) fn declared_twice(script: &Script, interner: &Interner) -> Option<Failure> {

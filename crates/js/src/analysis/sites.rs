@@ -4,8 +4,8 @@
 //! # Design
 //!
 //! Each such *site* gets the prefix ` $begin(7)?0:$end=`. The function `$begin` returns nothing,
-//! and `$end` is a setter (`evaluations.rs`). So the expression keeps its value, and both ends are
-//! reported although the engine's spans tell only where it begins.
+//! and `$end` is a setter (`machine/tracing/evaluations.rs`). So the expression keeps its value,
+//! and both ends are reported although the engine's spans tell only where it begins.
 
 use std::mem;
 use std::ops::ControlFlow;

@@ -8,7 +8,7 @@ use boa_engine::parser::lexer::error::Error as LexError;
 use kvorum_program::Failure;
 
 use super::{Place, index, parse, place};
-use crate::failure::{at, position};
+use crate::analysis::{at, position};
 
 /// The maximum nesting depth of brackets: the parser recurses for each level.
 const MAX_BRACKET_DEPTH: usize = 100;

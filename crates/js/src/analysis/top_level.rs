@@ -19,7 +19,7 @@ use kvorum_program::Failure;
 
 use super::forbidden::CLASS;
 use super::{CheckResult, at_span, class, place, refuse};
-use crate::failure::{at, no_object};
+use crate::analysis::{at, no_object};
 
 const OUTSIDE: &str =
     "only constants and functions are allowed outside the program's object, ({ … })";

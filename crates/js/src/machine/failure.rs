@@ -4,10 +4,10 @@ use boa_engine::error::{EngineError, RuntimeLimitError};
 use boa_engine::{Context as Engine, JsError};
 use kvorum_program::Failure;
 
-use crate::analysis::{Place, Probe, index};
-use crate::memory::ValueError;
-use crate::node;
-use crate::sandbox::{MAX_CALL_DEPTH, MAX_LOOP_ITERATIONS};
+use crate::analysis::{Place, Probe, at, index, position};
+use crate::machine::memory::ValueError;
+use crate::machine::node_api;
+use crate::machine::sandbox::{MAX_CALL_DEPTH, MAX_LOOP_ITERATIONS};
 
 /// The resource limit that a step has exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,15 +54,6 @@ impl Limit {
     }
 }
 
-pub(crate) fn at(place: Option<Place>, why: impl Into<std::sync::Arc<str>>) -> Failure {
-    Failure { place, why: why.into() }
-}
-
-/// The program's source does not evaluate to an object.
-pub(crate) fn no_object() -> Failure {
-    at(None, "the program must end with an object in parentheses: ({ start(node) { … } })")
-}
-
 /// The engine failed to initialize.
 pub(crate) fn unready(error: &JsError) -> Failure {
     at(None, format!("the program can't be run: {error}"))
@@ -88,15 +79,6 @@ fn assignment(text: &str, field: &str) -> Option<Place> {
     place.map(|(start, _)| position(text, start))
 }
 
-/// The line and column of a byte offset, counted from 1.
-pub(crate) fn position(text: &str, start: usize) -> Place {
-    let before = &text[..start];
-    let line = before.matches('\n').count();
-    let column = before.rsplit('\n').next().unwrap_or_default().chars().count();
-    let from_one = |count: usize| u32::try_from(count + 1).unwrap_or(u32::MAX);
-    (from_one(line), from_one(column))
-}
-
 /// Explains a runtime error.
 pub(crate) fn explain(
     error: &JsError,
@@ -107,7 +89,7 @@ pub(crate) fn explain(
     let place = probe
         .map(|probe| probe.place)
         .or_else(|| place(error))
-        .or_else(|| node::places(engine).next());
+        .or_else(|| node_api::places(engine).next());
     if let Some(limit) = Limit::of(error, engine) {
         // The engine reports no position for a call of the setter that measures strings.
         let place = place.filter(|_| limit != Limit::Text || probe.is_some());

@@ -21,9 +21,9 @@ use boa_engine::{
 use super::conversions::{self as convert, Call, Conversion};
 use super::costs::{self, Cost, ELEMENT_COST, spend};
 use crate::analysis::JOINED;
-use crate::failure::Limit;
-use crate::memory::{SizeLimit, address};
-use crate::node::StepState;
+use crate::machine::failure::Limit;
+use crate::machine::memory::{SizeLimit, address};
+use crate::machine::node_api::StepState;
 
 /// The check that runs before a built-in.
 #[derive(Clone, Copy)]

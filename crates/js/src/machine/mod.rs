@@ -1,4 +1,14 @@
-//! A machine: a Boa context with a program loaded.
+//! Runs a program's steps on a *machine*, which is a Boa context with the program loaded.
+//!
+//! `sandbox/` keeps the context deterministic, `node_api.rs` implements the `node` object, and
+//! `memory/` copies a node's state in and out. `failure.rs` explains errors, and `tracing/` records
+//! what a step did.
+
+pub(crate) mod failure;
+mod memory;
+mod node_api;
+pub(crate) mod sandbox;
+pub(crate) mod tracing;
 
 use std::rc::Rc;
 
@@ -8,12 +18,13 @@ use kvorum_program::{
     Context, Effect, Evaluation, Event, Failure, ProgramValue, Site, StepOutput, StepTrace,
 };
 
+use self::failure::Limit;
+use self::memory::{CachedMemory, Prototypes, SizeLimit, read_value, write};
+use self::node_api::StepState;
+use self::sandbox::freeze;
+use self::tracing::{evaluations, steps};
+use crate::analysis;
 use crate::analysis::{InstrumentedSource, Outline, Probe};
-use crate::failure::{self, Limit};
-use crate::memory::{CachedMemory, Prototypes, SizeLimit, read_value, write};
-use crate::node::{self, StepState};
-use crate::sandbox::{self, freeze};
-use crate::{evaluations, step_trace};
 
 /// How many memories a machine caches: more than a cluster has nodes.
 const MAX_CACHED_MEMORIES: usize = 32;
@@ -78,13 +89,13 @@ impl Machine {
         let object = engine
             .eval(source)
             .map_err(|error| failure::explain(&error, text, None, &mut engine))?;
-        let object = object.as_object().ok_or_else(failure::no_object)?;
+        let object = object.as_object().ok_or_else(analysis::no_object)?;
         let program = if outline.is_class {
             object.get(js_string!("prototype"), &mut engine).map_err(unready)?.as_object()
         } else {
             Some(separate(&object, &mut engine).map_err(unready)?)
         };
-        let program = program.ok_or_else(failure::no_object)?;
+        let program = program.ok_or_else(analysis::no_object)?;
         let prototypes = Rc::new(Prototypes::new(&engine, program.clone()));
         let constants = sandbox::constants(&mut engine, outline).map_err(unready)?;
         let outside = [program.into(), constants, engine.global_object().into()];
@@ -101,7 +112,7 @@ impl Machine {
         let first_memory = read.map_err(|error| failure::memory(&error, text))?;
         if let Some(name) = HANDLERS.iter().find(|name| first_memory.get(name).is_some()) {
             let why = format!("`{name}` must be a function: {name}(node) {{ … }}");
-            return Err(failure::at(None, why));
+            return Err(analysis::at(None, why));
         }
 
         let probes: Rc<[Probe]> = traced.map(|traced| traced.probes).unwrap_or_default().into();
@@ -193,8 +204,8 @@ impl Machine {
 
     /// Runs a step of an instrumented program, and returns only its trace.
     pub(crate) fn follow(&mut self, step: &Step) -> Option<StepTrace> {
-        self.run_and(step, step_trace::begin).ok()?;
-        step_trace::end(&mut self.engine)
+        self.run_and(step, steps::begin).ok()?;
+        steps::end(&mut self.engine)
     }
 
     /// Runs a step of a program with these instrumented sites, and returns its evaluations up to
@@ -226,8 +237,8 @@ impl Machine {
                 "receive"
             }
             Event::Request { id, wanted } => {
-                args.push(node::number(*id));
-                args.push(write(&node::operation(wanted), engine)?);
+                args.push(node_api::number(*id));
+                args.push(write(&node_api::operation(wanted), engine)?);
                 "request"
             }
         };

@@ -6,7 +6,7 @@
 
 mod conversions;
 mod costs;
-mod freeze;
+pub(crate) mod freeze;
 mod guards;
 mod math;
 
@@ -23,7 +23,8 @@ use boa_engine::{
 };
 
 use crate::analysis::{NOTE, Outline, Probe};
-use crate::{node, step_trace};
+use crate::machine::node_api;
+use crate::machine::tracing::steps;
 
 pub(crate) use self::costs::spend;
 pub(crate) use self::freeze::freeze;
@@ -50,7 +51,7 @@ pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue
 
     guards::install_guards(&mut engine)?;
     let math = object_of(math::functions(), &mut engine)?;
-    let node = object_of(node::functions(), &mut engine)?;
+    let node = object_of(node_api::functions(), &mut engine)?;
     let prelude = Source::from_bytes(include_str!("prelude.js"));
     let prelude = engine.eval(prelude.with_path(Path::new("prelude.js")))?;
     let prelude = prelude.as_callable().ok_or_else(JsNativeError::typ)?;
@@ -87,7 +88,7 @@ pub(crate) fn register_probe(engine: &mut Engine) -> JsResult<()> {
         }
         let probe = engine.get_data::<Rc<[Probe]>>().and_then(|probes| probes.get(note));
         if let Some((line, _)) = probe.map(|probe| probe.place) {
-            step_trace::pass(line, engine);
+            steps::pass(line, engine);
         }
         Ok(args.get_or_undefined(1).clone())
     });

@@ -10,7 +10,7 @@ use boa_engine::builtins::set::ordered_set::OrderedSet;
 use boa_engine::{Context as Engine, JsObject, JsValue};
 use kvorum_program::StepTrace;
 
-use crate::node;
+use crate::machine::node_api;
 
 /// How deep fields are traced, and the most fields of an object inside the memory. A larger one
 /// holds data, such as a store.
@@ -139,7 +139,7 @@ fn fields_of(memory: &JsObject) -> Fields {
 
 /// The program's call stack as line numbers, innermost first.
 fn lines(engine: &Engine) -> Vec<u32> {
-    let mut lines: Vec<u32> = node::places(engine).map(|(line, _)| line).collect();
+    let mut lines: Vec<u32> = node_api::places(engine).map(|(line, _)| line).collect();
     lines.dedup();
     lines
 }

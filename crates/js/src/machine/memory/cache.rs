@@ -19,8 +19,8 @@ use kvorum_program::ProgramValue;
 use super::read::{Reader, address};
 use super::write::write_fields;
 use super::{Prototypes, SizeLimit, ValueError};
-use crate::node::StepState;
-use crate::sandbox::freeze;
+use crate::machine::node_api::StepState;
+use crate::machine::sandbox::freeze;
 
 /// A memory, both as a JavaScript object and as plain data.
 pub(crate) struct CachedMemory {

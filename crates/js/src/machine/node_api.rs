@@ -16,10 +16,10 @@ use kvorum_program::{ClientOp, Context, Effect, EffectKind, ProgramValue};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;
 
-use crate::failure::Limit;
-use crate::memory::{Prototypes, SizeLimit, read_value, text_of, write};
-use crate::sandbox::spend;
-use crate::step_trace;
+use crate::machine::failure::Limit;
+use crate::machine::memory::{Prototypes, SizeLimit, read_value, text_of, write};
+use crate::machine::sandbox::spend;
+use crate::machine::tracing::steps;
 
 /// The maximum number of effects in one step.
 const MAX_EFFECTS: usize = 10_000;
@@ -214,7 +214,7 @@ fn record_effect(does: EffectKind, engine: &mut Engine) -> JsResult<JsValue> {
         return Err(JsNativeError::range().with_message(why).into());
     }
     state.effects.push(Effect { line, does });
-    step_trace::record_effect_lines(engine);
+    steps::record_effect_lines(engine);
     Ok(JsValue::undefined())
 }
 

@@ -7,7 +7,7 @@
 mod cache;
 mod error;
 mod read;
-mod write;
+pub(crate) mod write;
 
 use boa_engine::{Context as Engine, JsObject, JsString, JsValue};
 use kvorum_program::ProgramValue;

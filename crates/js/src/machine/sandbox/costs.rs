@@ -6,7 +6,7 @@ use boa_engine::{
     Context as Engine, JsArgs, JsNativeError, JsObject, JsResult, JsValue, js_string,
 };
 
-use crate::node::StepState;
+use crate::machine::node_api::StepState;
 
 /// The maximum number of characters that built-ins may process in one step.
 const MAX_WORK: usize = 20_000_000;
