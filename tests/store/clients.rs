@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use std::{fs, thread};
 
-use kvorum_process::supervisor::Process;
+use kvorum_process::system::supervisor::Process;
 use test_server::Gateway;
 
 use crate::servers::{Kind, Server, TOKEN, kvorum, until};

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kvorum_determinism::rng::Rng;
-use kvorum_process::supervisor::Process;
+use kvorum_process::system::supervisor::Process;
 use kvorum_raft::store::{self, Key, Outcome, Value};
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::{Answer, Consistency, Operation, RequestId};

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::process::Command;
 use std::{env, fs};
 
-use kvorum_process::supervisor::Process;
+use kvorum_process::system::supervisor::Process;
 use tempfile::TempDir;
 use test_server::Client;
 

@@ -1,6 +1,6 @@
 //! Follows the backup and restore procedures in `docs/store.md`.
 
-use kvorum_process::supervisor::Process;
+use kvorum_process::system::supervisor::Process;
 use serde_json::json;
 use test_server::Client;
 

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
 use base64ct::{Base64, Encoding};
-use kvorum_process::supervisor::Process;
+use kvorum_process::system::supervisor::Process;
 use serde_json::json;
 use tempfile::TempDir;
 use test_server::Client;

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
-use kvorum_process::{interrupt, platform};
+use kvorum_process::system::{interrupt, platform};
 
 use super::isolation::isolate;
 use super::output::print;

@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use clap::Args;
 use kvorum_playground::{Exportable, Format};
-use kvorum_process::platform;
+use kvorum_process::system::platform;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::storyboard::storyboard;
 

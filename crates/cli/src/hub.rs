@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, Parser};
-use kvorum_process::platform;
+use kvorum_process::system::platform;
 use kvorum_server::Audience;
 
 use super::output::inform;

@@ -5,8 +5,8 @@
 use std::env;
 use std::process::ExitCode;
 
-use kvorum_process::interrupt;
-use kvorum_process::supervisor::Process;
+use kvorum_process::system::interrupt;
+use kvorum_process::system::supervisor::Process;
 use kvorum_process::worker::{self, Breach, Limits, watchdog};
 
 use super::output::{Progress, report_error};

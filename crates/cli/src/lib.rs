@@ -69,7 +69,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use kvorum_js::JavaScript;
-use kvorum_process::platform;
+use kvorum_process::system::platform;
 use kvorum_process::worker::watchdog::WatchedEngine;
 use kvorum_sim::program::install;
 

@@ -164,7 +164,7 @@ fn replace(file: &Path, fill: impl FnOnce(&File) -> io::Result<()>) -> io::Resul
 fn regular_target(file: &Path) -> io::Result<Option<PathBuf>> {
     let stem = file.file_stem().unwrap_or_default().to_string_lossy();
     match fs::metadata(file) {
-        _ if kvorum_process::platform::is_device_name(&stem) => return Ok(None),
+        _ if kvorum_process::system::platform::is_device_name(&stem) => return Ok(None),
         Ok(metadata) if metadata.is_dir() => return Err(ErrorKind::IsADirectory.into()),
         Ok(metadata) if !metadata.is_file() => return Ok(None),
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),

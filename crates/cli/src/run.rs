@@ -10,9 +10,10 @@ use clap::Args;
 use kvorum_course::{CourseFile, Rehearsal};
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Archive, Bookmark, Playground};
-use kvorum_process::nodes::NodeCommand;
-use kvorum_process::ticks::{self, ProcessEngine};
-use kvorum_process::{interrupt, lock, platform};
+use kvorum_process::lock;
+use kvorum_process::maelstrom::NodeCommand;
+use kvorum_process::simulated_time::{self, ProcessEngine};
+use kvorum_process::system::{interrupt, platform};
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_script::{Runner, Verbosity, has_program};
 use kvorum_sim::check::{Property, Violation};
@@ -202,7 +203,7 @@ fn execute_all(
             && is_readable
         {
             let text = match engine {
-                Some(engine) => ticks::trace(
+                Some(engine) => simulated_time::trace(
                     engine,
                     &Recording::of(&runner),
                     runner.run().cluster().behavior(),

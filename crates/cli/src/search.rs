@@ -7,8 +7,8 @@ use std::{panic, thread};
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::Bookmark;
-use kvorum_process::ticks::{self, ProcessEngine};
-use kvorum_process::{interrupt, platform};
+use kvorum_process::simulated_time::{self, ProcessEngine};
+use kvorum_process::system::{interrupt, platform};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_search::{
@@ -133,7 +133,8 @@ impl Plan {
     /// The trace of a run up to a bookmark; `None` unless the nodes are processes.
     pub(super) fn trace(&self, end: &Bookmark) -> Result<Option<String>, String> {
         let Some(engine) = &self.engine else { return Ok(None) };
-        let trace = ticks::trace(engine, &self.adopt(&end.recording), Behavior::NEWEST, end.shown);
+        let trace =
+            simulated_time::trace(engine, &self.adopt(&end.recording), Behavior::NEWEST, end.shown);
         self.check_protocol().map(|()| Some(trace))
     }
 

@@ -2,7 +2,7 @@
 
 use std::{io, process};
 
-use kvorum_process::platform;
+use kvorum_process::system::platform;
 use tokio::signal;
 
 use super::output::inform;

@@ -12,8 +12,9 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Duration;
 use kvorum_diagnosis::Explanation;
 use kvorum_playground::Archive;
-use kvorum_process::ticks::ProcessEngine;
-use kvorum_process::{interrupt, lock};
+use kvorum_process::lock;
+use kvorum_process::simulated_time::ProcessEngine;
+use kvorum_process::system::interrupt;
 use kvorum_raft::{Behavior, Rule};
 use kvorum_script::recording::VERSION;
 use kvorum_search::{

@@ -10,7 +10,8 @@ use anyhow::{Context, Result, bail, ensure};
 use kvorum_determinism::digest::Digest;
 use kvorum_go::Module;
 use kvorum_lab::{Lab, Survey};
-use kvorum_process::{lock, platform};
+use kvorum_process::lock;
+use kvorum_process::system::platform;
 use kvorum_server::{MAX_MODULE_NODES, ServedLab, Site};
 use kvorum_sim::program::module::{ModuleRef, Part};
 

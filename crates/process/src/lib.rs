@@ -7,29 +7,27 @@
 //! Start with [`live`], which defines the trait and the journal shared by all real-time clusters.
 //! Then pick the module for the kind of test you're interested in:
 //!
-//! - [`nodes`] runs any program that speaks Maelstrom's protocol.
+//! - [`maelstrom`] runs any program that speaks Maelstrom's protocol.
 //! - [`etcd`] starts an etcd cluster or connects to an existing one.
-//! - [`storm`] tests either kind of cluster by sending requests while injecting random faults.
-//! - [`ticks`] runs processes one step at a time in simulated time, so runs are reproducible.
+//! - [`fault_injection`] tests either kind of cluster by sending requests while injecting random
+//!   faults.
+//! - [`simulated_time`] runs processes one step at a time in simulated time, so runs are
+//!   reproducible.
 //!
 //! The other modules handle process management:
 //!
 //! - [`worker`] runs JavaScript in a separate Kvorum process with time and memory limits.
-//! - [`supervisor`] starts, pauses, and kills child processes.
-//! - [`platform`] hides the differences between Unix and Windows.
-//! - [`interrupt`] lets a command shut down cleanly after Ctrl-C.
+//! - [`system`] starts, pauses, and kills child processes, handles Ctrl-C, and hides the
+//!   differences between Unix and Windows.
 // These macros panic on a closed pipe. Let the caller print instead.
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
 pub mod etcd;
-pub mod interrupt;
+pub mod fault_injection;
 pub mod live;
-pub mod nodes;
-pub mod platform;
-pub mod scratch;
-pub mod storm;
-pub mod supervisor;
-pub mod ticks;
+pub mod maelstrom;
+pub mod simulated_time;
+pub mod system;
 pub mod worker;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

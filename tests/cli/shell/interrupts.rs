@@ -6,7 +6,7 @@ use std::process::{Child, Stdio};
 use std::time::Duration;
 use std::{fs, thread};
 
-use kvorum_process::platform::interrupt;
+use kvorum_process::system::platform::interrupt;
 use test_server::{Client, Response, Server};
 
 use super::{APP, DUMP, SCRIPT, SUBMISSIONS, start_store};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use kvorum_process::nodes::{Cluster, NodeCommand, Options};
-use kvorum_process::storm::{self, Plan, Workload};
+use kvorum_process::fault_injection::{self, Plan, Workload};
+use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
 use serde_json::Value;
 
 use super::{Folder, assert_has, suggested};
@@ -138,7 +138,8 @@ async fn an_exception_is_quoted_for_a_stall_in_real_time() {
     let options = Options { nodes: 1, ..Options::new(program, folder.0.path().join("data")) };
     let cluster = Cluster::start(options).await.expect("the node starts");
     let plan = Plan { patience: 2, ..Plan::new(Duration::from_secs(1), 1, Workload::LinKv) };
-    let report = storm::play(cluster.into(), &plan).await.expect("a possible plan").to_string();
+    let report =
+        fault_injection::play(cluster.into(), &plan).await.expect("a possible plan").to_string();
     assert_has(
         &report,
         &["liveness: BROKEN", "n1: printed to stderr: KeyError: 'peers' (", "line 6, in answer"],

@@ -18,7 +18,8 @@ use kvorum_course::{
     listed_answers, submissions_as_csv, submissions_as_json,
 };
 use kvorum_determinism::text::counts::{counted, grouped};
-use kvorum_process::{interrupt, worker};
+use kvorum_process::system::interrupt;
+use kvorum_process::worker;
 
 use self::adjustments::Adjustments;
 use self::sheet::TargetSheet;

@@ -10,8 +10,8 @@ use std::time::Instant;
 use std::{panic, thread};
 
 use kvorum_course::{ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict};
+use kvorum_process::system::{interrupt, platform};
 use kvorum_process::worker::{self, Breach, Limits, watchdog};
-use kvorum_process::{interrupt, platform};
 
 use crate::EXIT_ERROR;
 use crate::output::Progress;

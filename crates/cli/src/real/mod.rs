@@ -10,9 +10,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use anyhow::{Context, Error, Result};
-use kvorum_process::interrupt;
 use kvorum_process::live::{Live, read_script, run_script};
-use kvorum_process::scratch::Scratch;
+use kvorum_process::system::interrupt;
+use kvorum_process::system::scratch::Scratch;
 use kvorum_script::Command;
 use kvorum_trace::format::System;
 

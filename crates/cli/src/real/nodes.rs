@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Error, Result};
 use clap::{Args, value_parser};
 use kvorum_process::live::{Journal, Live};
-use kvorum_process::nodes::{
+use kvorum_process::maelstrom::{
     Cluster, Conventions, LatencyDistribution, MAX_PROCESS_NODES, MessageLog, NodeCommand, Options,
 };
 use kvorum_trace::format::System;

@@ -10,7 +10,7 @@ use axum::http::Method;
 use futures_util::{StreamExt, stream};
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_playground::view::excerpt;
-use kvorum_process::interrupt;
+use kvorum_process::system::interrupt;
 use kvorum_raft::store::{Key, Value};
 use serde_json::json;
 

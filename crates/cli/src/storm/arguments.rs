@@ -7,7 +7,7 @@ use anyhow::{Result, anyhow};
 use clap::builder::{EnumValueParser, PossibleValue, TypedValueParser};
 use clap::error::ErrorKind;
 use clap::{Arg, Args, Command, ValueEnum};
-use kvorum_process::storm::{LATENCY, Plan, Workload, read_duration};
+use kvorum_process::fault_injection::{LATENCY, Plan, Workload, read_duration};
 use kvorum_search::FaultChoice;
 use kvorum_trace::format::System;
 

@@ -1,4 +1,5 @@
-//! `--storm`: plays a [storm](kvorum_process::storm), prints its result, and saves its recording.
+//! `--storm`: plays a [storm](kvorum_process::fault_injection), prints its result, and saves its
+//! recording.
 
 mod arguments;
 
@@ -8,11 +9,14 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, Error, Result};
+use kvorum_process::fault_injection::{
+    Counts, LATENCY, Performance, Plan, Quantiles, Target, Workload,
+};
 use kvorum_process::live::span;
-use kvorum_process::nodes::{DEFAULT_PROCESS_NODES, NodeCommand};
-use kvorum_process::scratch::Scratch;
-use kvorum_process::storm::{Counts, LATENCY, Performance, Plan, Quantiles, Target, Workload};
-use kvorum_process::{etcd, interrupt, nodes, storm};
+use kvorum_process::maelstrom::{DEFAULT_PROCESS_NODES, NodeCommand};
+use kvorum_process::system::interrupt;
+use kvorum_process::system::scratch::Scratch;
+use kvorum_process::{etcd, fault_injection, maelstrom};
 use kvorum_sim::check::{Judgment, Judgments};
 use kvorum_trace::format::System;
 use kvorum_trace::{Observation, TraceEventKind, format};
@@ -59,7 +63,7 @@ impl StormTarget {
                 etcd::Cluster::start(EtcdConfig::new(&setup, data)?.options().await?).await?.into()
             }
             Self::Program(program) => {
-                nodes::Cluster::start(setup.options(program, &data)?).await?.into()
+                maelstrom::Cluster::start(setup.options(program, &data)?).await?.into()
             }
         })
     }
@@ -138,17 +142,21 @@ async fn play_until(
     target: Target,
     plan: &Plan,
     should_stop: impl Fn() -> bool,
-) -> Result<storm::Report> {
+) -> Result<fault_injection::Report> {
     let observe =
         |_: &Counts| if should_stop() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-    storm::play_observed(target, plan, observe).await
+    fault_injection::play_observed(target, plan, observe).await
 }
 
 fn announce(plan: &Plan) {
     say!("injecting faults for {} with seed {}", span(plan.duration), plan.seed);
 }
 
-fn print_result(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
+fn print_result(
+    plan: &Plan,
+    report: &fault_injection::Report,
+    save: Option<&Path>,
+) -> Result<ExitCode> {
     if let Some(trace) = judge_recording(plan, report)? {
         print(format_args!("{}", report.names.rename(&format!("{trace:#}"))));
     }
@@ -167,7 +175,11 @@ fn print_result(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Res
     Ok(judgments::exit_status(report.is_broken(), report.inconclusive.is_some()))
 }
 
-fn print_json(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
+fn print_json(
+    plan: &Plan,
+    report: &fault_injection::Report,
+    save: Option<&Path>,
+) -> Result<ExitCode> {
     let all = all_judgments(judge_recording(plan, report)?.as_ref(), report);
     let faults = report.counts.faults.iter().map(|(fault, count)| (fault.to_string(), *count));
     let object = json!({
@@ -187,7 +199,7 @@ fn print_json(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Resul
 /// Writes the recording if that was asked for or a property broke, and returns its file.
 fn save_recording(
     plan: &Plan,
-    report: &storm::Report,
+    report: &fault_injection::Report,
     chosen: Option<&Path>,
 ) -> Result<Option<PathBuf>> {
     let stem = format!("storm-{}", plan.seed);
@@ -203,7 +215,7 @@ fn save_recording(
 /// workload.
 pub(super) fn judge_recording(
     plan: &Plan,
-    report: &storm::Report,
+    report: &fault_injection::Report,
 ) -> Result<Option<replay::Report>> {
     if plan.workload != Workload::LinKv && report.broken.is_empty() {
         return Ok(None);
@@ -216,7 +228,7 @@ pub(super) fn judge_recording(
 /// The judgments of the recording and of the storm itself, with the program's names for the nodes.
 pub(super) fn all_judgments(
     recording: Option<&replay::Report>,
-    report: &storm::Report,
+    report: &fault_injection::Report,
 ) -> Judgments {
     let mut judgments = recording.map(|trace| trace.judgments()).unwrap_or_default();
     for (_, judgment) in &mut judgments {

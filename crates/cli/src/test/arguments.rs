@@ -8,7 +8,7 @@ use anyhow::{Error, anyhow};
 use clap::error::ContextKind;
 use clap::{Args, Command, value_parser};
 use kvorum_lab::Lab;
-use kvorum_process::storm::{Workload, read_duration};
+use kvorum_process::fault_injection::{Workload, read_duration};
 use kvorum_search::{Fault, FaultChoice, MAX_SWARM_NODES};
 use kvorum_sim::check::Property;
 use kvorum_sim::program::module::Part;

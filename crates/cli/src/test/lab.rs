@@ -8,7 +8,7 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::text::lists::and_list;
 use kvorum_determinism::time::Time;
 use kvorum_go::{FailureKind, waiting_places};
-use kvorum_process::interrupt;
+use kvorum_process::system::interrupt;
 use kvorum_raft::NodeId;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_search::faults::lab;

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use clap::{Args, ValueEnum, value_parser};
-use kvorum_process::nodes::{Conventions, LatencyDistribution, MessageLog};
-use kvorum_process::storm::{Plan, Topology, Workload, read_duration};
+use kvorum_process::fault_injection::{Plan, Topology, Workload, read_duration};
+use kvorum_process::maelstrom::{Conventions, LatencyDistribution, MessageLog};
 
 use crate::real::nodes::ProcessArgs;
 

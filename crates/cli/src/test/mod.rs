@@ -20,9 +20,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Error, Result, anyhow, bail};
-use kvorum_process::nodes::NodeCommand;
-use kvorum_process::ticks::{self, ProcessEngine, TickSupport};
-use kvorum_process::{interrupt, platform};
+use kvorum_process::maelstrom::NodeCommand;
+use kvorum_process::simulated_time::{self, ProcessEngine, TickSupport};
+use kvorum_process::system::{interrupt, platform};
 
 use self::report::TestReport;
 use super::isolation::isolate;
@@ -126,7 +126,7 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
 fn probe(program: &NodeCommand) -> Result<TickSupport> {
     let progress = Progress::begin();
     progress.say(format_args!("waiting for a response to `init`"));
-    ticks::probe(program)
+    simulated_time::probe(program)
 }
 
 /// Says on stderr which test begins. `extent` is how long it lasts: `for 60s`.

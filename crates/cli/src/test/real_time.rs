@@ -5,11 +5,11 @@ use std::ops::ControlFlow;
 use anyhow::{Result, ensure};
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::Time;
-use kvorum_process::interrupt;
+use kvorum_process::fault_injection::{self, Counts, Plan};
 use kvorum_process::live::{Journal, span};
-use kvorum_process::nodes::{MessageLog, NodeNames};
-use kvorum_process::scratch::Scratch;
-use kvorum_process::storm::{self, Counts, Plan};
+use kvorum_process::maelstrom::{MessageLog, NodeNames};
+use kvorum_process::system::interrupt;
+use kvorum_process::system::scratch::Scratch;
 use kvorum_sim::check::{Judgment, Judgments, Property, judgment_of};
 use kvorum_trace::{TraceEventKind, format};
 use tokio::time::Instant;
@@ -53,7 +53,7 @@ pub(super) fn test(args: &TestArgs, subject: &StormTarget) -> Result<TestReport>
     }
 }
 
-fn report(args: &TestArgs, plan: &Plan, storm: storm::Report) -> Result<TestReport> {
+fn report(args: &TestArgs, plan: &Plan, storm: fault_injection::Report) -> Result<TestReport> {
     let (seed, observed) = (plan.seed, judge_recording(plan, &storm)?);
     let mut judgments = all_judgments(observed.as_ref(), &storm);
     let failure = first_violation(&judgments).map(|violation| {
@@ -99,7 +99,11 @@ fn report(args: &TestArgs, plan: &Plan, storm: storm::Report) -> Result<TestRepo
     Ok(report)
 }
 
-async fn play(args: &TestArgs, subject: &StormTarget, plan: &Plan) -> Result<storm::Report> {
+async fn play(
+    args: &TestArgs,
+    subject: &StormTarget,
+    plan: &Plan,
+) -> Result<fault_injection::Report> {
     let scratch = Scratch::new()?;
     let target = subject.start(&args.maelstrom.setup(&args.setup, plan.workload), &scratch).await?;
     interrupt::catch()?;
@@ -116,14 +120,14 @@ async fn play(args: &TestArgs, subject: &StormTarget, plan: &Plan) -> Result<sto
         progress.bar(share, format_args!("{answered}/{requests} answered, {faults} faults"));
         if interrupt::is_requested() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
-    let report = storm::play_observed(target.clone(), plan, observe).await;
+    let report = fault_injection::play_observed(target.clone(), plan, observe).await;
     target.live().end().await;
     report
 }
 
 /// Prints the nodes' lines on stderr that the journal has from `offset` on, and advances `offset`.
 fn print_stderr(journal: &Journal, names: NodeNames, offset: &mut usize, progress: &Progress) {
-    for event in storm::events(&journal.read_from(offset), "printed") {
+    for event in fault_injection::events(&journal.read_from(offset), "printed") {
         if let TraceEventKind::Printed { node, line } = event.what {
             progress.say(format_args!(""));
             note!("{} | {line}", names.name(node));

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{Contradiction, ContraryFact};
-use kvorum_process::storm::Performance;
+use kvorum_process::fault_injection::Performance;
 use kvorum_search::{Fault, Size};
 use kvorum_sim::check::{Judgments, MissingEvidence, evidence_of};
 use kvorum_sim::program::layout::Layout;

@@ -9,11 +9,11 @@ use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::view::Contradiction;
 use kvorum_playground::{Archive, Bookmark, ViewSource};
-use kvorum_process::interrupt;
 use kvorum_process::live::span;
-use kvorum_process::nodes::exceptions;
-use kvorum_process::nodes::protocol::printable;
-use kvorum_process::ticks::ProcessEngine;
+use kvorum_process::maelstrom::exceptions;
+use kvorum_process::maelstrom::protocol::printable;
+use kvorum_process::simulated_time::ProcessEngine;
+use kvorum_process::system::interrupt;
 use kvorum_raft::Behavior;
 use kvorum_search::{
     Activity, Fault, FaultChoice, MAX_SWARM_NODES, Replay, Search, ShrunkRun, Size, SteeredRun,

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use kvorum_determinism::text::counts::counted;
-use kvorum_process::interrupt;
+use kvorum_process::system::interrupt;
 use kvorum_search::{Activity, SearchJudgments, SteeredProgress, SteeredRun, SteeredSearch};
 use tokio::time::Instant;
 

@@ -1,7 +1,7 @@
 //! The report as people read it: the verdict first, the commands for the next step last.
 
 use kvorum_determinism::text::counts::counted;
-use kvorum_process::storm::faults_in_words;
+use kvorum_process::fault_injection::faults_in_words;
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property};
 
 use super::narration::{LAST_STRETCH, RepeatedMessage, Stall};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use kvorum_process::etcd::{Credentials, Endpoints};
 use kvorum_process::live::Live;
-use kvorum_process::supervisor::Process;
+use kvorum_process::system::supervisor::Process;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use serde_json::{Value, json};
 use tempfile::TempDir;

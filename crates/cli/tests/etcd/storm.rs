@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, Options};
+use kvorum_process::fault_injection;
+use kvorum_process::fault_injection::{LATENCY, Plan, Workload};
 use kvorum_process::live::Live;
-use kvorum_process::storm;
-use kvorum_process::storm::{LATENCY, Plan, Workload};
 use tempfile::TempDir;
 
 use crate::options;
@@ -20,7 +20,7 @@ async fn etcd_passes_a_storm_and_another_one_on_the_same_data() {
         let cluster = Cluster::start(Options { is_new, ..options.clone() }).await.unwrap();
         let plan = Plan::new(Duration::from_secs(seconds), 1, Workload::LinKv);
         let plan = Plan { has_old_data: !is_new, patience: 120, ..plan };
-        let report = storm::play(cluster.clone().into(), &plan).await.unwrap();
+        let report = fault_injection::play(cluster.clone().into(), &plan).await.unwrap();
         cluster.end().await;
         assert!(!report.is_broken(), "{:?}\n{report}", report.broken);
         assert_eq!(report.holding, ["program", "liveness"]);

@@ -16,8 +16,9 @@ use super::executable::EtcdExecutable;
 use super::ports::Ports;
 use super::settings;
 use crate::live::Journal;
-use crate::supervisor::{EXIT_POLL_INTERVAL, Process};
-use crate::{lock, platform};
+use crate::lock;
+use crate::system::platform;
+use crate::system::supervisor::{EXIT_POLL_INTERVAL, Process};
 
 struct RunningProcess {
     process: Process,

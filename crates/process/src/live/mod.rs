@@ -1,4 +1,5 @@
-//! The common parts of real clusters, of [etcd](crate::etcd) and of [any program](crate::nodes).
+//! The common parts of real clusters, of [etcd](crate::etcd) and of [any
+//! program](crate::maelstrom).
 //!
 //! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions.
 //! Scripts (`script.rs`) need nothing else, and the server only [`LiveStore`] besides. If its

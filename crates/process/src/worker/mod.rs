@@ -24,8 +24,8 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
-use crate::platform;
-use crate::supervisor::Process;
+use crate::system::platform;
+use crate::system::supervisor::Process;
 
 pub use self::limits::{Breach, Limits};
 

@@ -2,7 +2,7 @@
 
 use std::process::{Command, Stdio};
 
-pub(crate) use kvorum_process::supervisor::Process;
+pub(crate) use kvorum_process::system::supervisor::Process;
 
 /// Starts a process with no stdin. The process and its descendants end on drop, or with the tests.
 pub(crate) fn start(command: &mut Command) -> Process {

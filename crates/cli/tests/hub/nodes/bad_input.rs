@@ -4,8 +4,8 @@
 use std::fs;
 use std::time::Duration;
 
-use kvorum_process::nodes::{Cluster, NodeCommand, Options};
-use kvorum_process::scratch::Scratch;
+use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
+use kvorum_process::system::scratch::Scratch;
 use kvorum_trace::TraceEventKind;
 use serde_json::json;
 

@@ -5,7 +5,7 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use kvorum_process::scratch::Scratch;
+use kvorum_process::system::scratch::Scratch;
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::nodes::support::{Nodes, small, until};

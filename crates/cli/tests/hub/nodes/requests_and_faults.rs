@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use kvorum_determinism::time::Duration as Span;
 use kvorum_process::live::Live;
-use kvorum_process::nodes::Options;
+use kvorum_process::maelstrom::Options;
 use kvorum_script::{Command, parse_command};
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::TraceEventKind;

@@ -8,10 +8,10 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
-use kvorum_process::nodes::{NodeCommand, Options};
-use kvorum_process::scratch::Scratch;
-use kvorum_process::storm;
-use kvorum_process::storm::{LATENCY, Plan, Report, Workload, read_duration};
+use kvorum_process::fault_injection;
+use kvorum_process::fault_injection::{LATENCY, Plan, Report, Workload, read_duration};
+use kvorum_process::maelstrom::{NodeCommand, Options};
+use kvorum_process::system::scratch::Scratch;
 use kvorum_search::Fault;
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::CallEvent;
@@ -38,7 +38,7 @@ async fn play(plan: &Plan, program: impl FnOnce(&Path) -> NodeCommand) -> Report
         ..options(program(folder.path()), folder)
     });
     let nodes = nodes.await;
-    storm::play(nodes.cluster.clone().into(), plan).await.expect("a possible plan")
+    fault_injection::play(nodes.cluster.clone().into(), plan).await.expect("a possible plan")
 }
 
 /// Plays a storm that must pass and inject at least one fault. A failed storm is never retried.
@@ -211,7 +211,7 @@ async fn a_candidate_that_counts_a_vote_twice_is_caught() {
         ..options(changed_raft_js(folder.path(), change), folder)
     });
     let (nodes, plan) = (nodes.await, plan(LONG, Workload::LinKv, "partition,delay,duplicate"));
-    let report = storm::play(nodes.cluster.clone().into(), &plan).await.unwrap();
+    let report = fault_injection::play(nodes.cluster.clone().into(), &plan).await.unwrap();
     assert!(report.broken.contains(&"election-safety"), "{:?}\n{report}", report.broken);
 }
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_process::live::{Live, run_script};
-use kvorum_process::nodes::{Cluster, NodeCommand, Options};
-use kvorum_process::scratch::Scratch;
+use kvorum_process::maelstrom::{Cluster, NodeCommand, Options};
+use kvorum_process::system::scratch::Scratch;
 use kvorum_trace::{TraceEventKind, format};
 
 /// How long a test waits for something that must happen.

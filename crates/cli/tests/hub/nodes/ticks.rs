@@ -4,7 +4,7 @@ use std::fs;
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
-use kvorum_process::scratch::Scratch;
+use kvorum_process::system::scratch::Scratch;
 use kvorum_trace::{Cluster, TraceEventKind, format};
 use rustix::process::{Pid, test_kill_process};
 

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use kvorum_process::scratch::Scratch;
+use kvorum_process::system::scratch::Scratch;
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 use thirtyfour::{

@@ -10,10 +10,10 @@ use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::Kind;
 use kvorum_trace::format::Mail;
 
+use crate::fault_injection::Workload;
+use crate::fault_injection::nemesis::Nemesis;
+use crate::fault_injection::watch::MessageWatcher;
 use crate::live::span;
-use crate::storm::Workload;
-use crate::storm::nemesis::Nemesis;
-use crate::storm::watch::MessageWatcher;
 
 /// How long a scenario lasts, in tenths of a beat: sometimes shorter than an election timeout,
 /// sometimes longer.

@@ -8,9 +8,9 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use super::StepError;
-use crate::nodes::{NodeCommand, Pipes};
-use crate::platform;
-use crate::supervisor::Process;
+use crate::maelstrom::{NodeCommand, Pipes};
+use crate::system::platform;
+use crate::system::supervisor::Process;
 
 /// The timeout of a step. The first step gets longer, since the program may have to be compiled.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);

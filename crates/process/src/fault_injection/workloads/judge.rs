@@ -15,13 +15,13 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
 use super::WorkloadNames;
-use crate::nodes::exact;
-use crate::nodes::protocol::{Reply, is_definite_error, printable};
-use crate::storm::clients::{ClientRoute, Clients, Outcome};
-use crate::storm::{Failure, Storm, Workload};
+use crate::fault_injection::clients::{ClientRoute, Clients, Outcome};
+use crate::fault_injection::{Failure, Storm, Workload};
+use crate::maelstrom::lossless_json;
+use crate::maelstrom::protocol::{Reply, is_definite_error, printable};
 
 /// Makes the requests of a workload, and judges their answers.
-pub(in crate::storm) trait Judge {
+pub(in crate::fault_injection) trait Judge {
     /// The request that each node gets after `init`.
     fn greeting(&self, _names: &[String]) -> Option<Value> {
         None
@@ -54,7 +54,7 @@ pub(in crate::storm) trait Judge {
 
 /// A request with its answer.
 #[derive(Clone)]
-pub(in crate::storm) struct Call {
+pub(in crate::fault_injection) struct Call {
     pub(super) node: NodeId,
     pub(super) request: Value,
     pub(super) answer: Reply,
@@ -63,7 +63,7 @@ pub(in crate::storm) struct Call {
 }
 
 /// Why an answer is wrong.
-pub(in crate::storm) struct WrongAnswer {
+pub(in crate::fault_injection) struct WrongAnswer {
     pub(super) sentence: String,
     /// The earlier call that it contradicts.
     pub(super) earlier: Option<Box<Call>>,
@@ -83,13 +83,13 @@ pub(super) fn excerpt(value: &impl fmt::Display) -> String {
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (request, answer) =
-            (excerpt(&self.request), excerpt(&exact::canonical(&self.answer.written)));
+            (excerpt(&self.request), excerpt(&lossless_json::canonical(&self.answer.written)));
         write!(f, "at {}, {} responded to {request} with {answer}", self.at, self.node)
     }
 }
 
 /// See [`Clients::greet`].
-pub(in crate::storm) async fn greet(
+pub(in crate::fault_injection) async fn greet(
     storm: &Storm,
     judge: &RefCell<dyn Judge>,
     node: NodeId,
@@ -110,7 +110,7 @@ pub(in crate::storm) async fn greet(
 }
 
 /// Sends a request, and judges its answer. `None` if the request has not succeeded.
-pub(in crate::storm) async fn call(
+pub(in crate::fault_injection) async fn call(
     clients: &Clients<'_>,
     judge: &RefCell<dyn Judge>,
     ClientRoute { client, node }: ClientRoute,
@@ -160,7 +160,7 @@ fn needs_every_answer(storm: &Storm) -> bool {
 }
 
 /// Asks every node until it has converged.
-pub(in crate::storm) async fn read_all_nodes(
+pub(in crate::fault_injection) async fn read_all_nodes(
     clients: &Clients<'_>,
     judge: &RefCell<dyn Judge>,
 ) -> Result<(), Failure> {

@@ -16,9 +16,9 @@ use super::messages::{pack, pack_answer, unpack, unpack_answer};
 use super::process_io::ProcessIo;
 use super::state::DoneMessage;
 use super::{StepError, excerpt};
-use crate::interrupt;
-use crate::nodes::protocol::{self, Address, Message};
-use crate::nodes::{NodeCommand, NodeNames};
+use crate::maelstrom::protocol::{self, Address, Message};
+use crate::maelstrom::{NodeCommand, NodeNames};
+use crate::system::interrupt;
 
 /// The name of a node's one timer.
 const TICK: &str = "tick";

@@ -10,8 +10,8 @@
 mod actions;
 mod cluster;
 mod command;
-pub(crate) mod exact;
-mod exceptions;
+pub(crate) mod exceptions;
+pub(crate) mod lossless_json;
 mod message_log;
 mod names;
 mod node;

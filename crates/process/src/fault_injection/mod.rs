@@ -10,7 +10,7 @@
 //! task, so its state is in cells.
 
 mod clients;
-mod load;
+mod cpu_starvation;
 mod nemesis;
 mod performance;
 mod plan;
@@ -37,12 +37,12 @@ use kvorum_trace::format::SystemInfo;
 use tokio::time::{Instant, timeout};
 
 use self::clients::Clients;
-use self::load::Load;
+use self::cpu_starvation::Load;
 use self::nemesis::Nemesis;
 use self::traffic::Traffic;
 use crate::live::{Journal, Live};
-use crate::nodes::NodeNames;
-use crate::{etcd, nodes};
+use crate::maelstrom::NodeNames;
+use crate::{etcd, maelstrom};
 
 pub use self::performance::{Performance, Quantiles};
 pub use self::plan::{Plan, read_duration};
@@ -61,7 +61,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub struct Target {
     live: Arc<dyn Live>,
     /// The same cluster, if it runs a Maelstrom program.
-    programs: Option<Arc<nodes::Cluster>>,
+    programs: Option<Arc<maelstrom::Cluster>>,
 }
 
 impl From<Arc<etcd::Cluster>> for Target {
@@ -70,8 +70,8 @@ impl From<Arc<etcd::Cluster>> for Target {
     }
 }
 
-impl From<Arc<nodes::Cluster>> for Target {
-    fn from(cluster: Arc<nodes::Cluster>) -> Self {
+impl From<Arc<maelstrom::Cluster>> for Target {
+    fn from(cluster: Arc<maelstrom::Cluster>) -> Self {
         Self { programs: Some(Arc::clone(&cluster)), live: cluster }
     }
 }
@@ -190,7 +190,7 @@ impl Storm {
     }
 
     /// The cluster, if it runs a Maelstrom program.
-    fn programs(&self) -> Option<&nodes::Cluster> {
+    fn programs(&self) -> Option<&maelstrom::Cluster> {
         self.target.programs.as_deref()
     }
 

@@ -6,7 +6,7 @@ use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
 use super::judge::{Call, Judge, WrongAnswer, excerpt};
-use crate::nodes::exact;
+use crate::maelstrom::lossless_json;
 
 /// The calls so far, by the text of their ids.
 #[derive(Default)]
@@ -18,7 +18,7 @@ impl Judge for UniqueIds {
     }
 
     fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
-        let id = exact::fields(&call.answer.written)
+        let id = lossless_json::fields(&call.answer.written)
             .remove("id")
             .ok_or_else(|| format!("{} responded without an `id`", call.node))?;
         self.0.insert(id.clone(), call.clone()).map_or(Ok(()), |earlier| {

@@ -10,7 +10,7 @@ use kvorum_determinism::rng::Rng;
 use serde_json::json;
 use serde_json::value::RawValue;
 
-use super::exact;
+use super::lossless_json;
 use super::protocol::{NO_SUCH_KEY, NOT_SUPPORTED, OTHER_VALUE};
 
 /// How many of its latest states `seq-kv` may answer from.
@@ -59,7 +59,7 @@ impl Services {
         body: &RawValue,
         rng: &mut Rng,
     ) -> String {
-        let mut request = Request(exact::fields(body));
+        let mut request = Request(lossless_json::fields(body));
         let mut fields = match service {
             Service::LinTso if request.kind() == "ts" => {
                 self.next_timestamp += 1;

@@ -4,7 +4,7 @@ use kvorum_search::Fault;
 use kvorum_search::faults::scenarios;
 use kvorum_sim::cluster::Action;
 
-use crate::storm::nemesis::Nemesis;
+use crate::fault_injection::nemesis::Nemesis;
 
 /// Leaves the leader with the largest minority, and lets clients ask both sides. Finds stale reads,
 /// and entries that are committed too early.

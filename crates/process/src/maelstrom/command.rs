@@ -7,7 +7,7 @@ use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 
-use crate::supervisor::Process;
+use crate::system::supervisor::Process;
 
 /// The variable that names a node's own folder.
 const DATA: &str = "KVORUM_DATA";

@@ -7,7 +7,7 @@ use std::{fs, io};
 use base64ct::{Base64, Encoding};
 use kvorum_sim::program::ProgramValue;
 
-use crate::scratch::Scratch;
+use crate::system::scratch::Scratch;
 
 /// The size limit of a folder. Each file counts as at least `MIN_FILE_BYTES` bytes.
 const MAX_FOLDER_BYTES: usize = 5_000_000;

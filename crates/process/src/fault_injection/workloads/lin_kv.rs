@@ -16,9 +16,9 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use kvorum_trace::format::TraceAnswer;
 use tokio::time::Instant;
 
-use crate::nodes::{MAX_PROCESS_NODES, protocol};
-use crate::storm::Failure;
-use crate::storm::clients::{ClientRoute, Clients, Outcome};
+use crate::fault_injection::Failure;
+use crate::fault_injection::clients::{ClientRoute, Clients, Outcome};
+use crate::maelstrom::{MAX_PROCESS_NODES, protocol};
 
 const MAX_OPEN_OPERATIONS: u32 = 5;
 
@@ -32,7 +32,7 @@ const RECENT_KEYS: u64 = 4;
 const READERS: usize = (ClientId::MOST_NAMED / MAX_PROCESS_NODES) as usize;
 
 /// The keys so far; clients write to the last one.
-pub(in crate::storm) struct Keys {
+pub(in crate::fault_injection) struct Keys {
     first: u64,
     used: Vec<KeyState>,
     last_value: u64,
@@ -120,7 +120,7 @@ impl Keys {
     }
 }
 
-pub(in crate::storm) async fn ask(
+pub(in crate::fault_injection) async fn ask(
     clients: &Clients<'_>,
     keys: &RefCell<Keys>,
     route: ClientRoute,
@@ -135,7 +135,7 @@ pub(in crate::storm) async fn ask(
 
 /// Reads every key with an acknowledged write. Any node may answer: a follower need not forward
 /// requests.
-pub(in crate::storm) async fn read_all_keys(
+pub(in crate::fault_injection) async fn read_all_keys(
     clients: &Clients<'_>,
     keys: &RefCell<Keys>,
 ) -> Result<(), Failure> {

@@ -7,8 +7,8 @@ use super::StepError;
 use super::folder::Folder;
 use super::node::KVORUM;
 use super::process_io::ProcessIo;
-use crate::nodes::protocol::{self, Message};
-use crate::nodes::{NodeCommand, NodeNames};
+use crate::maelstrom::protocol::{self, Message};
+use crate::maelstrom::{NodeCommand, NodeNames};
 
 /// The members in the node's `init` message.
 const NODES: NodeNames = NodeNames::from_one(3);

@@ -118,7 +118,7 @@ mod tests {
     use serde_json::value::to_raw_value;
 
     use super::*;
-    use crate::nodes::protocol::Reply;
+    use crate::maelstrom::protocol::Reply;
 
     #[test]
     fn a_message_is_stable_after_the_last_read_that_lacks_it() {

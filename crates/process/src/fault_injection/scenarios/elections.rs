@@ -9,8 +9,8 @@ use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::Kind;
 use kvorum_trace::format::Mail;
 
-use crate::storm::nemesis::Nemesis;
-use crate::storm::watch::MessageWatcher;
+use crate::fault_injection::nemesis::Nemesis;
+use crate::fault_injection::watch::MessageWatcher;
 
 /// A node votes, is restarted, and gets the request of a second candidate of the same term. Finds a
 /// vote that is not saved.

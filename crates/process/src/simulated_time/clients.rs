@@ -13,7 +13,7 @@ use kvorum_sim::program::{ClientOp, EffectKind};
 use kvorum_trace::format::TraceAnswer;
 use serde_json::Value as Json;
 
-use crate::nodes::protocol::{self, parse_answer};
+use crate::maelstrom::protocol::{self, parse_answer};
 
 /// The requests of one run.
 #[derive(Default)]

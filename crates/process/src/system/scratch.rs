@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use tempfile::TempDir;
 
-use crate::platform;
+use crate::system::platform;
 
 /// The prefix of the folders' names.
 const NAME: &str = "kvorum-cluster-";

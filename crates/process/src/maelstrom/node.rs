@@ -17,8 +17,9 @@ use super::protocol::{self, Message, Reply, explains_better, printable};
 use super::router::{Inbox, MessageRouter};
 use super::{NodeNames, Options};
 use crate::live::{Journal, problem_kind};
-use crate::supervisor::{EXIT_POLL_INTERVAL, Process};
-use crate::{lock, platform};
+use crate::lock;
+use crate::system::platform;
+use crate::system::supervisor::{EXIT_POLL_INTERVAL, Process};
 
 /// The longest line that is read, in bytes.
 const MAX_LINE_BYTES: usize = 4 * 1024 * 1024;

@@ -44,8 +44,8 @@ use self::clients::Clients;
 use self::determinism::DeterminismCheck;
 use self::node::{Node, SharedState, Step};
 use crate::lock;
-use crate::nodes::NodeCommand;
-use crate::nodes::protocol::{explains_better, printable};
+use crate::maelstrom::NodeCommand;
+use crate::maelstrom::protocol::{explains_better, printable};
 
 pub use self::probe::{TickSupport, probe};
 

@@ -22,7 +22,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use crate::lock;
-use crate::platform::{self, Signal};
+use crate::system::platform::{self, Signal};
 
 /// How often to ask [`Process::ended`]. Closed pipes are no reliable sign of an exit: a descendant
 /// may keep them open.

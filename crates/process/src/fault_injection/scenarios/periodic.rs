@@ -6,7 +6,7 @@ use kvorum_raft::NodeId;
 use kvorum_search::Fault;
 use kvorum_sim::cluster::Action;
 
-use crate::storm::nemesis::Nemesis;
+use crate::fault_injection::nemesis::Nemesis;
 
 /// Plays partitions until the fault phase ends, the first one at once. The network is healed on
 /// return.

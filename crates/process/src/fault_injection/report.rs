@@ -10,11 +10,11 @@ use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property, Unit};
 use kvorum_trace::TraceEventKind;
 
 use super::clients::{AVAILABILITY, Clients};
-use super::load::{MIN_SHORTAGE, Sample};
+use super::cpu_starvation::{MIN_SHORTAGE, Sample};
 use super::watch::events;
 use super::{Performance, Storm, Workload};
-use crate::interrupt;
-use crate::nodes::{NodeNames, exceptions};
+use crate::maelstrom::{NodeNames, exceptions};
+use crate::system::interrupt;
 
 /// A storm has hardly been answered if it has fewer answers than this, and they are less than
 /// [`MIN_ANSWERED_PERCENT`] of its requests. The share alone says little, since followers may

@@ -19,7 +19,7 @@ use super::clients::Clients;
 use super::traffic::carries_entries;
 use super::watch::MessageWatcher;
 use crate::live::span;
-use crate::nodes::HoldRule;
+use crate::maelstrom::HoldRule;
 
 /// How many beats a scenario waits for its trigger. Maelstrom's tutorial has election timeouts of
 /// up to 4 s.

@@ -10,8 +10,8 @@ use kvorum_sim::check::MissingEvidence;
 use signal_hook::consts::SIGINT;
 use signal_hook::flag;
 
-use crate::platform;
-use crate::supervisor::EXIT_POLL_INTERVAL;
+use crate::system::platform;
+use crate::system::supervisor::EXIT_POLL_INTERVAL;
 
 /// Signals within this time count as one: a terminal sends one to each process, and a parent passes
 /// on its own.

@@ -7,7 +7,7 @@ use kvorum_sim::program::ProgramValue;
 use kvorum_trace::{Kind, RaftMessage};
 use serde_json::Value;
 
-use crate::nodes::protocol::Message;
+use crate::maelstrom::protocol::Message;
 
 /// Wraps a message. Entries are exposed only with `shows_log`, since the judges compare them with
 /// the sender's log.
