@@ -34,7 +34,7 @@
 //! Each binary frame contains one message, encoded as described in `messages/mod.rs`. If the server
 //! closes a connection because of a message it received, the close frame explains why. On networks
 //! that block WebSockets, the first two kinds of connection fall back to HTTP polling (see
-//! `crates/server/src/polling.rs`).
+//! `crates/server/src/tabs/polling.rs`).
 //!
 //! # Hosting the live run
 //!

@@ -4,57 +4,46 @@
 //!
 //! Start with `routes.rs`, which sets up the HTTP server. Then read `live_run/`, where a dedicated
 //! thread either runs the cluster itself or hands it over to a tab. The tasks that handle
-//! connections talk to that thread through a channel:
+//! connections talk to that thread through a channel. The other folders are:
 //!
-//! - `store_api.rs` handles HTTP requests to the key-value store.
-//! - `pages.rs` talks to tabs that can run or control the cluster.
-//! - `participants.rs` talks to tabs that have joined a class.
+//! - `api/` handles HTTP requests to the key-value store.
+//! - `tabs/` talks to tabs that run the cluster, follow it, or have joined a class.
+//! - `site/` serves the app's files and Go modules.
+//! - `http/` accepts connections and decides which requests are allowed.
+//! - `class/` keeps the state of a class and shares the host's run with it.
+//! - `simulation/` creates and restores the server's own cluster.
+//! - `data/` saves the store in its data folder.
 //!
 //! The messages that the server exchanges with tabs are documented in [`kvorum_hub_protocol`]. The
 //! server writes nothing to disk unless you give it a [`DataFolder`].
 //!
 //! If the `real-clusters` feature is enabled, the server can serve a cluster of real processes,
-//! managed by `kvorum_process`, instead of a simulation. See `real_cluster.rs` for details.
+//! managed by `kvorum_process`, instead of a simulation. See `real_cluster/mod.rs` for details.
 // These macros panic if they can't print, which would stop the server. Use `logging::log` instead.
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
-mod access;
-pub mod addresses;
-mod broadcast;
-mod class;
-mod connection;
+mod api;
+pub mod class;
 mod data;
-mod dump;
-mod embedded_page;
 mod http;
-mod lab;
-mod listeners;
 mod live_run;
 mod logging;
-mod malformed_requests;
-mod open_files;
-mod pages;
-mod participants;
-mod polling;
 #[cfg(feature = "real-clusters")]
 mod real_cluster;
-#[cfg(feature = "real-clusters")]
-mod real_store;
-mod request_body;
 mod routes;
+mod simulation;
 mod site;
-mod store_api;
-mod store_request;
+mod tabs;
 mod token;
 
 pub use kvorum_hub_protocol::MAX_MODULE_NODES;
 
 pub use crate::data::{DataError, DataFolder, Salvage};
-pub use crate::lab::ServedLab;
-pub use crate::listeners::{Listeners, Serving, StoreListener, bind};
-pub use crate::live_run::{ReplayError, replay};
+pub use crate::http::listeners::{Listeners, Serving, StoreListener, bind};
 #[cfg(feature = "real-clusters")]
 pub use crate::real_cluster::serve_live;
 pub use crate::routes::{Audience, ClassOptions, serve};
+pub use crate::simulation::restore::{ReplayError, replay};
 pub use crate::site::Site;
+pub use crate::site::lab::ServedLab;
 pub use crate::token::Token;

@@ -14,18 +14,19 @@ use kvorum_hub_protocol::LIMITS;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
 
-use crate::access::Access;
+use crate::api;
 use crate::class::Class;
-use crate::connection::{Connection, Transport};
 use crate::data::DataFolder;
 use crate::http::ReadLimit;
-use crate::listeners::{Listeners, Serving};
+use crate::http::access::Access;
+use crate::http::listeners::{Listeners, Serving};
 use crate::live_run::Handle;
-use crate::pages::HostCheck;
-use crate::polling::PollingPages;
 use crate::site::{Backend, Site};
+use crate::tabs::connection::{Connection, Transport};
+use crate::tabs::host::HostCheck;
+use crate::tabs::polling::PollingPages;
+use crate::tabs::{host, participants};
 use crate::token::Token;
-use crate::{pages, participants, store_api};
 
 /// The maximum number of connected tabs. It's higher than the participant limit because a
 /// participant may reconnect before their old connection times out.
@@ -93,7 +94,7 @@ async fn serve_live_run(
     let live_run =
         if is_store { Handle::spawn_store(class, data)? } else { Handle::spawn_demo(class, lab)? };
 
-    let api_routes = store_api::routes(live_run.clone());
+    let api_routes = api::routes(live_run.clone());
     let state = ServerState {
         live_run,
         polling: PollingPages::default(),
@@ -183,7 +184,7 @@ impl ServerState {
         match role {
             ConnectionRole::Page => {
                 let host_check = HostCheck { token: self.host_token.clone(), read_limit };
-                pages::serve_connection(live_run, connection, host_check).await;
+                host::serve_connection(live_run, connection, host_check).await;
             }
             ConnectionRole::Class => participants::serve_connection(live_run, connection).await,
         }

@@ -18,8 +18,8 @@ use kvorum_script::recording::{Instant, RecordingError, TimedAction};
 use super::DataError;
 use super::keys::BaseKeys;
 use super::record::{self, Label, Record, RunState};
-use crate::dump::Dump;
-use crate::{ReplayError, replay};
+use crate::api::dump::Dump;
+use crate::simulation::restore::{ReplayError, replay};
 
 /// The first line of a journal consists of this prefix and the format version.
 const TITLE_PREFIX: &str = "# Kvorum journal, version ";

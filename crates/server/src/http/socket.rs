@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::ReadLimit;
-use crate::open_files::Permit;
+use crate::http::open_files::Permit;
 
 /// After the last response, the client's input is discarded until it pauses for this long.
 const LINGER_PAUSE: Duration = Duration::from_secs(2);

@@ -8,8 +8,8 @@ use kvorum_playground::Playground;
 use tokio::sync::watch;
 
 use super::ToPage;
-use crate::broadcast::Broadcast;
 use crate::class::Class;
+use crate::class::broadcast::Broadcast;
 use crate::data::DataFolder;
 use crate::token::Token;
 

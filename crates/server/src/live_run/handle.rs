@@ -12,10 +12,10 @@ use kvorum_script::CurlAnswer;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
-use crate::broadcast::Broadcast;
+use crate::api::Store;
+use crate::api::dump::Dump;
 use crate::class::Class;
-use crate::dump::Dump;
-use crate::store_api::Store;
+use crate::class::broadcast::Broadcast;
 
 /// Identifies a tab's connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

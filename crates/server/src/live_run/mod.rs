@@ -12,8 +12,6 @@
 mod classroom;
 mod demo;
 mod handle;
-mod modules;
-mod playing;
 mod store;
 
 use std::iter;
@@ -22,6 +20,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::simulation::modules::FollowedLab;
 use anyhow::{Context, Result};
 use classroom::Classroom;
 use demo::DemoRun;
@@ -29,30 +28,25 @@ use handle::{JoinOnDrop, Message};
 use kvorum_hub_protocol::{LiveRequest, PageMessage, StoreLocation};
 use kvorum_script::CurlAnswer;
 use kvorum_sim::program::STACK_BYTES;
-use modules::FollowedLab;
 use store::StoreRun;
 use tokio::sync::{oneshot, watch};
 
-use crate::broadcast::Broadcast;
+use crate::api::dump::Dump;
 use crate::class::Class;
+use crate::class::broadcast::Broadcast;
 use crate::data::DataFolder;
-use crate::dump::Dump;
-use crate::lab::ServedLab;
+use crate::site::lab::ServedLab;
 use crate::token::Token;
 
-pub use store::{ReplayError, replay};
-
 pub(crate) use handle::{Handle, Outgoing, PageId, ParticipantId, ToPage};
+
+pub(crate) const TOO_LARGE: &str = "The cluster is too large to open in the app. Remove any nodes that are down or lagging behind.";
 
 /// How often the server advances its cluster.
 const TICK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The maximum number of messages to handle between two syncs of the data folder.
 const MAX_BATCH_SIZE: usize = 256;
-
-/// The size and seed of a new cluster.
-const DEFAULT_NODE_COUNT: u32 = 5;
-const DEFAULT_SEED: u64 = 1;
 
 /// The channel on which a client is waiting for its response.
 type Requester = oneshot::Sender<CurlAnswer>;

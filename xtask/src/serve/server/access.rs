@@ -1,15 +1,16 @@
 //! Classifies requests from other machines and other websites.
 //!
 //! The development server sends the app's files itself, so those requests never pass through the
-//! checks in `crates/server/src/access.rs`. We can't call that code without making newcomers compile
-//! the whole Kvorum server before they see the app.
+//! checks in `crates/server/src/http/access.rs`. We can't call that code without making newcomers
+//! compile the whole Kvorum server before they see the app.
 
 use std::net::IpAddr;
 
 use super::Request;
 
 /// Asks the user to confirm a link that could replace their cluster.
-pub(super) const LANDING_PAGE: &str = include_str!("../../../../crates/server/src/landing.html");
+pub(super) const LANDING_PAGE: &str =
+    include_str!("../../../../crates/server/src/http/landing.html");
 
 /// These stop another site from framing the app, or from keeping a handle to its tab and loading a
 /// different run there later.

@@ -24,11 +24,10 @@ use kvorum_script::recording::RecordingError;
 use super::time::AWAKE_WITHOUT_HOST;
 use super::{DemoRun, Host, Runner};
 use crate::live_run::handle::send_to_page;
-use crate::live_run::modules::can_replay;
-use crate::live_run::playing::{new_cluster, open_at_end};
-use crate::live_run::{DEFAULT_NODE_COUNT, DEFAULT_SEED, PageId, ToPage};
+use crate::live_run::{PageId, TOO_LARGE, ToPage};
 use crate::logging::log;
-use crate::pages::TOO_LARGE;
+use crate::simulation::modules::can_replay;
+use crate::simulation::{DEFAULT_NODE_COUNT, DEFAULT_SEED, new_cluster, open_at_end};
 
 /// How long the host has to leave after another tab asks to take over.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -20,10 +20,10 @@ use requests::Requests;
 use time::AWAKE_WITHOUT_HOST;
 
 use super::classroom::{ClassSource, Classroom};
-use super::modules::FollowedLab;
-use super::playing::new_cluster;
 use super::{LiveRun, PageId, Requester, ToPage};
 use crate::class::Class;
+use crate::simulation::modules::FollowedLab;
+use crate::simulation::new_cluster;
 
 /// The side that's currently running the cluster.
 enum Runner {

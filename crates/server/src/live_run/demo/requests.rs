@@ -11,9 +11,10 @@ use tokio::sync::mpsc::error::TrySendError;
 
 use super::early_writes::EarlyWrites;
 use super::{DemoRun, Runner};
-use crate::live_run::modules::{can_replay, parked_reason};
-use crate::live_run::playing::{AWAKE_AFTER_REQUEST, open_at_end};
-use crate::live_run::{PageId, ReplayError, Requester, depends_on_keys, reply, reply_unavailable};
+use crate::live_run::{PageId, Requester, depends_on_keys, reply, reply_unavailable};
+use crate::simulation::modules::{can_replay, parked_reason};
+use crate::simulation::restore::ReplayError;
+use crate::simulation::{AWAKE_AFTER_REQUEST, open_at_end};
 
 const HOST_LEFT: &str = "the tab that was running the cluster was closed before it \
     responded, so a write may or may not have happened";

@@ -8,7 +8,7 @@ use kvorum_playground::{Chain, Input};
 
 use super::{DemoRun, Runner};
 use crate::class::Class;
-use crate::live_run::playing::resume_if_paused;
+use crate::simulation::resume_if_paused;
 
 /// How long the cluster keeps running in real time after the server starts or the host leaves.
 /// After that it pauses, because extending a run that nobody is watching only makes it slower to

@@ -21,11 +21,12 @@ use kvorum_raft::store::{Key, Store};
 use kvorum_script::{CurlAnswer, Route, served_store};
 use kvorum_sim::cluster::{Answer, Operation};
 
+use super::StoreRun;
 use super::requests::HeldAnswer;
-use super::{StoreRun, replay};
 use crate::data::{DataError, DataFolder};
-use crate::live_run::playing::new_cluster;
 use crate::live_run::{LiveRun, reply};
+use crate::simulation::new_cluster;
+use crate::simulation::restore::replay;
 
 /// An upper bound on the bytes that a line in the journal takes up in addition to its command.
 const LINE_OVERHEAD_BYTES: usize = 100;

@@ -10,7 +10,6 @@ mod durability;
 mod pages;
 mod presenter;
 mod requests;
-mod restore;
 #[cfg(test)]
 mod tests;
 
@@ -25,14 +24,15 @@ use presenter::Presenter;
 use requests::Requests;
 
 use super::classroom::{ClassSource, Classroom};
-use super::modules::can_replay;
-use super::playing::{new_cluster, open_at_end, resume_if_paused};
-use super::{DEFAULT_NODE_COUNT, DEFAULT_SEED, LiveRun, PageId, Requester, ToPage};
+use super::{LiveRun, PageId, Requester, ToPage};
+use crate::api::dump::Dump;
 use crate::data::DataFolder;
-use crate::dump::Dump;
 use crate::logging::log;
-
-pub use restore::{ReplayError, replay};
+use crate::simulation::modules::can_replay;
+use crate::simulation::restore::{ReplayError, replay};
+use crate::simulation::{
+    DEFAULT_NODE_COUNT, DEFAULT_SEED, new_cluster, open_at_end, resume_if_paused,
+};
 
 const NO_PREVIOUS: &str = "nothing was changed because the previous cluster is no longer available";
 

@@ -14,8 +14,8 @@ use kvorum_playground::Chain;
 
 use super::StoreRun;
 use crate::live_run::handle::send_to_page;
-use crate::live_run::playing::new_cluster;
 use crate::live_run::{Outgoing, PageId, ToPage};
+use crate::simulation::new_cluster;
 
 const NOT_SYNCED: &str =
     "the server couldn't write to its data folder, so your action may or may not have taken effect";

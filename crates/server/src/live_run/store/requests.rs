@@ -14,8 +14,8 @@ use kvorum_sim::cluster::Hold;
 use serde_json::json;
 
 use super::StoreRun;
-use crate::live_run::playing::AWAKE_AFTER_REQUEST;
 use crate::live_run::{Requester, depends_on_keys, reply, reply_unavailable};
+use crate::simulation::AWAKE_AFTER_REQUEST;
 
 /// A new cluster stays at time zero so that a tab can show its first election. If a client arrives
 /// first, the cluster skips ahead to this time, when that election is over.

@@ -8,24 +8,24 @@ use kvorum_playground::{Archive, Input, Playground, Program};
 use kvorum_sim::program::Source;
 use kvorum_sim::program::module::ModuleRef;
 
-use super::{DEFAULT_NODE_COUNT, DEFAULT_SEED};
-use crate::lab::ServedLab;
+use crate::simulation::{DEFAULT_NODE_COUNT, DEFAULT_SEED};
+use crate::site::lab::ServedLab;
 
 /// Keeps the server's own cluster on the latest build of a Go lab.
-pub(super) struct FollowedLab {
+pub(crate) struct FollowedLab {
     lab: ServedLab,
     /// The last build that the server switched to.
     current_build: ModuleRef,
 }
 
 impl FollowedLab {
-    pub(super) fn new(lab: ServedLab) -> Self {
+    pub(crate) fn new(lab: ServedLab) -> Self {
         Self { current_build: lab.status().program, lab }
     }
 
     /// Creates a cluster that runs the lab's latest build, or the current one if the latest isn't
     /// loaded yet.
-    pub(super) fn new_cluster(&self) -> Playground {
+    pub(crate) fn new_cluster(&self) -> Playground {
         let status = self.lab.status();
         let latest = status.program.source();
         let source = if is_module_loaded(&latest) { latest } else { self.current_build.source() };
@@ -39,7 +39,7 @@ impl FollowedLab {
 
     /// If a newer build is loaded and the cluster is running a Go module, replays the run with that
     /// build. Tabs do this themselves, so the server needs to only when it handles a request.
-    pub(super) fn switch_to_latest_build(&mut self, playground: &mut Playground) {
+    pub(crate) fn switch_to_latest_build(&mut self, playground: &mut Playground) {
         let status = self.lab.status();
         if status.program == self.current_build || !is_module_loaded(&status.program.source()) {
             return;
@@ -56,7 +56,7 @@ impl FollowedLab {
 
 /// Whether this process can replay a run. It needs an engine for the programs in every branch, but
 /// only the Go modules of the branch that's shown.
-pub(super) fn can_replay(run: &Archive) -> bool {
+pub(crate) fn can_replay(run: &Archive) -> bool {
     let has_engines = run.programs().iter().all(|source| source.engine().is_some());
     if !has_engines {
         return false;
@@ -67,7 +67,7 @@ pub(super) fn can_replay(run: &Archive) -> bool {
 }
 
 /// Explains to a client why the server can't replay this run.
-pub(super) fn parked_reason(run: &Archive) -> &'static str {
+pub(crate) fn parked_reason(run: &Archive) -> &'static str {
     let lacks_js_engine = |source: &Source| source.module().is_none() && source.engine().is_none();
     if run.programs().iter().any(lacks_js_engine) {
         "the server can't run the cluster's program because its JavaScript engine is still \

@@ -15,7 +15,7 @@ use kvorum_hub_protocol::StoreRequest;
 use kvorum_raft::store::Store;
 use kvorum_script::{Listing, Route};
 
-use crate::store_api::DUMP_CONTENT_TYPE;
+use crate::api::DUMP_CONTENT_TYPE;
 
 /// A chunk ends once its keys and values add up to at least this size.
 const CHUNK_BYTES: usize = 16_000;

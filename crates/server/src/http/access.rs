@@ -16,7 +16,7 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
 
-use crate::store_api;
+use crate::api;
 use crate::token::Token;
 
 /// Trunk's proxy replaces the `Host` header and passes the original value in this one.
@@ -74,7 +74,7 @@ pub(crate) async fn check_origin(
     }
 
     let is_local = peer.ip().to_canonical().is_loopback();
-    if !is_local && store_api::is_api_path(request.uri().path()) {
+    if !is_local && api::is_api_path(request.uri().path()) {
         return forbidden(
             "the HTTP API is only available on the host's machine; use a browser to join \
              the class",

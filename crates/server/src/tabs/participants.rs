@@ -13,10 +13,10 @@ use kvorum_script::CurlAnswer;
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
-use crate::broadcast::BroadcastCursor;
 use crate::class::Class;
-use crate::connection::Connection;
+use crate::class::broadcast::BroadcastCursor;
 use crate::live_run::{Handle, ParticipantId};
+use crate::tabs::connection::Connection;
 
 /// How many of a participant's requests can be waiting for a response at once.
 const MAX_PENDING_REQUESTS: usize = 8;

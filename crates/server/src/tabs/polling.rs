@@ -17,9 +17,9 @@ use kvorum_hub_protocol::{BatchError, LIMITS, split_at_most};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::timeout;
 
-use crate::connection::Disconnected;
+use crate::api::body;
 use crate::http::ReadLimit;
-use crate::request_body;
+use crate::tabs::connection::Disconnected;
 
 /// How long a poll waits for a message from the server.
 const POLL_TIMEOUT: Duration = Duration::from_millis(250);
@@ -128,7 +128,7 @@ impl PollingPages {
     ) -> Response {
         let read_limit = self.read_limit(&id).unwrap_or(initial_limit);
         let max_bytes = read_limit.remaining_bytes().min(LIMITS.host_message_bytes);
-        let body = match request_body::read(body, max_bytes).await {
+        let body = match body::read(body, max_bytes).await {
             Ok(body) => body,
             Err(error) => return error.into_response(),
         };

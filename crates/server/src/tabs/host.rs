@@ -7,16 +7,14 @@ use kvorum_hub_protocol::{
 use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 
-use crate::connection::{Connection, Disconnected};
 use crate::http::ReadLimit;
-use crate::live_run::{Handle, Outgoing};
-use crate::open_files::OPEN_FILES;
+use crate::http::open_files::OPEN_FILES;
+use crate::live_run::{Handle, Outgoing, TOO_LARGE};
+use crate::tabs::connection::{Connection, Disconnected};
 use crate::token::Token;
 
 /// A tab's queue has room for every pending request, plus a few other messages.
 const MAX_QUEUED_MESSAGES: usize = LIMITS.waiting + 32;
-
-pub(crate) const TOO_LARGE: &str = "The cluster is too large to open in the app. Remove any nodes that are down or lagging behind.";
 
 /// Supports tabs that use version 3 of the protocol, which has no [`PageMessage::TakeOver`]. Such a
 /// tab asks to take over by repeating an offer that wasn't accepted.

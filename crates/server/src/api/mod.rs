@@ -3,6 +3,10 @@
 //! The handlers parse each request, pass it on to the cluster, and wait for the response. The
 //! routes are documented in `docs/reference/http.md`.
 
+pub(crate) mod body;
+pub(crate) mod dump;
+mod request;
+
 use axum::Router;
 use axum::body::{Body, HttpBody};
 use axum::extract::{Request, State};
@@ -12,8 +16,8 @@ use axum::routing::any;
 use kvorum_hub_protocol::StoreRequest;
 use kvorum_script::{CurlAnswer, Route};
 
-use crate::dump::Dump;
-use crate::store_request::{parse_request, route_name};
+use self::dump::Dump;
+use self::request::{parse_request, route_name};
 
 // Without a charset, Windows PowerShell 5.1 decodes a response as Latin-1.
 const JSON_CONTENT_TYPE: &str = "application/json; charset=utf-8";
@@ -123,7 +127,7 @@ mod tests {
 
     #[test]
     fn trunk_has_a_proxy_for_each_route() {
-        let settings = include_str!("../../../Trunk.toml");
+        let settings = include_str!("../../../../Trunk.toml");
         for path in PATHS.iter().filter(|path| !path.contains('{')) {
             assert!(settings.contains(&format!(":8081{path}\"")), "{path}");
         }

@@ -6,7 +6,7 @@ use axum::body::Bytes;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use tokio::time::{Interval, interval, timeout};
 
-use crate::polling::PollingConnection;
+use crate::tabs::polling::PollingConnection;
 
 /// How often to ping a tab. Browsers respond to pings even while a tab is hidden.
 const PING_INTERVAL: Duration = Duration::from_secs(5);

@@ -15,7 +15,7 @@ use kvorum_script::{CurlAnswer, Route, parameter_text, parse_form};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use crate::request_body;
+use crate::api::body;
 
 type Parameters = Vec<(String, String)>;
 
@@ -35,7 +35,7 @@ pub(crate) async fn parse_request(request: Request) -> Result<StoreRequest, Curl
     Route::check_method(request.method().as_str(), &path)?;
 
     let (head, body) = request.into_parts();
-    let body = request_body::read(body, LIMITS.request_bytes)
+    let body = body::read(body, LIMITS.request_bytes)
         .await
         .map_err(|(status, message)| CurlAnswer { status: status.as_u16(), body: message })?;
 

@@ -1,5 +1,8 @@
 //! Serves the app's files, and tells the app what kind of server it was loaded from.
 
+mod embedded;
+pub(crate) mod lab;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,8 +19,8 @@ use kvorum_determinism::digest::Digest;
 use tower_http::compression::CompressionLayer;
 use tower_http::services::ServeDir;
 
-use crate::embedded_page::EmbeddedPage;
-use crate::lab::{ModuleFinder, ServedLab, modules_router};
+use self::embedded::EmbeddedPage;
+use self::lab::{ModuleFinder, ServedLab, modules_router};
 
 /// The tag in `index.html` that names the backend. The server replaces `none` with the real name.
 const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;

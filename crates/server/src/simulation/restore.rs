@@ -9,9 +9,8 @@ use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Archive, Input, Playground, Problem, SavedRun};
 use kvorum_script::recording::Instant;
 
-use crate::live_run::modules::can_replay;
-use crate::live_run::playing::open_at_end;
-use crate::live_run::{DEFAULT_NODE_COUNT, DEFAULT_SEED};
+use crate::simulation::modules::can_replay;
+use crate::simulation::{DEFAULT_NODE_COUNT, DEFAULT_SEED, open_at_end};
 
 /// How much simulated time to replay after the last action when the rest is skipped. By then, every
 /// client has long since received its response or timed out.

@@ -16,9 +16,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::access::{self, Access};
+use crate::api;
 use crate::http::HttpServer;
-use crate::store_api;
+use crate::http::access::{self, Access};
 use crate::token::Token;
 
 /// The app loads in seconds, but each browser would keep six idle connections open for minutes. A
@@ -75,7 +75,7 @@ impl Listeners {
         let (stop_sender, stopping) = watch::channel(());
         let new_server = |router: Router| HttpServer {
             router: router
-                .layer(map_response(store_api::explain_status))
+                .layer(map_response(api::explain_status))
                 .layer(map_response(forbid_caching)),
             idle_timeout: idle_timeout(access),
             write_timeout: WRITE_TIMEOUT,

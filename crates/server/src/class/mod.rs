@@ -1,6 +1,9 @@
 //! The state of a class: its participants, their permissions, and the current question.
 #![expect(clippy::disallowed_methods, reason = "the pause between requests is in real time")]
 
+pub mod addresses;
+pub(crate) mod broadcast;
+
 use std::time::{Duration, Instant};
 
 use kvorum_hub_protocol::{

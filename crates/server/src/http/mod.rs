@@ -1,5 +1,13 @@
-//! Accepts HTTP connections without exceeding the limit on open files, and closes idle ones.
+//! The layer below the routes, which opens sockets, accepts connections, and decides which requests
+//! are allowed.
+//!
+//! This file accepts HTTP connections without exceeding the limit on open files, and closes idle
+//! ones.
 
+pub(crate) mod access;
+pub(crate) mod listeners;
+mod malformed_requests;
+pub(crate) mod open_files;
 mod read_limit;
 mod socket;
 
@@ -23,8 +31,8 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::malformed_requests::ExplainingStream;
-use crate::open_files::OPEN_FILES;
+use self::malformed_requests::ExplainingStream;
+use self::open_files::OPEN_FILES;
 
 pub(crate) use read_limit::ReadLimit;
 pub(crate) use socket::Socket;

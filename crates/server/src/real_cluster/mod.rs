@@ -1,6 +1,8 @@
 //! Serves a cluster of real processes. Tabs receive its trace as it grows, and can send it
 //! commands.
 
+mod store;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,12 +17,12 @@ use kvorum_trace::{FromObserver, FromPage};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::sleep;
 
-use crate::access::Access;
-use crate::connection::Connection;
-use crate::listeners::{Listeners, Serving};
-use crate::real_store::RealStore;
+use self::store::RealStore;
+use crate::api;
+use crate::http::access::Access;
+use crate::http::listeners::{Listeners, Serving};
 use crate::site::{Backend, Site};
-use crate::store_api;
+use crate::tabs::connection::Connection;
 
 /// How long to collect new events before sending them, so that a busy cluster doesn't flood tabs
 /// with messages.
@@ -31,7 +33,7 @@ const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
 /// Serves the HTTP API from a real cluster, along with the app for watching that cluster.
 pub fn serve_live(listeners: Listeners, site: Site, cluster: Arc<dyn LiveStore>) -> Serving {
-    let api_routes = store_api::routes(RealStore::new(Arc::clone(&cluster)));
+    let api_routes = api::routes(RealStore::new(Arc::clone(&cluster)));
     let app_routes = Router::new()
         .route("/hub/etcd", get(accept_websocket))
         .with_state(cluster)

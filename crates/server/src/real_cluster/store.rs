@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{ActionError, Operation};
 use kvorum_trace::cluster::members;
 use tokio::sync::Semaphore;
 
-use crate::store_api::Store;
+use crate::api::Store;
 
 #[derive(Clone)]
 pub(crate) struct RealStore {
