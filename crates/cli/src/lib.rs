@@ -2,8 +2,17 @@
 //!
 //! This crate parses arguments, reads input files, and prints reports. Most of the real work
 //! happens in other crates, such as `kvorum-server`, which serves the app and the HTTP API, and
-//! `kvorum-process`, which runs real clusters. Start reading at `arguments`, which defines every
-//! command and dispatches it to the module that implements it.
+//! `kvorum-process`, which runs real clusters. Start reading at `command_line/arguments.rs`, which
+//! defines every command and dispatches it to the module that implements it.
+//!
+//! - `command_line/` lists the commands, lays out the help, and explains common mistakes.
+//! - `commands/` implements the commands and defines most of their flags.
+//! - `real_cluster/` starts real processes and etcd, and runs scripts or injects faults on them.
+//! - `bug_search.rs` runs the searches for `kvorum swarm` and `kvorum test`.
+//! - `report/` formats the results that several commands share.
+//! - `files/` reads input files and writes output files.
+//! - `system/` deals with worker processes, ports, and requests to stop.
+//! - `output/` prints to the terminal and chooses the exit status.
 //!
 //! The `kvorum` binary itself lives in the root package. It embeds the browser app and passes it to
 //! [`main`], so you can build and test this crate without building the app first.
@@ -25,46 +34,15 @@
 // These macros panic on a closed pipe. Use the ones in `output` instead.
 #![cfg_attr(not(test), warn(clippy::print_stdout, clippy::print_stderr))]
 
-mod arguments;
-mod bench;
+mod bug_search;
 mod command_line;
-mod explain;
-mod export;
+mod commands;
 mod files;
-mod grade;
-mod handout;
-mod help;
-mod hub;
-mod import;
-mod isolation;
-mod judgments;
-mod lab;
-mod leader_changes;
-mod other_program;
 mod output;
-mod output_file;
-mod ports;
-mod practice;
-mod real;
-mod redirect;
-mod replay;
+mod real_cluster;
 mod report;
-mod run;
-mod saved_modules;
-mod search;
-mod serve;
-mod shutdown;
-mod slips;
-mod store;
-mod storm;
-mod suggestion;
-mod swarm;
-mod test;
-mod watch;
-mod wrong_step;
+mod system;
 
-use std::env;
-use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
@@ -73,52 +51,11 @@ use kvorum_process::system::platform;
 use kvorum_process::worker::watchdog::WatchedEngine;
 use kvorum_sim::program::install;
 
-use self::arguments::Headless;
+use self::command_line::arguments::Headless;
+use self::command_line::hub;
+use self::output::exit::exit_code;
 
-/// The exit status of a command that could not be carried out.
-const EXIT_ERROR: u8 = 2;
-
-/// The exit status of a command, or the message that says why it could not be carried out.
-type CommandResult = Result<ExitCode, String>;
-
-/// Prints the message of a command that could not be carried out.
-fn exit_code(result: CommandResult) -> ExitCode {
-    result.unwrap_or_else(|why| {
-        output::report_error(why);
-        ExitCode::from(EXIT_ERROR)
-    })
-}
-
-/// The name under which the binary runs. It selects the set of arguments.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BinaryName {
-    Kvorum,
-    Hub,
-    Headless,
-}
-
-impl BinaryName {
-    /// The name by which this process was started.
-    pub fn called() -> Self {
-        env::args_os().next().map_or(Self::Kvorum, |path| Self::of(Path::new(&path)))
-    }
-
-    fn of(program: &Path) -> Self {
-        match program.file_stem().and_then(|name| name.to_str()) {
-            Some("hub") => Self::Hub,
-            Some("headless") => Self::Headless,
-            _ => Self::Kvorum,
-        }
-    }
-
-    /// The name to print in suggested commands, for those that `kvorum` and `headless` share.
-    const fn command_name(self) -> &'static str {
-        match self {
-            Self::Headless => "headless",
-            Self::Kvorum | Self::Hub => "kvorum",
-        }
-    }
-}
+pub use self::system::binary_name::BinaryName;
 
 /// Runs the CLI. `inside` is the embedded page as a zip archive; it is empty if the binary has
 /// none.
@@ -137,16 +74,7 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
-    use crate::arguments::Kvorum;
-
-    #[test]
-    fn a_link_to_the_program_has_the_earlier_arguments() {
-        assert_eq!(BinaryName::of(Path::new("/opt/kvorum/hub")), BinaryName::Hub);
-        assert_eq!(BinaryName::of(Path::new("./headless")), BinaryName::Headless);
-        for other in ["kvorum", "/usr/bin/kvorum-0.3", ""] {
-            assert_eq!(BinaryName::of(Path::new(other)), BinaryName::Kvorum, "{other}");
-        }
-    }
+    use crate::command_line::arguments::Kvorum;
 
     #[test]
     fn the_arguments_are_sound_and_each_command_is_explained() {

@@ -1,5 +1,11 @@
 //! Parses the command line of `kvorum`, and explains what to type after a common mistake.
+//!
+//! `arguments.rs` lists the commands, and `help.rs` lays out `kvorum --help`. Most commands define
+//! their flags in their own module in `commands/`.
 
+pub(crate) mod arguments;
+mod help;
+pub(crate) mod hub;
 mod program_arguments;
 
 use std::env;
@@ -9,11 +15,11 @@ use std::path::Path;
 use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, Parser};
 
-use super::arguments::Kvorum;
+use self::arguments::Kvorum;
+use super::files::hints::FileKind;
 use super::output::quoted;
-use super::slips::FileKind;
-use super::store;
-use super::suggestion::Suggestion;
+use super::output::suggestion::Suggestion;
+use crate::files::data_folder;
 
 /// Parses the arguments of this process. It exits if they're invalid or if they ask for help.
 pub(super) fn parse() -> Kvorum {
@@ -147,7 +153,7 @@ fn misplaced_options(name: &str, options: &[String], arguments: &[String]) -> St
 /// Advises on `kvorum story.kvorum` and `kvorum my-store`.
 fn path_without_command(name: &str, options: &[String]) -> Option<String> {
     let path = Path::new(name);
-    if store::is_data_folder(path) {
+    if data_folder::is_data_folder(path) {
         let mut command = kvorum_command(options);
         command.set("--data", name);
         return Some(format!("{name} is a data folder. To serve it, run `{command}`."));

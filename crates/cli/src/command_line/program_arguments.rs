@@ -10,7 +10,7 @@ use clap::{Arg, Command};
 use kvorum_lab::Lab;
 
 use crate::files;
-use crate::slips::FileKind;
+use crate::files::hints::FileKind;
 
 /// The flags that create a file, each with an example of its name.
 const FILE_FLAGS: [(&str, &str); 2] = [("--junit", "kvorum.xml"), ("--save", "run.kvorum")];

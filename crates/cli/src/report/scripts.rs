@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::judgments::exit_status;
+use crate::report::checks::exit_status;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ScriptOutcome {
@@ -41,7 +41,7 @@ impl ScriptTally {
     pub(crate) fn exit_status(&self, files: &[PathBuf]) -> ExitCode {
         // A file that can't be read is a mistake in the command, which takes priority over failures.
         if self.outcomes.contains(&ScriptOutcome::Unreadable) {
-            return ExitCode::from(crate::EXIT_ERROR);
+            return ExitCode::from(crate::output::exit::EXIT_ERROR);
         }
 
         let has_failure = self.outcomes.contains(&ScriptOutcome::Failed);

@@ -1,0 +1,60 @@
+//! The layout of `kvorum --help`: its commands, grouped by who needs them. Clap itself can only
+//! print one list.
+
+use clap::Command;
+use clap::builder::StyledStr;
+
+const GROUPS: [(&str, &[&str]); 5] = [
+    ("Export and import data", &["dump", "load"]),
+    ("Teach Raft", &["class", "explain", "practice", "grade"]),
+    ("Test your own system", &["test", "nodes", "etcd", "import", "swarm"]),
+    ("Work with scripts and saved runs", &["run", "open", "replay", "export", "trace"]),
+    ("Other commands", &["bench", "completions"]),
+];
+
+/// Clap's template for the help of a command that has these subcommands.
+pub(crate) fn template(commands: &Command) -> StyledStr {
+    let (heading, literal) =
+        (commands.get_styles().get_header(), commands.get_styles().get_literal());
+    let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n\n");
+    for (title, names) in GROUPS {
+        text += &format!("{heading}{title}:{heading:#}\n");
+        for name in names {
+            let about = commands.find_subcommand(name).and_then(Command::get_about);
+            let about = about.map(ToString::to_string).unwrap_or_default();
+            text += &format!("  {literal}{name:<13}{literal:#}{about}\n");
+        }
+        text += "\n";
+    }
+    format!("{text}{heading}Options:{heading:#}\n{{options}}{{after-help}}").into()
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use crate::command_line::arguments::Kvorum;
+
+    #[test]
+    fn the_short_and_long_help_of_test_both_describe_its_own_use_of_shared_flags() {
+        let mut commands = Kvorum::command();
+        let test = commands.find_subcommand_mut("test").expect("a command");
+        for help in [test.render_help(), test.render_long_help()] {
+            let help = Vec::from_iter(help.to_string().split_whitespace()).join(" ");
+            for words in ["maximum cluster size", "is 10. Implies", "is 5000. Implies"] {
+                assert!(help.contains(words), "no `{words}` in: {help}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_help_lists_each_command_once_with_its_purpose() {
+        let help = Kvorum::command().render_help().to_string();
+        for command in Kvorum::command().get_subcommands() {
+            let about = command.get_about().expect("a purpose");
+            let line = format!("\n  {:<13}{about}\n", command.get_name());
+            assert_eq!(help.matches(&line).count(), 1, "{line}is not once in\n{help}");
+            assert!(line.trim().len() <= 100, "{line}");
+        }
+    }
+}

@@ -1,0 +1,287 @@
+//! `kvorum grade`: grades the answers of a class.
+
+mod adjustments;
+mod gradescope;
+mod sheet;
+mod sources;
+mod table;
+mod trials;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::rc::Rc;
+
+use clap::Args;
+use kvorum_course::{
+    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, CsvStyle, Gradebook, GradedSubmission,
+    Part, PointValues, SubmissionGrader, Submissions, assigned_tasks, gradescope_results,
+    listed_answers, submissions_as_csv, submissions_as_json,
+};
+use kvorum_determinism::text::counts::{counted, grouped};
+use kvorum_process::system::interrupt;
+use kvorum_process::worker;
+
+use self::adjustments::Adjustments;
+use self::sheet::TargetSheet;
+use crate::output::exit::CommandResult;
+use crate::output::{Progress, print, try_print_error};
+use crate::report::checks::exit_status;
+use crate::{bug_search, files};
+
+#[derive(Args, Debug)]
+pub(crate) struct GradeArgs {
+    /// The submissions to grade
+    ///
+    /// You can pass links directly, or pass text files, documents, emails, and spreadsheets that
+    /// contain links. Spreadsheets can be in CSV or Excel format and should have one student per
+    /// row. You can also pass a folder or archive of these files, such as a download from Moodle or
+    /// Canvas.
+    #[arg(required = true, value_name = "LINK_OR_FILE")]
+    answers: Vec<String>,
+    /// Grade a challenge that you wrote yourself
+    ///
+    /// The file must be exactly the same as the one you gave to the class. You can use this option
+    /// more than once.
+    #[arg(long = "challenge", value_name = "FILE")]
+    challenges: Vec<PathBuf>,
+    /// Grade the submissions against this assignment
+    ///
+    /// Kvorum grades only the tasks in the assignment and any that you add with `--challenge`. It
+    /// also lists missing submissions.
+    #[arg(long, value_name = "LINK_OR_FILE")]
+    assignment: Option<String>,
+    /// Print just one row per student
+    ///
+    /// Each row includes the student's email address, their ID, and any suspected copies. You can
+    /// combine this option with `--csv` or `--json`.
+    #[arg(long)]
+    students: bool,
+    /// Print the grades as CSV, for use in a spreadsheet
+    #[arg(long, group = "spreadsheet", conflicts_with = "json")]
+    csv: bool,
+    /// Print the grades as a JSON array
+    #[arg(long)]
+    json: bool,
+    /// Print a results.json file for a Gradescope autograder
+    ///
+    /// All submissions are treated as the work of a single student. The name in a practice set is
+    /// checked against Gradescope's submission_metadata.json.
+    #[arg(long, requires = "assignment", conflicts_with_all = ["students", "csv", "json"])]
+    gradescope: bool,
+    /// Print the grades as a file that you can upload to Canvas or Moodle
+    ///
+    /// Pass the gradebook or grading worksheet that you exported as CSV, and use `--output` to save
+    /// the result under a new name.
+    #[arg(long, value_name = "FILE", group = "spreadsheet")]
+    #[arg(conflicts_with_all = ["students", "json", "gradescope"])]
+    sheet: Option<PathBuf>,
+    /// Put the grades in this column of the sheet
+    ///
+    /// By default, Kvorum uses Moodle's grade column, or the Canvas assignment that has the same
+    /// title as yours.
+    #[arg(long, value_name = "HEADER", requires = "sheet")]
+    column: Option<String>,
+    /// Write 1,75 instead of 1.75 in the output of `--csv`
+    #[arg(long, requires = "spreadsheet")]
+    decimal_comma: bool,
+    #[command(flatten)]
+    adjustments: Adjustments,
+}
+
+/// The submissions, and everything that's needed to grade them.
+struct GradingJob {
+    class: Submissions,
+    assignment: Option<Assignment>,
+    grader: SubmissionGrader,
+    values: PointValues,
+}
+
+pub(crate) fn grade(args: &GradeArgs, output_file: Option<&Path>) -> CommandResult {
+    if worker::is_worker() {
+        return Ok(trials::serve());
+    }
+
+    interrupt::catch().map_err(|error| format!("Couldn't set up Ctrl-C: {error}"))?;
+    let job = GradingJob::load(args, output_file)?;
+    for (file, reason) in &job.class.skipped {
+        warn(&format!("{file} was skipped: {reason}"));
+    }
+    for (file, doubt) in &job.class.doubts {
+        warn(&format!("{file}: {doubt}"));
+    }
+
+    if args.gradescope { grade_upload(args, job) } else { grade_class(args, job) }
+}
+
+/// Exits with status 1 if any submission failed or is missing.
+fn grade_class(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
+    if job.class.answers.is_empty() {
+        return Err("No submissions were found in these files.".to_string());
+    }
+
+    // Grading programs can take minutes, so problems with the sheet are reported first.
+    let title = job.assignment.as_ref().map_or("", |assignment| &assignment.title);
+    let sheet = match &args.sheet {
+        Some(file) => Some(TargetSheet::open(file, args.column.as_deref(), title)?),
+        None => None,
+    };
+    if sheet.is_some() && args.decimal_comma {
+        warn("--decimal-comma doesn't apply to --sheet, which keeps the platform's own style.");
+    }
+
+    let mut graded = job.run(bug_search::threads())?;
+    let columns = &job.class.columns;
+    args.adjustments.accept_in_class(&mut graded, columns)?;
+    let gradebook = job.summarize(&graded);
+    if graded.iter().any(GradedSubmission::can_be_accepted) {
+        warn("To give credit for a flagged submission, add --accept STUDENT or --accept-all.");
+    }
+
+    graded.extend(job.grader.missing(&graded));
+    let text = match sheet {
+        Some(sheet) => sheet.fill(&gradebook)?,
+        None => format_grades(args, &job, &graded, &gradebook),
+    };
+    print(format_args!("{text}"));
+
+    let has_failures = listed_answers(&graded, columns).iter().any(|row| !row.graded.passed());
+    Ok(exit_status(has_failures, false))
+}
+
+/// Grades one student's upload for Gradescope. Even a score of zero counts as success.
+fn grade_upload(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
+    let uploaders = gradescope::uploaders(&args.answers)?;
+    job.grader.set_uploaders(uploaders.clone());
+
+    // Gradescope's container only has enough memory for one worker, however many cores it sees.
+    let mut graded = job.run(1)?;
+    args.adjustments.accept_in_upload(&mut graded, &uploaders);
+
+    let gradebook = job.summarize(&graded);
+    if gradebook.records.iter().filter(|record| record.identity.is_unique()).count() > 1 {
+        warn("These files come from several students, but --gradescope counts them as one.");
+    }
+
+    let assignment = job.assignment.ok_or("--gradescope requires --assignment.")?;
+    let results = gradescope_results(&graded, &job.class.skipped, &assignment, &job.values);
+    print(format_args!("{results:#}\n"));
+    Ok(ExitCode::SUCCESS)
+}
+
+fn format_grades(
+    args: &GradeArgs,
+    job: &GradingJob,
+    graded: &[GradedSubmission],
+    gradebook: &Gradebook,
+) -> String {
+    let columns = &job.class.columns;
+    let style = CsvStyle { delimiter: job.class.delimiter, decimal_comma: args.decimal_comma };
+
+    match args {
+        GradeArgs { students: true, json: true, .. } => format!("{:#}\n", gradebook.to_json()),
+        GradeArgs { students: true, csv: true, .. } => gradebook.to_csv(style),
+        GradeArgs { students: true, .. } => table::students(gradebook),
+        GradeArgs { json: true, .. } => {
+            format!("{:#}\n", submissions_as_json(graded, columns, &job.values))
+        }
+        GradeArgs { csv: true, .. } => submissions_as_csv(graded, columns, &job.values, style),
+        GradeArgs { .. } => table::report(&listed_answers(graded, columns), gradebook),
+    }
+}
+
+impl GradingJob {
+    fn load(args: &GradeArgs, output_file: Option<&Path>) -> Result<Self, String> {
+        let (class, mut assignment) =
+            sources::collect(&args.answers, args.assignment.as_deref(), output_file)?;
+        if let Some(source) = &args.assignment {
+            assignment =
+                Some(read_assignment(source).map_err(|error| format!("{source}: {error}"))?);
+        }
+
+        let mut challenges = Vec::new();
+        for file in &args.challenges {
+            challenges.push(Rc::new(files::parse(file, Challenge::parse)?));
+        }
+
+        let grader = match &mut assignment {
+            Some(assignment) => {
+                let parts = challenges.iter().map(|challenge| Part::Own(challenge.text.clone()));
+                assignment.parts.extend(parts);
+
+                let source = args.assignment.as_deref().unwrap_or("the assignment");
+                SubmissionGrader::of(assignment).map_err(|error| format!("{source}: {error}"))?
+            }
+            None => SubmissionGrader::new(challenges),
+        };
+
+        let tasks = assignment.as_ref().map(assigned_tasks).unwrap_or_default();
+        let values = args.adjustments.point_values(&tasks)?;
+        Ok(Self { class, assignment, grader, values })
+    }
+
+    /// Grades every submission, testing up to `workers` programs at a time.
+    fn run(&mut self, workers: usize) -> Result<Vec<GradedSubmission>, String> {
+        let progress = Progress::begin();
+        let submissions = &self.class.answers;
+        self.grader.identify(&self.class);
+
+        let programs = self.grader.trials(submissions);
+        let verdicts = trials::play_all(&programs, workers, &progress)?;
+        if verdicts.len() < programs.len() {
+            let total = counted(programs.len() as u64, "program", "programs");
+            return Err(interruption_error(verdicts.len(), &total));
+        }
+        for (program, verdict) in verdicts {
+            self.grader.learn(program, verdict);
+        }
+
+        let mut graded = Vec::new();
+        for (number, submission) in (1..).zip(submissions) {
+            if interrupt::is_requested() {
+                let total = counted(submissions.len() as u64, "submission", "submissions");
+                return Err(interruption_error(graded.len(), &total));
+            }
+
+            progress.say(format_args!("grading submission {number} of {}", submissions.len()));
+            graded.push(self.grader.begin(submission).finish());
+        }
+        Ok(graded)
+    }
+
+    /// Builds the gradebook and prints its warnings.
+    fn summarize(&self, graded: &[GradedSubmission]) -> Gradebook {
+        let assignment = self.assignment.as_ref();
+        let gradebook = Gradebook::new(graded, &self.class.columns, assignment, &self.values);
+        for warning in gradebook.warnings() {
+            warn(&warning);
+        }
+        gradebook
+    }
+}
+
+/// Partial grades would make the remaining students look as if they hadn't submitted anything.
+fn interruption_error(finished: usize, total: &str) -> String {
+    let finished = grouped(finished as u64);
+    format!("Grading was interrupted after {finished} of {total}. No grades were written.")
+}
+
+/// Prints a line to standard error. It may quote a student, so control characters are removed.
+fn warn(message: &str) {
+    try_print_error(format_args!("{}", table::printable(message)));
+}
+
+fn read_assignment(link_or_file: &str) -> Result<Assignment, String> {
+    let text = if sources::is_link(link_or_file) {
+        link_or_file.to_string()
+    } else {
+        files::read(link_or_file.as_ref())?
+    };
+    if text.contains(ANSWER_MARK) {
+        Err("this is a submission, not an assignment".to_string())
+    } else if text.contains(ASSIGNMENT_MARK) {
+        Assignment::parse(&text).map_err(|why| why.to_string())
+    } else {
+        // The file is a single challenge.
+        Ok(Assignment { parts: vec![Part::Own(text)], ..Assignment::default() })
+    }
+}

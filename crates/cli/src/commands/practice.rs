@@ -1,0 +1,99 @@
+//! `kvorum practice`: prints generated problems as a worksheet or as JSON.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use kvorum_practice::{
+    DEFAULT_COUNT, Error, FIRST_VERSION, Kinds, MAX_COUNT, Problem, ProblemSet, VERSION,
+};
+
+use crate::output::exit::CommandResult;
+use crate::output::{say, try_print_error};
+
+/// A random seed stays below this limit so that it's easy to type again.
+const RANDOM_SEED_LIMIT: u64 = 1_000_000;
+
+#[derive(Args, Debug)]
+pub(crate) struct PracticeArgs {
+    /// Generate the problems from this seed
+    ///
+    /// If you don't give a seed, Kvorum picks one at random and prints it to standard error.
+    #[arg(long, value_name = "NUMBER", allow_negative_numbers = true)]
+    seed: Option<u64>,
+    /// Use this version of the problem generator
+    ///
+    /// Version 2 has more scenarios and is used unless you give a seed. With a seed, the default is
+    /// version 1, so that commands you saved earlier still print the same problems.
+    #[arg(long, value_name = "VERSION")]
+    #[arg(value_parser = parse_generator, allow_negative_numbers = true)]
+    generator: Option<u32>,
+    /// Generate this many problems
+    ///
+    /// The count must be between 1 and 10,000.
+    #[arg(long, value_name = "NUMBER", default_value_t = DEFAULT_COUNT)]
+    #[arg(value_parser = parse_count, allow_negative_numbers = true)]
+    count: u32,
+    /// Include only these kinds of problem, separated by commas
+    ///
+    /// By default, the worksheet mixes all six kinds:
+    ///
+    ///   vote      Decide how a node responds to a RequestVote.
+    ///   append    Update a node's log when an AppendEntries arrives.
+    ///   leader    Handle a follower's reply and decide what is committed.
+    ///   winners   Mark the nodes that can win the next election.
+    ///   safe      Mark the entries that can never be lost.
+    ///   possible  Decide whether Raft could have produced a set of logs.
+    #[arg(long, default_value = "mixed", value_parser = Kinds::parse, verbatim_doc_comment)]
+    kinds: Kinds,
+    /// Print JSON instead of a worksheet
+    ///
+    /// Each line of the output is one JSON object that contains a problem and its answer. The
+    /// fields are named as in Figure 2 of the Raft paper.
+    #[arg(long)]
+    json: bool,
+}
+
+fn parse_count(text: &str) -> Result<u32, Error> {
+    text.parse().ok().filter(|count| (1..=MAX_COUNT).contains(count)).ok_or(Error::InvalidCount)
+}
+
+fn parse_generator(text: &str) -> Result<u32, String> {
+    match text.parse() {
+        Ok(version @ FIRST_VERSION..=VERSION) => Ok(version),
+        _ => Err(format!("Choose a version from {FIRST_VERSION} to {VERSION}.")),
+    }
+}
+
+pub(crate) fn practice(arguments: &PracticeArgs) -> CommandResult {
+    let default_version = if arguments.seed.is_some() { FIRST_VERSION } else { VERSION };
+    let version = arguments.generator.unwrap_or(default_version);
+    let seed = match arguments.seed {
+        Some(seed) => seed,
+        None => pick_seed(version)?,
+    };
+
+    print_set(arguments, version, seed).map_err(|error| error.to_string())?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn pick_seed(version: u32) -> Result<u64, String> {
+    let random = getrandom::u64()
+        .map_err(|why| format!("Kvorum couldn't pick a seed ({why}). Choose one with --seed."))?;
+    let seed = random % RANDOM_SEED_LIMIT;
+    try_print_error(format_args!(
+        "To get these problems again, add --seed {seed} --generator {version}"
+    ));
+    Ok(seed)
+}
+
+fn print_set(arguments: &PracticeArgs, version: u32, seed: u64) -> Result<(), Error> {
+    let set = ProblemSet::with_version(version, arguments.kinds, arguments.count, seed)?;
+    if arguments.json {
+        for id in set.problem_ids() {
+            say!("{}", Problem::generate(id)?.to_json());
+        }
+    } else {
+        say!("{}", set.worksheet()?.trim_end());
+    }
+    Ok(())
+}

@@ -1,0 +1,361 @@
+//! `kvorum run` and `kvorum trace`. This file plays scripts in simulated time, and leaves real time
+//! to `real` and `storm`.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use std::{panic, thread};
+
+use clap::Args;
+use kvorum_course::{CourseFile, Rehearsal};
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Archive, Bookmark, Playground};
+use kvorum_process::lock;
+use kvorum_process::maelstrom::NodeCommand;
+use kvorum_process::simulated_time::{self, ProcessEngine};
+use kvorum_process::system::{interrupt, platform};
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_script::{Runner, Verbosity, has_program};
+use kvorum_sim::check::{Property, Violation};
+use serde_json::{Value, json};
+
+use super::serve::run_blocking;
+use crate::files::output::{OutputOption, inputs_of_command};
+use crate::files::{self, program};
+use crate::output::exit::CommandResult;
+use crate::output::{bad, good, note, report_error, say};
+use crate::real_cluster::{SaveTarget, etcd, fault_injection, nodes};
+use crate::report::checks;
+use crate::report::scripts::{ScriptOutcome, ScriptTally};
+use crate::report::wrong_step::ExplainedStep;
+
+/// How often to check whether the scripts have finished.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+#[derive(Args)]
+pub(crate) struct RunArgs {
+    /// The scripts to run
+    #[arg(required_unless_present = "storm")]
+    files: Vec<PathBuf>,
+    /// Run this JavaScript program instead of the built-in Raft in every cluster that the scripts
+    /// create
+    #[arg(long, value_name = "FILE", conflicts_with = "on")]
+    program: Option<PathBuf>,
+    /// What to run the scripts on: `kvorum` for a simulated cluster, `etcd` for real etcd
+    /// processes, or a command that starts a program that speaks Maelstrom's protocol. The default
+    /// is `kvorum`
+    #[arg(long, value_name = "ENGINE")]
+    pub(crate) on: Option<String>,
+    /// Run the program given by `--on` in simulated time. The program must ask for ticks
+    #[arg(
+        long,
+        requires = "on",
+        conflicts_with_all = ["nodes", "node_count", "latency", "patience"]
+    )]
+    simulated: bool,
+    #[command(flatten)]
+    setup: nodes::ProcessArgs,
+    /// Print a JSON object for each script or fault-injection run instead of text
+    #[arg(long)]
+    json: bool,
+    /// Print more details
+    #[arg(long, conflicts_with = "on")]
+    details: bool,
+    /// Print a link to the end of each script's run, even if the script fails
+    #[arg(long, conflicts_with = "on")]
+    link: bool,
+    /// Save the run to a file that you can open in the app. This works with a single script or with
+    /// --storm
+    #[arg(long, value_name = "FILE")]
+    save: Option<PathBuf>,
+    #[command(flatten)]
+    storm: fault_injection::StormArgs,
+}
+
+pub(crate) fn run(args: RunArgs) -> CommandResult {
+    let args = Arc::new(args);
+    let RunArgs { files, setup, storm, json, .. } = &*args;
+    let (on, save) = (args.on.as_deref(), args.save.as_deref());
+    if let Some(file) = save {
+        let of_nodes = on.map(inputs_of_command).unwrap_or_default();
+        let inputs = files.iter().chain(&args.program).chain(&setup.mapping).chain(&of_nodes);
+        OutputOption::Save.check(file, inputs)?;
+    }
+    let target = save.map_or(SaveTarget::Nowhere, SaveTarget::File);
+    let refusal = match on {
+        _ if storm.is_given() && args.simulated => {
+            "--storm cannot be used with --simulated. To inject faults in simulated time, run: \
+             kvorum swarm --on PROGRAM"
+        }
+        _ if storm.is_given() && !files.is_empty() => {
+            "Scripts cannot be used with --storm. To test a program, pass its command to --on, in \
+             quotes if it has arguments: kvorum run --on \"go run .\" --storm 60s"
+        }
+        _ if storm.is_given() => {
+            return Ok(run_blocking(fault_injection::run(on, setup, storm, save, *json)));
+        }
+        _ if save.is_some() && files.len() > 1 => "--save works with only one script at a time.",
+        Some(_) if *json => "--json cannot be used with --on unless you also use --storm.",
+        _ if args.simulated => return run_simulated(&args, on),
+        None | Some("kvorum") if setup.is_given() => {
+            "--nodes, --latency, --patience, and --mapping only apply to real processes. Use --on \
+             to specify what to run."
+        }
+        None | Some("kvorum") => return run_simulated(&args, None),
+        Some("etcd") => return Ok(run_blocking(etcd::run(setup, files, target))),
+        Some(command) => return Ok(run_blocking(nodes::run(command, setup, files, target))),
+    };
+    Err(refusal.to_string())
+}
+
+/// Executes the scripts in simulated time, and prints a summary. `command` starts a node's process,
+/// if the nodes are processes.
+///
+/// A script can't be stopped partway, so the scripts get a thread of their own. After Ctrl-C, that
+/// thread is left running until the process exits.
+fn run_simulated(args: &Arc<RunArgs>, command: Option<&str>) -> CommandResult {
+    let engine = command
+        .map(|command| process_engine(command, args.setup.mapping.as_deref()))
+        .transpose()?;
+    let tally = Arc::new(Mutex::new(ScriptTally::default()));
+
+    let (thread_args, thread_tally) = (Arc::clone(args), Arc::clone(&tally));
+    let scripts = platform::thread_builder()
+        .spawn(move || execute_all(&thread_args, engine.as_ref(), &thread_tally))
+        .map_err(|error| format!("Couldn't start a thread for the scripts: {error}"))?;
+    while !scripts.is_finished() && !interrupt::is_requested() {
+        thread::sleep(POLL_INTERVAL);
+    }
+    if scripts.is_finished() {
+        scripts.join().unwrap_or_else(|cause| panic::resume_unwind(cause))?;
+    }
+
+    let tally = lock(&tally);
+    if !args.json {
+        say!("{}", tally.summary(&args.files));
+    } else if tally.interrupted_script(&args.files).is_some() {
+        note!("{}", tally.summary(&args.files));
+    }
+    Ok(tally.exit_status(&args.files))
+}
+
+/// Executes each script, prints its result, and adds it to `tally`.
+fn execute_all(
+    args: &RunArgs,
+    engine: Option<&Arc<ProcessEngine>>,
+    tally: &Mutex<ScriptTally>,
+) -> Result<(), String> {
+    let program = match engine {
+        Some(engine) => Some(engine.source()),
+        None => args.program.as_deref().map(program).transpose()?,
+    };
+    for file in &args.files {
+        let verbosity = if args.details { Verbosity::Details } else { Verbosity::Summary };
+        let mut runner = match &program {
+            Some(program) => Runner::with_program(verbosity, program.clone()),
+            None => Runner::new(verbosity),
+        };
+        let text = files::script(file);
+        if engine.is_some() && text.as_deref().is_ok_and(has_program) {
+            let file = file.display();
+            return Err(format!(
+                "{file}: The `program` command cannot be used with `--on`. Remove it from the \
+                 script, or leave out `--on`."
+            ));
+        }
+        let is_readable = text.is_ok();
+        if let Err(why) = &text {
+            report_error(format_args!("{}: {why}", file.display()));
+        }
+
+        let result =
+            text.and_then(|text| execute(&text, &mut runner, verbosity, program.is_some()));
+
+        // Holding the lock keeps the process from exiting while a result is half printed or saved.
+        let mut tally = lock(tally);
+        if interrupt::is_requested() {
+            break;
+        }
+        tally.add(match result {
+            Ok(()) => ScriptOutcome::Passed,
+            Err(_) if is_readable => ScriptOutcome::Failed,
+            Err(_) => ScriptOutcome::Unreadable,
+        });
+
+        let check_protocol = || {
+            let why = engine.and_then(|engine| engine.protocol_error());
+            why.map_or(Ok(()), |why| Err(format!("{}: {why}", file.display())))
+        };
+        check_protocol()?;
+        let story = runner.take_story();
+        let link = args.link.then(|| link(&runner));
+        if args.json {
+            say!("{}", report(file, &runner, &story, result.as_ref().err(), link));
+        } else if is_readable {
+            say!("{}", file.display());
+            print_story(&runner, &story);
+            print_outcome(file, &runner, &result);
+            if let Some(link) = &link {
+                say!("  {link}");
+            }
+            say!("");
+        }
+        if let Some(into) = &args.save
+            && is_readable
+        {
+            let text = match engine {
+                Some(engine) => simulated_time::trace(
+                    engine,
+                    &Recording::of(&runner),
+                    runner.run().cluster().behavior(),
+                    end(&runner),
+                ),
+                None => Archive::from(Bookmark::of(&runner)).to_string(),
+            };
+            check_protocol()?;
+            OutputOption::Save.write(into, [text])?;
+        }
+    }
+    Ok(())
+}
+
+fn print_outcome(file: &Path, runner: &Runner, result: &Result<(), String>) {
+    if let Err(why) = result {
+        say!("  {}: {}: {why}", bad("FAILED"), file.display());
+        return;
+    }
+
+    say!("  {}: ended at {}", good("ok"), runner.now());
+    // Many scripts cause a violation on purpose, so only their expectations decide the outcome.
+    if runner.violations().next().is_some() {
+        say!("  note: A violation fails a script only if you check for it with `expect holds`.");
+    }
+}
+
+/// Prints the story of a run, followed by everything that the checkers found.
+fn print_story(runner: &Runner, story: &[String]) {
+    for line in story {
+        say!("  {line}");
+    }
+    for (at, violation) in runner.violations() {
+        say!("  {} at {at}: {violation}", bad("violation"));
+    }
+    if let Some(step) = wrong_step(runner) {
+        for line in step.to_text().lines() {
+            say!("  {line}");
+        }
+    }
+    if runner.run().linearizability().undecided() > 0 {
+        let property = Property::Linearizability;
+        say!("  {property}: {}", runner.run().judgment(property));
+    }
+}
+
+/// Executes a script. The page's own code reads a lesson or a challenge, and plays a lesson; the
+/// runner then only tells the story. The page can't give either a program, so with one they are
+/// plain scripts.
+fn execute(
+    text: &str,
+    runner: &mut Runner,
+    verbosity: Verbosity,
+    has_program: bool,
+) -> Result<(), String> {
+    if has_program || !CourseFile::is_meant(text) {
+        return runner.run_script(text).map_err(|failure| failure.to_string());
+    }
+    let file = CourseFile::parse(text).map_err(|why| why.to_string())?;
+    let as_script = runner.run_script(text).map_err(|failure| failure.to_string());
+    let CourseFile::Lesson(lesson) = file else { return as_script };
+    let mut playground = Playground::new(1, 1);
+    Rehearsal::on(&lesson, &mut playground).whole()?;
+    // In a lesson, `expect` waits instead of failing.
+    as_script.or_else(|_| {
+        let recording = playground.recording();
+        let last = recording.actions.last().map_or(Time::ZERO, |timed| timed.when.at);
+        *runner = Runner::new(verbosity);
+        let mut script = String::new();
+        // Writing to a string can't fail.
+        let _ = recording.write_lines(&mut script, None);
+        script += &format!("wait {}\n", playground.now().since(last));
+        runner.run_script(&script).map_err(|failure| failure.to_string())
+    })
+}
+
+/// The engine that runs a command's processes in simulated time.
+pub(crate) fn process_engine(
+    command: &str,
+    mapping: Option<&Path>,
+) -> Result<Arc<ProcessEngine>, String> {
+    if ["etcd", "kvorum"].contains(&command) {
+        return Err(format!(
+            "`--on {command}` doesn't support ticks, which processes need in order to run in \
+             simulated time. Specify a program that asks for ticks, such as \"python3 raft.py\"."
+        ));
+    }
+    let engine =
+        || anyhow::Ok(ProcessEngine::new(NodeCommand::parse(command)?, nodes::dialect(mapping)?));
+    engine().map_err(|why| format!("{why:#}"))
+}
+
+fn end(runner: &Runner) -> Instant {
+    Instant { events: runner.run().cluster().events(), at: runner.now() }
+}
+
+/// The program's first wrong step, if a property is broken.
+fn wrong_step(runner: &Runner) -> Option<ExplainedStep> {
+    let step = runner.run().violation().and_then(|_| runner.run().wrong_step())?;
+    Some(ExplainedStep::new(&step, &Recording::of(runner), runner.run().cluster().events()))
+}
+
+fn link(runner: &Runner) -> String {
+    format!("http://127.0.0.1:8080/#{}", Bookmark::of(runner).to_fragment())
+}
+
+fn report(
+    file: &Path,
+    runner: &Runner,
+    story: &[String],
+    error: Option<&String>,
+    link: Option<String>,
+) -> Value {
+    let cluster = runner.run().cluster();
+    let mut report = json!({
+        "file": file.display().to_string(),
+        "ok": error.is_none(),
+        "error": error,
+        "ended_at_us": runner.now().as_micros(),
+        "events": cluster.events(),
+        "digest": cluster.digest().to_string(),
+        "violation": runner.run().violation().map(|(_, violation)| violation.to_string()),
+        "violations": Vec::from_iter(runner.violations().map(violation_to_json)),
+        "wrong_step": wrong_step(runner).as_ref().map(ExplainedStep::to_json),
+        "judgments": checks::to_json(&runner.run().judgments()),
+        "story": story,
+    });
+    if let Some(link) = &link {
+        report["link"] = json!(link);
+    }
+    report
+}
+
+fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
+    json!({
+        "property": violation.property.name(),
+        "at_us": at.as_micros(),
+        "how": violation.to_string(),
+    })
+}
+
+/// Prints every event of a script.
+pub(crate) fn trace(file: &Path) -> CommandResult {
+    let mut runner = Runner::new(Verbosity::Events);
+    let text = files::script(file).map_err(|why| format!("{}: {why}", file.display()))?;
+    let result = runner.run_script(&text);
+    for line in runner.take_story() {
+        say!("{line}");
+    }
+    if let Err(why) = &result {
+        note!("{}: {why}", file.display());
+    }
+    Ok(checks::exit_status(result.is_err(), false))
+}

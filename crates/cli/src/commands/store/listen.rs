@@ -1,0 +1,87 @@
+//! `--listen`: the store's routes at a second address, for other machines.
+
+use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
+
+use anyhow::{Error, Result, ensure};
+use clap::Args;
+use kvorum_server::StoreListener;
+
+use super::TokenArgs;
+use crate::system::ports::{PortFlag, listen};
+
+#[derive(Args)]
+pub(crate) struct ListenArgs {
+    /// Also serve the store's HTTP API at this address, without the app
+    ///
+    /// If other machines can reach the address, you must provide a token.
+    #[arg(long, value_name = "ADDRESS", value_parser = read_address)]
+    listen: Option<SocketAddr>,
+    #[command(flatten)]
+    token: TokenArgs,
+}
+
+impl ListenArgs {
+    pub(crate) async fn bind(&self) -> Result<Option<StoreListener>> {
+        let Some(address) = self.listen else {
+            ensure!(
+                self.token.token_file.is_none(),
+                "--token-file requires --listen, because the token only protects that address."
+            );
+            return Ok(None);
+        };
+        let token = self.token.read().map_err(Error::msg)?;
+        ensure!(
+            token.is_some() || address.ip().to_canonical().is_loopback(),
+            "Other machines can reach {address}, so the store needs a token. Set the KVORUM_TOKEN \
+             environment variable, or use --token-file to read the token from a file. You can \
+             generate a token with `openssl rand -hex 16`."
+        );
+        let listener = listen(address, PortFlag::Listen).await?;
+        Ok(Some(StoreListener { listener, token }))
+    }
+
+    /// The port of the page: the wanted one, unless the store takes that.
+    pub(crate) fn page_port(&self, wanted: u16) -> u16 {
+        let is_taken = self.listen.is_some_and(|address| {
+            let has_loopback = address.ip().is_unspecified() || address.ip() == Ipv4Addr::LOCALHOST;
+            has_loopback && address.port() == wanted && wanted != 0
+        });
+        if is_taken { other_than(wanted) } else { wanted }
+    }
+}
+
+/// The port that the app moves to when the store takes this one.
+const fn other_than(port: u16) -> u16 {
+    if port == 8090 { 8080 } else { 8090 }
+}
+
+/// Reads a host and a port. As in Go, `:8080` means all addresses of this machine.
+fn read_address(text: &str) -> Result<SocketAddr, &'static str> {
+    let text = text.trim_start_matches("http://").trim_end_matches('/');
+    let host = if text.starts_with(':') { "0.0.0.0" } else { "" };
+    let addresses = format!("{host}{text}").to_socket_addrs().into_iter().flatten();
+    addresses
+        .min_by_key(SocketAddr::is_ipv6)
+        .ok_or("expected this machine's address and a port, such as 10.0.0.1:8080 or 0.0.0.0:8080")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_page_moves_only_if_the_store_takes_its_address() {
+        for (text, port) in [
+            (":8080", 8090),
+            ("[::]:8080", 8090),
+            ("http://localhost:8080/", 8090),
+            ("10.0.0.1:8080", 8080),
+            ("0.0.0.0:9000", 8080),
+        ] {
+            let listen = Some(read_address(text).unwrap());
+            let args = ListenArgs { listen, token: TokenArgs { token_file: None } };
+            assert_eq!(args.page_port(8080), port, "{text}");
+        }
+        assert!(read_address("8080").is_err() && read_address("10.0.0.1").is_err());
+    }
+}

@@ -1,0 +1,116 @@
+//! `kvorum load`.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, IsTerminal, Read};
+use std::path::Path;
+use std::process::ExitCode;
+
+use axum::http::Method;
+use futures_util::{StreamExt, stream};
+use kvorum_determinism::text::counts::{counted, grouped};
+use kvorum_playground::view::excerpt;
+use kvorum_process::system::interrupt;
+use kvorum_raft::store::{Key, Value};
+use serde_json::json;
+
+use super::TokenArgs;
+use super::client::{StoreClient, block_on};
+use super::code_pages::find_garbled;
+use super::lines::{self, MAX_DUMP_BYTES};
+use crate::files;
+use crate::output::exit::CommandResult;
+use crate::output::{Progress, note, say};
+
+/// Writes that are open at the same time share a sync.
+const CONNECTIONS: usize = 64;
+
+const PROGRESS_UPDATES: usize = 200;
+const MAX_EXAMPLE_CHARS: usize = 60;
+
+pub(crate) fn load(url: &str, file: Option<&Path>, token: &TokenArgs) -> CommandResult {
+    let client = StoreClient::new(url, token)?;
+    let file = file.filter(|file| *file != Path::new("-"));
+    let name = file.unwrap_or(Path::new("standard input"));
+    let entries = read(file)
+        .and_then(|bytes| lines::parse(&files::into_text(name, bytes)?))
+        .map_err(|why| format!("{}: {why}. Nothing was loaded.", name.display()))?;
+    warn_if_garbled(&entries);
+
+    block_on(set_all(&client, &entries))?;
+    say!("Loaded {}.", counted(entries.len() as u64, "key", "keys"));
+    Ok(ExitCode::SUCCESS)
+}
+
+fn read(file: Option<&Path>) -> Result<Vec<u8>, String> {
+    let unreadable = |error| format!("can't be read: {error}");
+    let source: Box<dyn Read> = match file {
+        Some(file) => Box::new(File::open(file).map_err(unreadable)?),
+        None if io::stdin().is_terminal() => {
+            return Err("pipe a dump into this command, or specify a file".into());
+        }
+        None => Box::new(io::stdin()),
+    };
+    let mut bytes = Vec::new();
+    source.take(MAX_DUMP_BYTES as u64 + 1).read_to_end(&mut bytes).map_err(unreadable)?;
+    if bytes.len() > MAX_DUMP_BYTES {
+        return Err(format!("a dump can't be larger than {} MB", MAX_DUMP_BYTES / 1_000_000));
+    }
+    Ok(bytes)
+}
+
+/// This is only a warning, because a store may really contain such text.
+fn warn_if_garbled(entries: &BTreeMap<Key, Value>) {
+    let texts = entries.iter().flat_map(|(key, value)| [key.as_str(), value.as_str()]);
+    let Some(garbled) = find_garbled(texts) else { return };
+
+    note!(
+        "warning: This dump looks garbled. For example, {:?} was probably {:?}. Windows PowerShell \
+         can cause this when you save a dump with `>`. Kvorum is loading the text as it is. To get \
+         an intact copy, dump the original store again with `--output FILE`.",
+        excerpt(&garbled.text, MAX_EXAMPLE_CHARS),
+        excerpt(&garbled.original, MAX_EXAMPLE_CHARS)
+    );
+}
+
+async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result<(), String> {
+    client.ask(Method::GET, "/cluster", String::new()).await?;
+    interrupt::catch().map_err(|error| format!("Couldn't set up Ctrl-C: {error}"))?;
+
+    // After Ctrl-C, the writes in flight are allowed to finish so that the final count is exact.
+    let writes = entries.iter().take_while(|_| !interrupt::is_requested()).map(|(key, value)| {
+        client.ask(Method::POST, "/set", json!({ "key": key, "value": value }).to_string())
+    });
+    let mut responses = stream::iter(writes).buffer_unordered(CONNECTIONS);
+
+    let progress = Progress::begin();
+    let total = entries.len();
+    let mut loaded = 0;
+    while let Some(response) = responses.next().await {
+        if let Err(error) = response {
+            let count = key_count(loaded, total);
+            return Err(format!(
+                "{error}\nAt least {count} were loaded. You can load the same dump again."
+            ));
+        }
+
+        loaded += 1;
+        if loaded % total.div_ceil(PROGRESS_UPDATES) == 0 {
+            progress
+                .bar(loaded as f64 / total as f64, format_args!("{}", key_count(loaded, total)));
+        }
+    }
+
+    if loaded < total {
+        let count = key_count(loaded, total);
+        return Err(format!(
+            "Loading was interrupted after {count}. To finish, load the same dump again."
+        ));
+    }
+    Ok(())
+}
+
+/// Formats a count such as `120 of 5,000 keys`.
+fn key_count(loaded: usize, total: usize) -> String {
+    format!("{} of {}", grouped(loaded as u64), counted(total as u64, "key", "keys"))
+}

@@ -1,0 +1,14 @@
+//! Kvorum as a store: `--listen` with its token, and `kvorum dump` and `kvorum load`.
+
+mod client;
+mod code_pages;
+pub(crate) mod dump;
+mod lines;
+mod listen;
+pub(crate) mod load;
+mod token;
+
+pub(crate) use dump::{dump, salvage};
+pub(crate) use listen::ListenArgs;
+pub(crate) use load::load;
+pub(crate) use token::TokenArgs;

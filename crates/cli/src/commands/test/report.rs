@@ -1,0 +1,177 @@
+//! The result of `kvorum test`, whichever clock it used.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::{Contradiction, ContraryFact};
+use kvorum_process::fault_injection::Performance;
+use kvorum_search::{Fault, Size};
+use kvorum_sim::check::{Judgments, MissingEvidence, evidence_of};
+use kvorum_sim::program::layout::Layout;
+use kvorum_sim::program::module::Part;
+use serde_json::Value;
+
+use super::narration::Stall;
+use crate::files;
+use crate::files::output::OutputOption;
+use crate::report::checks;
+use crate::report::wrong_step::{ExplainedStep, SourceLine};
+
+/// How many of the last faults of a storm are shown. Of a shrunk run, any action can be the cause.
+const MAX_FAULTS: usize = 8;
+
+#[derive(Default)]
+pub(super) struct TestReport {
+    pub(super) target: String,
+    /// The part of a lab that the report is about.
+    pub(super) part: Option<Part>,
+    /// Whether the target is a file of JavaScript.
+    pub(super) is_javascript: bool,
+    pub(super) clock: Clock,
+    pub(super) seed: u64,
+    /// How much was tested, in words and as the fields of a JSON object.
+    pub(super) extent: (String, Value),
+    /// The number of runs in simulated time.
+    pub(super) runs: u64,
+    pub(super) faults: BTreeMap<Fault, u64>,
+    /// `None` in simulated time.
+    pub(super) performance: Option<Performance>,
+    pub(super) judgments: Judgments,
+    /// The runs whose linearizability was left undecided.
+    pub(super) undecided_runs: u64,
+    pub(super) failure: Option<Failure>,
+    /// Why a test without a failure does not pass.
+    pub(super) inconclusive: Option<MissingEvidence>,
+    /// Set if a search of a lab found something other than an ordinary failure.
+    pub(super) lab_finding: Option<LabFinding>,
+    /// The first step that Raft forbids. Without a failure, it is a warning.
+    pub(super) wrong_step: Option<ExplainedStep>,
+    /// Whether a wrong step fails the test by itself.
+    pub(super) is_strict: bool,
+    pub(super) layout: Option<Layout>,
+    /// The lines that no run has reached. `None` if that is unknown, or a failure has ended the
+    /// test.
+    pub(super) unreached_lines: Option<Vec<SourceLine>>,
+    pub(super) notes: Vec<String>,
+    pub(super) recording: Option<PathBuf>,
+    /// The command that plays the same faults again.
+    pub(super) repeat: String,
+}
+
+/// A result of searching a lab that can't simply be reported as a pass or a failure.
+#[derive(PartialEq, Eq)]
+pub(super) enum LabFinding {
+    /// Kvorum can't run the lab, for the given reason.
+    NotUnderstood(String),
+    /// A loop spins without sleeping. The search is repeated with a sleep added to the loop.
+    BusyLoop,
+    /// The violation rests only on Kvorum's guess about which fields hold the log. The search is
+    /// repeated without reading the log.
+    Unconfirmed,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Clock {
+    #[default]
+    Simulated,
+    Real,
+}
+
+impl fmt::Display for Clock {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if *self == Self::Real { "real" } else { "simulated" })
+    }
+}
+
+/// The first violation of a property.
+pub(super) struct Failure {
+    pub(super) property: &'static str,
+    pub(super) at: Time,
+    /// The description, without the property's name.
+    pub(super) how: String,
+    /// The actions and facts that show it, in the order of time.
+    pub(super) events: Vec<KeyEvent>,
+    /// How many actions before these are left out.
+    pub(super) earlier_actions: usize,
+    /// The sizes of the run before and after shrinking.
+    pub(super) sizes: Option<(Size, Size)>,
+    pub(super) stall: Option<Stall>,
+}
+
+pub(super) struct KeyEvent {
+    pub(super) at: Option<Time>,
+    pub(super) text: String,
+}
+
+impl Failure {
+    /// Takes the last `actions` up to the violation, and the facts of the property's contradiction.
+    pub(super) fn new(
+        violation: (&'static str, Time, &str),
+        mut actions: Vec<(Time, String)>,
+        contradictions: &[Contradiction],
+    ) -> Self {
+        actions.retain(|(time, _)| *time <= violation.1);
+        let earlier_actions = actions.len().saturating_sub(MAX_FAULTS);
+        let last = actions.split_off(earlier_actions);
+        Self { earlier_actions, ..Self::with_all(violation, last, contradictions) }
+    }
+
+    /// The same with all `actions`.
+    pub(super) fn with_all(
+        (property, at, how): (&'static str, Time, &str),
+        actions: Vec<(Time, String)>,
+        contradictions: &[Contradiction],
+    ) -> Self {
+        let contradiction = contradictions.iter().filter(|it| it.property == property);
+        let fact = |ContraryFact { title, made_by }: &ContraryFact| (made_by.at, title.clone());
+        let facts = contradiction.flat_map(|it| &it.facts).map(fact);
+        let events = actions.into_iter().chain(facts);
+        let mut events: Vec<_> = events.map(|(at, text)| KeyEvent { at: Some(at), text }).collect();
+        events.sort_by_key(|event| event.at);
+        let how = evidence_of(property, how).to_owned();
+        Self { property, at, how, events, earlier_actions: 0, sizes: None, stall: None }
+    }
+}
+
+impl TestReport {
+    /// Saves the run in the file of `--save`, or else in a new file with this stem and extension.
+    /// If that fails, the result is still worth printing, so the error becomes a note.
+    pub(super) fn save(&mut self, text: &str, chosen: Option<&Path>, stem: &str, extension: &str) {
+        let file = chosen.map_or_else(|| files::name_for(text, stem, extension), Path::to_path_buf);
+        match OutputOption::Save.write(&file, [text]) {
+            Ok(()) => self.recording = Some(file),
+            Err(why) => self.notes.push(why),
+        }
+    }
+
+    /// The command that shows the saved run on the page.
+    pub(super) fn open_command(&self) -> Option<String> {
+        let file = self.recording.as_ref()?.to_string_lossy();
+        let mut command = format!("kvorum open {}", crate::output::quoted(&file));
+        // With the target, the command plays the same actions on the code as it is by then.
+        if self.part.is_some() || self.is_javascript {
+            command += &format!(" --program {}", crate::output::quoted(&self.target));
+        }
+        Some(command)
+    }
+
+    /// The forbidden step of a test in which no property broke.
+    pub(super) fn warning(&self) -> Option<&ExplainedStep> {
+        self.wrong_step.as_ref().filter(|_| self.failure.is_none())
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.failure.is_some() || self.is_strict && self.wrong_step.is_some()
+    }
+
+    pub(super) fn has_passed(&self) -> bool {
+        !self.has_failed() && self.inconclusive.is_none()
+    }
+
+    pub(super) fn exit_status(&self) -> ExitCode {
+        checks::exit_status(self.has_failed(), self.inconclusive.is_some())
+    }
+}
