@@ -5,7 +5,7 @@
 //! itself, such as `cargo install`. Debug builds serve the app from `dist/`, and crates that use
 //! Kvorum as a library don't need the app at all. Those crates would still have to compile this
 //! script's dependencies, so it has none. Instead, it runs Cargo again and lets
-//! `xtask/src/build.rs` do the work.
+//! `xtask/src/app/build.rs` do the work.
 //!
 //! The tests for this script are in `tests/library/page_inside.rs`.
 

@@ -1,5 +1,5 @@
 //! The parts that a development server is still building while the page is in use
-//! (`xtask/src/serve`).
+//! (`xtask/src/tasks/serve`).
 //!
 //! A release has none of the marker elements, so nothing here waits in a release.
 

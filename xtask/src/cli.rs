@@ -6,12 +6,13 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::{Parser, Subcommand};
 
-use crate::tools::own::OwnTool;
-use crate::tools::{Toolbox, exec};
-use crate::{
-    bench, build, class, code, etcd, fuzz, interrupt, monkey, mutations, postprocess, repository,
-    screenshots, serve, test, windows,
+use crate::app::{build, lazy_assets, postprocess};
+use crate::tasks::{
+    bench, class, etcd, fuzz, monkey, mutations, screenshots, serve, test, windows,
 };
+use crate::tools::workspace_tools::OwnTool;
+use crate::tools::{Toolbox, exec};
+use crate::{interrupt, repository};
 
 #[derive(Parser)]
 #[command(name = "cargo xtask", bin_name = "cargo xtask")]
@@ -187,7 +188,7 @@ pub fn run() -> Result<()> {
         }
         Command::Screenshots { no_build, accept } => screenshots::run(&root, no_build, accept),
         Command::Postprocess => postprocess::run(&root),
-        Command::Engine => code::deliver(&root),
+        Command::Engine => lazy_assets::deliver(&root),
         Command::Page { into } => build::packed_page(&root, &into),
     }
 }

@@ -3,37 +3,27 @@
 //! and a browser.
 //!
 //! Start reading at `cli.rs`, which defines the subcommands and dispatches them to their modules.
-//! The code that finds and installs external tools is in `tools/`.
+//!
+//! - `tasks/` has a module for each task, such as `test` and `serve`.
+//! - `app/` builds the browser app.
+//! - `tools/` finds and installs external tools.
+//! - `output/` prints a task's progress.
+//! - `install_check.rs` checks that `cargo install` works.
 //!
 //! No task can start until this crate has compiled, so it keeps its dependencies small. Anything
-//! that needs a large library lives in a separate tool that's built on demand (see `tools/own.rs`).
-//! The public API exists for one of those tools, `xtask/release`. This crate also has its own Cargo
-//! profile, `chores`, which gives it a separate build folder so that it doesn't have to wait for
-//! other builds to finish.
+//! that needs a large library lives in a separate tool that's built on demand (see
+//! `tools/workspace_tools.rs`). The public API exists for one of those tools, `xtask/release`. This
+//! crate also has its own Cargo profile, `chores`, which gives it a separate build folder so that
+//! it doesn't have to wait for other builds to finish.
 #![cfg(any(unix, windows))]
 
-mod bench;
-pub mod build;
-mod bundle;
-mod class;
+pub mod app;
 pub mod cli;
-pub mod code;
-pub mod content;
-mod etcd;
-mod fuzz;
-pub mod installed;
+pub mod install_check;
 mod interrupt;
-mod monkey;
-mod mutations;
-mod output_prefix;
-pub mod postprocess;
-mod screenshots;
-mod serve;
-mod steps;
-mod test;
+mod output;
+mod tasks;
 pub mod tools;
-mod watcher;
-mod windows;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

@@ -6,5 +6,5 @@
 //! To avoid that, they all select this package too, which enables every feature that any of them
 //! needs.
 //!
-//! If a feature is missing from this package, a test in `xtask/src/test/sets.rs` tells you which
-//! one.
+//! If a feature is missing from this package, a test in `xtask/src/tasks/test/sets.rs` tells you
+//! which one.

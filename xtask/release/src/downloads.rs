@@ -16,10 +16,10 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 use kvorum_handout::Content;
 use time::OffsetDateTime;
-use xtask::build::release_page;
-use xtask::content::digest;
-use xtask::installed;
-use xtask::postprocess::ACTIVE_CSP;
+use xtask::app::build::release_page;
+use xtask::app::files::digest;
+use xtask::app::postprocess::ACTIVE_CSP;
+use xtask::install_check;
 use xtask::tools::{Toolbox, git, output, prerequisites, run as run_command};
 
 use crate::archive::Archive;
@@ -70,7 +70,7 @@ pub(crate) struct Options {
 
 pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     if options.check_install {
-        return installed::check(root);
+        return install_check::check(root);
     }
     // Fail early, before the builds that take minutes.
     let time = time_of_commit(root)?;

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use serde_json::Value;
 use spdx::{Expression, LicenseId, Licensee, ParseMode};
-use xtask::code::editor;
+use xtask::app::lazy_assets::editor;
 use xtask::tools::{Toolbox, output};
 
 /// The name of the generated file.

@@ -7,8 +7,8 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use super::{Toolbox, own, words_of};
-use crate::output_prefix::{PrefixedOutput, Verbosity};
+use super::{Toolbox, words_of, workspace_tools};
+use crate::output::prefix::{PrefixedOutput, Verbosity};
 
 const PROGRAMS: [&str; 2] = ["wasm-bindgen", "wasm-bindgen-test-runner"];
 
@@ -26,7 +26,7 @@ pub(super) fn build(toolbox: &Toolbox, log: &PrefixedOutput) -> Result<()> {
 }
 
 pub(crate) fn command(toolbox: &Toolbox) -> Result<Command> {
-    let mut command = own::cargo(toolbox, "build")?;
+    let mut command = workspace_tools::cargo(toolbox, "build")?;
     command.args(PROGRAMS.iter().flat_map(|program| ["--bin", program]));
     Ok(command)
 }

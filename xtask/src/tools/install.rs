@@ -12,7 +12,7 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result};
 
-use crate::output_prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::{PrefixedOutput, Verbosity};
 use crate::tools::output;
 use crate::tools::system::{self, Package, is_root};
 use crate::tools::tool::{Recipe, Source, Tool};

@@ -11,12 +11,12 @@ mod catalog;
 pub(crate) mod draft;
 mod install;
 pub(crate) mod other_browsers;
-pub(crate) mod own;
 pub mod prerequisites;
 mod proxy;
 pub mod rust;
 pub(crate) mod system;
 mod tool;
+pub(crate) mod workspace_tools;
 
 use std::env;
 use std::ffi::OsString;
@@ -34,7 +34,7 @@ pub use self::catalog::{esbuild, wasm_opt};
 pub use self::rust::WASM_TARGET;
 pub(crate) use self::rust::WINDOWS_TARGET;
 use self::tool::Tool;
-use crate::output_prefix::command_line;
+use crate::output::prefix::command_line;
 
 /// Runs commands in the repository with the tools first on the PATH.
 #[derive(Clone)]

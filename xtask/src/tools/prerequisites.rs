@@ -12,7 +12,7 @@ use super::rust::RustPart;
 use super::system::{self, Package};
 use super::tool::{Source, Tool};
 use super::{Toolbox, WASM_TARGET, WINDOWS_TARGET, bindgen, catalog, draft, install};
-use crate::output_prefix::PrefixedOutput;
+use crate::output::prefix::PrefixedOutput;
 
 /// The C compiler that links for [`WINDOWS_TARGET`].
 pub(crate) const WINDOWS_LINKER: &str = "x86_64-w64-mingw32-gcc";

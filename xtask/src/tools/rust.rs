@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use anyhow::{Result, ensure};
 
 use super::{output, words_of};
-use crate::output_prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::{PrefixedOutput, Verbosity};
 
 pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub(crate) const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";

@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 
 use super::{install, words_of};
-use crate::output_prefix::PrefixedOutput;
+use crate::output::prefix::PrefixedOutput;
 
 const MIN_GO_MINOR: u32 = 24;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
-use xtask::content::{fingerprint, linked_files, replace_once};
+use xtask::app::files::{fingerprint, linked_files, replace_once};
 use xtask::tools::{Toolbox, run as run_command};
 
 /// Minifies the styles and scripts that the page links, and updates the links to their new

@@ -15,9 +15,9 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
-use xtask::code;
-use xtask::content::{add_to_head, replace_once};
-use xtask::postprocess::{ACTIVE_CSP, FIRST_PICTURE};
+use xtask::app::files::{add_to_head, replace_once};
+use xtask::app::lazy_assets;
+use xtask::app::postprocess::{ACTIVE_CSP, FIRST_PICTURE};
 use xtask::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
 
 use crate::licences::{self, FILE};
@@ -67,7 +67,7 @@ fn release(root: &Path, folder: &Path, page: &str, minification: Minification) -
     if minification == Minification::Yes {
         page = minify::release(&toolbox, folder, &page)?;
     }
-    page = code::add_to_release(&toolbox, folder, &page)?;
+    page = lazy_assets::add_to_release(&toolbox, folder, &page)?;
     page = with_first_picture(root, &page)?;
     let licences =
         licences::page(&toolbox, &["page", "kvorum-js-wasm", "kvorum-go-wasm"], WASM_TARGET)?;

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use serde_json::json;
-use xtask::content::{add_to_head, digest, fingerprint, replace_once};
+use xtask::app::files::{add_to_head, digest, fingerprint, replace_once};
 
 const PAGE: &str = "index.html";
 const WORKER: &str = "service-worker.js";

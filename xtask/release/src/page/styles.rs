@@ -9,7 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
-use xtask::content::{fingerprint, linked_files};
+use xtask::app::files::{fingerprint, linked_files};
 
 /// The file stems of the styles that only the second part of the module needs.
 const LATER: &[&str] = &[

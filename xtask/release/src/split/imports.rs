@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{ImportSection, Module, RawSection};
 use wasmparser::{Parser, Payload};
-use xtask::content::replace_once;
+use xtask::app::files::replace_once;
 
 /// Returns the module and its glue with numbers for names. The numbers follow the order of the
 /// names, so the same glue always gives the same result, and the hash in its file name stays valid.

@@ -22,7 +22,7 @@ use std::path::Path;
 use std::{fs, io, panic, process, thread};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use xtask::content::{add_to_head, fingerprint, linked_files};
+use xtask::app::files::{add_to_head, fingerprint, linked_files};
 use xtask::tools::{Toolbox, WASM_TARGET, run as run_command, rust, wasm_opt};
 
 use crate::split::graph::Graph;

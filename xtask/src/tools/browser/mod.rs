@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use self::installations::{HEADLESS_SHELL, Installation, is_snap, major_version};
 use super::tool::cache;
 use super::{Toolbox, install, system};
-use crate::output_prefix::{PrefixedOutput, Verbosity};
+use crate::output::prefix::{PrefixedOutput, Verbosity};
 
 /// The package and the binary of `xtask/chromedriver`.
 pub(crate) const DOWNLOADER: &str = "fetch-driver";

@@ -1,0 +1,64 @@
+//! `cargo xtask screenshots`: takes pictures of the release page in known states, in
+//! target/screenshots/, and those for the documents, in docs/. With `--accept` it instead updates
+//! those in tests/data/pictures/, with which the end-to-end tests compare the page.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+
+use crate::app::build::release_page;
+use crate::output::steps::Steps;
+use crate::tasks::test::commands::{driven, measurement};
+use crate::tools::{prerequisites, run as run_command};
+
+/// The documents' pictures: their names in target/screenshots/ and in docs/.
+const DOCUMENTS: [(&str, &str); 12] = [
+    ("film.gif", "kvorum.gif"),
+    ("first-screen-1440x900-light.png", "kvorum-light.png"),
+    ("etcd-1280x720-light.png", "etcd-light.png"),
+    ("partition-1280x720-light.png", "learn/partition.png"),
+    ("a-famous-run-1280x720-light.png", "learn/counterexample.png"),
+    ("a-failed-stage-1280x720-light.png", "learn/build-it.png"),
+    ("the-comparison-1280x720-light.png", "learn/protocols.png"),
+    ("a-question-1280x720-light.png", "teach/question.png"),
+    ("a-challenge-1280x720-light.png", "teach/challenge.png"),
+    ("projector-1280x720-light.png", "teach/projector.png"),
+    ("the-blackboard-1280x720-light.png", "teach/blackboard.png"),
+    ("the-desk-1280x720-light.png", "teach/desk.png"),
+];
+
+pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
+    let steps = Steps::new(if no_build { 2 } else { 3 });
+    let (toolbox, browser) = steps.run("set up tools", || prerequisites::to_drive(root))?;
+    if !no_build {
+        steps.run("build the app for release in dist/", || release_page(&toolbox))?;
+    }
+    if accept {
+        steps.run("update the reference screenshots in tests/data/pictures/", || {
+            let mut command = driven(&toolbox, &browser)?;
+            command.args(["--test", "e2e", "--", "known_states_look", "--nocapture"]);
+            run_command(command.env("KVORUM_ACCEPT", "yes"))
+        })?;
+    } else {
+        let folder = root.join("target/screenshots");
+        steps.run("save screenshots to target/screenshots/ and docs/", || {
+            let mut command = driven(&toolbox, &browser)?;
+            command.args(measurement("screenshots")).env("KVORUM_PICTURES", &folder);
+            run_command(command.env("ETCD", toolbox.file("etcd")?))?;
+            publish(&folder, &root.join("docs"))
+        })?;
+    }
+    steps.finish();
+    Ok(())
+}
+
+fn publish(folder: &Path, docs: &Path) -> Result<()> {
+    fs::create_dir_all(docs).context("Couldn't create docs/.")?;
+    for (from, to) in DOCUMENTS {
+        let size = fs::copy(folder.join(from), docs.join(to))
+            .with_context(|| format!("Couldn't copy {from} to docs/{to}."))?;
+        println!("{:>4} kB docs/{to}", size / 1_000);
+    }
+    Ok(())
+}

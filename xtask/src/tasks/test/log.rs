@@ -1,0 +1,152 @@
+//! The output of a step. All of it goes into a file; the terminal gets the progress, and the
+//! failures.
+
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Error, Result};
+
+use super::failures::{self, Failure, failed_test};
+use super::step::Step;
+use crate::output::prefix::{ask_for_progress, for_each_line, progress, visible_text};
+
+/// The minimum time between two lines of progress.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
+/// A longer message is shown without its middle.
+const MAX_MESSAGE_LINES: usize = 40;
+const MAX_LINE_LETTERS: usize = 500;
+
+pub(super) struct StepLog {
+    step: Step,
+    path: PathBuf,
+    file: File,
+    lines: Vec<String>,
+    passed_tests: u64,
+    last_progress: Instant,
+}
+
+impl StepLog {
+    pub(super) fn create(step: Step, folder: &Path) -> Result<Self> {
+        let path = folder.join(format!("{}.log", step.name()));
+        let file = fs::create_dir_all(folder)
+            .and_then(|()| File::create(&path))
+            .with_context(|| format!("Couldn't write {}.", path.display()))?;
+        Ok(Self {
+            step,
+            path,
+            file,
+            lines: Vec::new(),
+            passed_tests: 0,
+            last_progress: Instant::now(),
+        })
+    }
+
+    pub(super) fn say(&self, line: &str) {
+        println!("[{}] {line}", self.step.name());
+    }
+
+    /// Runs a command to its end.
+    pub(super) fn run(&mut self, command: &mut Command) -> Result<()> {
+        // The user's settings could hide or color cargo's lines.
+        command
+            .env("CARGO_TERM_COLOR", "never")
+            .env("CARGO_TERM_QUIET", "false")
+            .env("CARGO_TERM_VERBOSE", "false");
+        for_each_line(ask_for_progress(command), |line| self.record(line))
+    }
+
+    /// Runs a command to its end, and returns the lines of its standard output and error.
+    pub(super) fn output(&mut self, command: &mut Command) -> Result<&[String]> {
+        let start = self.lines.len();
+        self.run(command)?;
+        Ok(&self.lines[start..])
+    }
+
+    fn record(&mut self, line: &str) {
+        if let Some((done, total)) = progress(line) {
+            self.show_progress(&format!("compiled {done} of {total}"));
+        }
+        let line = visible_text(line);
+        if let Some(test) = failed_test(line) {
+            self.say(&format!("FAILED {test}"));
+        } else if line.ends_with(" ... ok") {
+            self.passed_tests += 1;
+            self.show_progress(&format!("tests passed: {}", self.passed_tests));
+        } else if line.starts_with("test ") && line.contains(" has been running for ") {
+            self.say(line);
+        }
+        // The result of the step does not depend on the file.
+        let _ = writeln!(self.file, "{line}");
+        self.lines.push(line.to_owned());
+    }
+
+    fn show_progress(&mut self, text: &str) {
+        if self.last_progress.elapsed() >= PROGRESS_INTERVAL {
+            self.last_progress = Instant::now();
+            self.say(text);
+        }
+    }
+
+    /// Explains the error that has ended the step: each failed test with its message, or else the
+    /// complaints of its tools.
+    pub(super) fn report(&self, error: &Error) -> String {
+        let failures = failures::read(&self.lines);
+        let mut report = Vec::new();
+        if failures.is_empty() {
+            report.push(format!("{error:#}"));
+            report.extend(excerpt(&failures::diagnostics(&self.lines)));
+        }
+        for Failure { test, message } in failures {
+            report.push(test);
+            report.extend(excerpt(&message));
+        }
+        if !self.lines.is_empty() {
+            report.push(format!("The full output is in {}", self.path.display()));
+        }
+        report.join("\n")
+    }
+}
+
+/// Indents a message, and shortens it to fit a screen.
+fn excerpt(message: &[String]) -> Vec<String> {
+    let shorten = |line: &String| match line.char_indices().nth(MAX_LINE_LETTERS) {
+        Some((end, _)) => format!("    {}…", &line[..end]),
+        None => format!("    {line}"),
+    };
+    let mut lines: Vec<_> = message.iter().map(shorten).collect();
+    if lines.len() > MAX_MESSAGE_LINES {
+        let middle = MAX_MESSAGE_LINES / 2..lines.len() - MAX_MESSAGE_LINES / 2;
+        let gap = format!("    … lines omitted: {}", middle.len());
+        lines.splice(middle, [gap]);
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_message_keeps_its_beginning_and_its_end() {
+        let mut message: Vec<_> = (1..100).map(|number| number.to_string()).collect();
+        message.push("é".repeat(2_000));
+        let lines = excerpt(&message);
+        assert_eq!(lines[19..22], ["    20", "    … lines omitted: 60", "    81"]);
+        assert_eq!(lines[40..], [format!("    {}…", "é".repeat(MAX_LINE_LETTERS))]);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn the_report_has_the_complaint_of_a_tool_and_the_file_has_everything() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut log = StepLog::create(Step::Clippy, folder.path()).unwrap();
+        let script = "echo '   Compiling yew'; echo 'error: no such field' >&2; exit 1";
+        let error = log.run(Command::new("sh").args(["-c", script])).unwrap_err();
+        assert_eq!(log.report(&error).lines().nth(1), Some("    error: no such field"));
+        let file = fs::read_to_string(folder.path().join("clippy.log")).unwrap();
+        assert_eq!(file, "   Compiling yew\nerror: no such field\n");
+    }
+}
