@@ -1,8 +1,5 @@
 //! The page of a store with a data folder.
 
-#[path = "../../../crates/cli/tests/hub/judged_clients.rs"]
-mod judged_clients;
-
 use std::cell::{Cell, RefCell};
 use std::path::Path;
 use std::time::Duration;
@@ -11,9 +8,8 @@ use driver::monkey::executor::StepExecutor;
 use driver::monkey::step::{Step, StepGenerator};
 use driver::serve::{GET, SET, SUCCESS, VALUE, typed};
 use driver::{Hub, Outcome, Page, Window, stories};
-use judged_clients::Clients;
 use kvorum_determinism::rng::Rng;
-use test_server::Client;
+use test_server::{Client, Clients};
 use test_support::sweep;
 use tokio::time::sleep;
 

@@ -15,11 +15,9 @@ use futures_util::future::join_all;
 use kvorum_determinism::rng::Rng;
 use kvorum_server::DataFolder;
 use serde_json::json;
-use test_server::Client;
+use test_server::{Client, Clients, Tab};
 
-use crate::judged_clients::Clients;
 use crate::process::{setting, start};
-use crate::tab::Tab;
 
 const CLIENTS: u64 = 4;
 

@@ -14,11 +14,9 @@ use std::time::Instant;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Speed};
 use serde_json::json;
-use test_server::{Client, Response, Server, in_parallel};
+use test_server::{Client, Response, Server, Tab, ask, get, in_parallel};
 
 use crate::process::{setting, start};
-use crate::support::{ask, get};
-use crate::tab::Tab;
 
 const CLIENTS: usize = 64;
 

@@ -4,9 +4,9 @@
 use std::process::Command;
 
 use serde_json::Value;
+use test_server::get;
 
 use crate::process::hub_process;
-use crate::support::get;
 
 /// All flags.
 const FLAGS: [&str; 3] = [

@@ -20,7 +20,7 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::{Input, Playground, Ticket};
 use serde_json::json;
-use test_server::Server;
+use test_server::{DEADLINE, Page, Participant, Server};
 use test_support::sweep;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -29,9 +29,7 @@ use tokio::time::{interval, timeout};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::participant::Participant;
 use crate::process::{host_link, hub_process};
-use crate::support::{DEADLINE, Page};
 
 /// Half of them only follow; each of the others writes a key again and again.
 const PARTICIPANTS: usize = 60;

@@ -5,7 +5,6 @@
 mod crashes;
 mod data_speed;
 mod interface;
-mod judged_clients;
 #[cfg(target_os = "linux")]
 mod load;
 #[cfg(unix)]
@@ -14,12 +13,4 @@ mod nodes;
 mod open_files;
 #[cfg(target_os = "linux")]
 mod output;
-#[allow(dead_code, reason = "the server's own tests use the rest")]
-#[path = "../../../server/tests/hub/participant.rs"]
-mod participant;
 mod process;
-#[allow(dead_code, reason = "the server's own tests use the rest")]
-#[path = "../../../server/tests/hub/support.rs"]
-mod support;
-#[path = "../../../server/tests/hub/tab.rs"]
-mod tab;

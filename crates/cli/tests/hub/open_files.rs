@@ -7,16 +7,14 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{HubMessage, LIMITS, PageMessage, ToParticipant, write};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tempfile::TempDir;
-use test_server::Server;
+use test_server::{DEADLINE, Page, Participant, Server, get};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
-use crate::participant::Participant;
 use crate::process::{host_link, hub_process_by};
-use crate::support::{DEADLINE, Page, get};
 
 /// A browser has this many besides its WebSocket.
 const HTTP_CONNECTIONS: usize = 6;

@@ -11,12 +11,9 @@ use kvorum_hub_protocol::{
 };
 use kvorum_playground::Input;
 use kvorum_server::{Audience, ClassOptions, DataFolder, Site, Token};
-use test_server::Client;
+use test_server::{Client, Page, Participant, get, join};
 use tokio::net::TcpListener;
 use tokio_tungstenite::tungstenite::Message;
-
-use crate::participant::{Participant, join};
-use crate::support::{Page, get};
 
 /// A hub with a class, and its host's token.
 async fn class() -> (SocketAddr, String) {
@@ -274,6 +271,6 @@ async fn a_participant_who_is_waiting_for_a_client_gets_one_when_another_leaves(
     let welcome = async {
         while late.next().await.unwrap() != (ToParticipant::Welcome { client: Some(7) }) {}
     };
-    tokio::time::timeout(crate::support::DEADLINE, welcome).await.unwrap();
+    tokio::time::timeout(test_server::DEADLINE, welcome).await.unwrap();
     assert_eq!(late.request("set city Oslo").await.0, 200);
 }

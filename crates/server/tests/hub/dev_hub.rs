@@ -4,9 +4,7 @@
 use std::process::{Command, Stdio};
 
 use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, Position, RunUpdate};
-use test_server::Server;
-
-use crate::support::{Page, get};
+use test_server::{Page, Server, get};
 
 const RUN: &str =
     "# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 program \"({ start(node) {} })\"\n";

@@ -11,12 +11,12 @@ use kvorum_playground::{Archive, Chain, Input, Playground};
 use kvorum_server::{Audience, Listeners, StoreListener};
 use serde_json::json;
 use tempfile::{TempDir, tempdir};
+use test_server::{Page, Tab, get};
 use tokio::net::TcpListener;
 
 use crate::restart::{crashed, open, value};
 use crate::store::expect;
-use crate::support::{Page, get, hub_with};
-use crate::tab::Tab;
+use crate::support::hub_with;
 
 fn after(lines: &[&str]) -> Playground {
     let mut playground = Playground::new(5, 1);

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use kvorum_hub_protocol::{FromHub, FromPage, OfferedRun, PageMessage};
 use kvorum_playground::{Archive, Input};
+use test_server::{Page, get};
 use tokio::time::sleep;
 
-use crate::support::{Page, get, hub};
+use crate::support::hub;
 
 fn offer() -> FromPage {
     FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }

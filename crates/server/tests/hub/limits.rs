@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 
 use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{FromPage, LIMITS, OfferedRun, add, write};
-use test_server::Client;
+use test_server::{Client, DEADLINE, Page, ask, get};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::class::class_with;
-use crate::support::{DEADLINE, Page, ask, get, hub};
+use crate::support::hub;
 
 /// Larger than the operating system's socket buffers, so the server has to read it.
 const LARGE_BODY_BYTES: usize = 12_000_000;

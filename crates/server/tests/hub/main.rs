@@ -6,11 +6,9 @@ mod dev_hub;
 mod following;
 mod handover;
 mod limits;
-mod participant;
 mod restart;
 mod store;
 mod support;
-mod tab;
 mod values;
 
 use std::time::Duration;
@@ -19,13 +17,13 @@ use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::Time;
 use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, OfferedRun, Position, VERSION, write};
 use kvorum_playground::{Archive, Speed};
-use test_server::Client;
+use test_server::{Client, DEADLINE, Page, ask, get};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::{Error, Message};
 
-use support::{DEADLINE, Page, ask, get, hub};
+use crate::support::hub;
 
 #[tokio::test]
 async fn the_originals_first_lines_are_answered() {

@@ -12,10 +12,10 @@ use kvorum_hub_protocol::{
 use kvorum_playground::Input;
 use kvorum_server::DataFolder;
 use tempfile::{TempDir, tempdir};
+use test_server::{Page, Participant, get};
 
 use crate::class::class_with;
-use crate::participant::Participant;
-use crate::support::{Page, get, hub};
+use crate::support::hub;
 
 pub(crate) fn value(text: &str) -> (u16, String) {
     (200, format!("{{\"value\":\"{text}\"}}\n"))

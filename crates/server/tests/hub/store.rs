@@ -4,12 +4,11 @@ use std::net::SocketAddr;
 
 use kvorum_playground::{Chain, ServedStore};
 use tempfile::tempdir;
+use test_server::{Page, Participant, Tab, ask, get};
 
 use crate::class::class_with;
-use crate::participant::Participant;
 use crate::restart::{crashed, open, value};
-use crate::support::{Page, ask, get, hub, hub_with};
-use crate::tab::Tab;
+use crate::support::{hub, hub_with};
 
 /// Sends each request, and compares the status and a part of the body.
 pub(crate) async fn expect(hub: SocketAddr, exchanges: &[(&str, u16, &str)]) {

@@ -4,9 +4,9 @@
 use std::net::SocketAddr;
 
 use serde_json::{Value, json};
-use test_server::Client;
+use test_server::{Client, ask, get};
 
-use crate::support::{ask, get, hub};
+use crate::support::hub;
 
 #[derive(Clone, Copy, Debug)]
 enum Format {

@@ -1,17 +1,28 @@
 //! Helpers for tests that need a running server. Start a [`Server`], and then use a [`Client`] to
-//! send it requests.
+//! send it requests, or [`Clients`] to also check that the responses are linearizable.
+//!
+//! Three types stand in for the app. A [`Page`] runs the cluster of a demonstration, a [`Tab`]
+//! follows a store, and a [`Participant`] takes part in a class.
 #![cfg(any(unix, windows))]
 
+mod checked_clients;
 mod client;
 mod gateway;
+mod page;
+mod participant;
+mod tab;
 
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
 use std::thread;
 
+pub use checked_clients::Clients;
 pub use client::{Client, Response, in_parallel};
 pub use gateway::Gateway;
+pub use page::{DEADLINE, Page, ask, get};
+pub use participant::{Participant, join};
+pub use tab::Tab;
 
 /// A server process, killed on drop. With `--with-parent`, Kvorum also ends with a killed test.
 pub struct Server {

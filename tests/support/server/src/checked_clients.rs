@@ -6,23 +6,24 @@ use std::time::Duration;
 use kvorum_raft::store::{Command, Key, Outcome, Value};
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::{Answer, Consistency, Operation, RequestId};
-use test_server::Client;
 use tokio::time::timeout;
+
+use crate::Client;
 
 /// Generous, so that only a hang exceeds it.
 const DEADLINE: Duration = Duration::from_secs(60);
 
 #[derive(Default)]
-pub(crate) struct Clients {
-    pub(crate) judge: RefCell<Linearizability>,
+pub struct Clients {
+    pub judge: RefCell<Linearizability>,
     operations: Cell<u64>,
-    pub(crate) acknowledged_writes: Cell<u64>,
+    pub acknowledged_writes: Cell<u64>,
 }
 
 impl Clients {
     /// Sends one operation, and judges its answer. Returns whether the answer says anything about
     /// the store.
-    pub(crate) async fn send(&self, http: &mut Client, key: u64, writes: bool) -> bool {
+    pub async fn send(&self, http: &mut Client, key: u64, writes: bool) -> bool {
         let id = self.operations.replace(self.operations.get() + 1);
         let key = Key::new(format!("k{key}")).expect("a key");
         let (path, operation) = if writes {

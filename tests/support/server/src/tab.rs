@@ -12,16 +12,16 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::support::DEADLINE;
+use crate::page::DEADLINE;
 
-pub(crate) struct Tab {
+pub struct Tab {
     socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
-    pub(crate) playground: Playground,
+    pub playground: Playground,
     follower: Follower,
 }
 
 impl Tab {
-    pub(crate) async fn open(hub: SocketAddr) -> Option<Self> {
+    pub async fn open(hub: SocketAddr) -> Option<Self> {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.ok()?;
         let playground = Playground::new(1, 1);
         let mut tab = Self { socket, follower: Follower::new(0, &playground), playground };
@@ -31,7 +31,7 @@ impl Tab {
     }
 
     /// Sends a message that asks for the whole run, and opens that.
-    pub(crate) async fn begin(&mut self, message: FromFollower) -> Option<()> {
+    pub async fn begin(&mut self, message: FromFollower) -> Option<()> {
         self.say(message).await?;
         loop {
             if let ToFollower::Run { run, text, .. } = self.hear().await? {
@@ -42,11 +42,11 @@ impl Tab {
         }
     }
 
-    pub(crate) async fn say(&mut self, message: impl Into<PageMessage>) -> Option<()> {
+    pub async fn say(&mut self, message: impl Into<PageMessage>) -> Option<()> {
         self.socket.send(Message::Binary(write(&message.into()).into())).await.ok()
     }
 
-    pub(crate) async fn hear(&mut self) -> Option<ToFollower> {
+    pub async fn hear(&mut self) -> Option<ToFollower> {
         loop {
             let message = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
             if let Message::Binary(bytes) = message?.ok()?
@@ -57,7 +57,7 @@ impl Tab {
         }
     }
 
-    pub(crate) async fn poll(&mut self) -> Option<()> {
+    pub async fn poll(&mut self) -> Option<()> {
         for message in self.follower.poll(&self.playground) {
             self.say(message).await?;
         }
@@ -65,7 +65,7 @@ impl Tab {
     }
 
     /// Waits for the next message, and plays for a second.
-    pub(crate) async fn follow(&mut self) -> Option<()> {
+    pub async fn follow(&mut self) -> Option<()> {
         self.poll().await?;
         let message = self.hear().await?;
         if matches!(message, ToFollower::Lost(_)) {
@@ -81,7 +81,7 @@ impl Tab {
     }
 
     /// Types a line that is meant for the store, and follows until it is done or refused.
-    pub(crate) async fn act(&mut self, line: &str) -> Option<()> {
+    pub async fn act(&mut self, line: &str) -> Option<()> {
         let message = self.follower.send(&Input::Console(line.into()), &self.playground).unwrap();
         self.say(message).await?;
         while self.follower.has_pending_input() {

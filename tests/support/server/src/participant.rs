@@ -15,50 +15,50 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-use crate::support::{DEADLINE, Page};
+use crate::page::{DEADLINE, Page};
 
-pub(crate) fn join(id: &str, name: &str) -> FromParticipant {
+pub fn join(id: &str, name: &str) -> FromParticipant {
     FromParticipant::Join { id: id.to_string(), name: name.to_string(), client: None }
 }
 
 /// A participant without a browser.
-pub(crate) struct Participant {
-    pub(crate) socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
-    pub(crate) mirror: Playground,
-    pub(crate) class: ClassView,
+pub struct Participant {
+    pub socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
+    pub mirror: Playground,
+    pub class: ClassView,
 }
 
 impl Participant {
-    pub(crate) async fn connect(hub: SocketAddr) -> Self {
+    pub async fn connect(hub: SocketAddr) -> Self {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/class")).await.unwrap();
         Self { socket, mirror: Playground::new(1, 1), class: ClassView::default() }
     }
 
-    pub(crate) async fn join(hub: SocketAddr, name: &str) -> Self {
+    pub async fn join(hub: SocketAddr, name: &str) -> Self {
         let mut participant = Self::connect(hub).await;
         participant.say(join(name, name)).await;
         participant
     }
 
-    pub(crate) async fn say(&mut self, message: FromParticipant) {
+    pub async fn say(&mut self, message: FromParticipant) {
         self.socket.send(Message::Binary(write(&message).into())).await.unwrap();
     }
 
     /// Sets a key as a page of version 2 does.
-    pub(crate) async fn set(&mut self, key: &str, value: &str) {
+    pub async fn set(&mut self, key: &str, value: &str) {
         let pairs = [("key", key), ("value", value)];
         let parameters = pairs.map(|(name, value)| (name.to_string(), value.to_string())).to_vec();
         let request = StoreRequest { path: "set".to_string(), parameters, client: Some(99) };
         self.say(FromParticipant::Ask(request)).await;
     }
 
-    pub(crate) async fn request(&mut self, line: &str) -> (u16, String) {
+    pub async fn request(&mut self, line: &str) -> (u16, String) {
         self.say(FromParticipant::Request(line.to_string())).await;
         self.answer().await
     }
 
     /// The next message; `Err` has the reason why the connection has ended.
-    pub(crate) async fn next(&mut self) -> Result<ToParticipant, String> {
+    pub async fn next(&mut self) -> Result<ToParticipant, String> {
         loop {
             let heard = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
             match heard {
@@ -93,13 +93,13 @@ impl Participant {
     }
 
     /// Receives messages until the condition holds.
-    pub(crate) async fn until(&mut self, holds: impl Fn(&Self) -> bool) {
+    pub async fn until(&mut self, holds: impl Fn(&Self) -> bool) {
         while !holds(self) {
             self.next().await.unwrap();
         }
     }
 
-    pub(crate) async fn answer(&mut self) -> (u16, String) {
+    pub async fn answer(&mut self) -> (u16, String) {
         loop {
             if let ToParticipant::Answer { status, body } = self.next().await.unwrap() {
                 return (status, body);
@@ -110,7 +110,7 @@ impl Participant {
 
 impl Page {
     /// Connects as the class's host.
-    pub(crate) async fn host(hub: SocketAddr, token: &str) -> Self {
+    pub async fn host(hub: SocketAddr, token: &str) -> Self {
         let mut page = Self::open(hub).await;
         page.say(FromPage::Offer { brings: OfferedRun::Run, token: token.to_string() }).await;
         assert_eq!(page.hear().await, FromHub::Host(None));
@@ -119,7 +119,7 @@ impl Page {
     }
 
     /// Connects as the host of a store's class.
-    pub(crate) async fn presenter(hub: SocketAddr, token: &str) -> Self {
+    pub async fn presenter(hub: SocketAddr, token: &str) -> Self {
         let mut page = Self::open(hub).await;
         page.say(PageMessage::from(FromFollower::Join { token: token.to_string() })).await;
         assert_eq!(page.hear().await, FromHub::Host(None));
@@ -127,7 +127,7 @@ impl Page {
     }
 
     /// Waits for a view of the class that meets the condition.
-    pub(crate) async fn class(&mut self, holds: impl Fn(&HostView) -> bool) -> HostView {
+    pub async fn class(&mut self, holds: impl Fn(&HostView) -> bool) -> HostView {
         loop {
             if let FromHub::Class(view) = self.hear().await
                 && holds(&view)
@@ -137,7 +137,7 @@ impl Page {
         }
     }
 
-    pub(crate) async fn command(&mut self, command: Command) {
+    pub async fn command(&mut self, command: Command) {
         self.say(FromPage::Class(command)).await;
     }
 }
