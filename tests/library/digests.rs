@@ -3,9 +3,6 @@
 //! These tests catch accidental changes to the simulation. They run natively, and
 //! `cargo xtask test wasm` makes the same comparison in Chromium.
 
-#[path = "../recorded/mod.rs"]
-mod recorded;
-
 use std::collections::BTreeMap;
 
 use expect_test::expect_file;
@@ -15,6 +12,7 @@ use kvorum_playground::{Archive, Bookmark, Input, Playground};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::Instant;
 use kvorum_search::Search;
+use suites::recorded;
 
 #[test]
 fn a_recorded_run_has_its_digests() {

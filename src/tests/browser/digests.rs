@@ -1,9 +1,8 @@
 //! Runs reach the same digests in a browser as natively, where `tests/library/digests.rs` has
 //! recorded them.
 
+use suites::recorded;
 use wasm_bindgen_test::wasm_bindgen_test;
-
-use super::recorded;
 
 /// Compares line by line, so that a failure shows the first difference.
 fn assert_same(played: &str, recorded: &str) {

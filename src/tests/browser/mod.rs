@@ -12,8 +12,6 @@ mod history;
 mod keyboard;
 mod mistakes;
 mod mounted;
-#[path = "../../../tests/recorded/mod.rs"]
-mod recorded;
 mod session;
 #[cfg(feature = "speed")]
 mod speed;

@@ -7,11 +7,11 @@ use kvorum_playground::{Bookmark, Input, Playground, RUN_MARK, Speed};
 use kvorum_raft::Rule;
 use kvorum_render::format::address::{StartOptions, parameter};
 use kvorum_script::recording::Instant;
+use suites::incidents::Incident;
 
 use super::incidents::{self, broken};
 use super::made::{Part, assert_made, block, blocks, read};
 use super::played::{apply, go, open, play};
-use super::scripts::Incident;
 
 /// A link, and the expectations that must come true, in order, after it is opened.
 struct Situation {

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use kvorum_script::Runner;
+use suites::incidents::{Engine, Incident};
 
 use super::made::{Part, code, table};
-use super::scripts::{Engine, Incident};
 
 fn field(incident: &Incident, name: &str) -> String {
     incident.field(name).unwrap_or_else(|| panic!("{} has no `{name}`", incident.name()))

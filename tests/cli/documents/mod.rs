@@ -17,7 +17,5 @@ mod plans;
 mod played;
 mod protocols;
 mod readme;
-#[path = "../../support/incidents/mod.rs"]
-mod scripts;
 mod source;
 mod words;

@@ -3,8 +3,6 @@
 //! Set the `ETCD` environment variable to the path of the etcd executable.
 
 mod endpoints;
-#[path = "../../../../tests/support/incidents/mod.rs"]
-mod incidents;
 #[cfg(unix)]
 mod lifetime;
 mod refusals;
@@ -23,6 +21,7 @@ use kvorum_process::etcd::{Cluster, EtcdExecutable, Options, Pace};
 use kvorum_process::live::{Live, run_script};
 use kvorum_trace::{Observation, Source, format};
 use serde_json::Value;
+use suites::incidents;
 use tempfile::TempDir;
 use test_support::folder::entries;
 use test_support::sweep;
@@ -87,6 +86,7 @@ fn the_incidents_pass() {
         incidents::Engine::Etcd,
         env!("CARGO_BIN_EXE_headless"),
         "etcd",
+        env!("CARGO_TARGET_TMPDIR"),
     );
 }
 

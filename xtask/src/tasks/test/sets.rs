@@ -3,7 +3,7 @@
 use crate::tools::workspace_tools;
 
 /// The packages of the first set. None of them depends on a JavaScript engine, wasmtime or TLS.
-const PLAYGROUND: [&str; 18] = [
+const PLAYGROUND: [&str; 19] = [
     "kvorum-board",
     "kvorum-course",
     "kvorum-determinism",
@@ -20,6 +20,7 @@ const PLAYGROUND: [&str; 18] = [
     "kvorum-sim",
     "kvorum-trace",
     "library-tests",
+    "suites",
     "test-server",
     "test-support",
 ];

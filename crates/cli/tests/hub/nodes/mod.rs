@@ -5,8 +5,6 @@ mod incidents;
 #[cfg(target_os = "linux")]
 mod lifetime;
 mod requests_and_faults;
-#[path = "../../../../../tests/support/incidents/mod.rs"]
-mod scripts;
 mod storms;
 mod support;
 mod ticks;

@@ -3,9 +3,9 @@
 use kvorum_js::JavaScript;
 use kvorum_script::{Runner, Verbosity};
 use kvorum_sim::program::{Source, install};
+use suites::incidents::{Engine, Incident};
 
 use super::mistakes::RAFT;
-use super::scripts::{Engine, Incident};
 
 #[test]
 fn an_incident_happens_to_it_only_if_it_lacks_the_rule() {

@@ -13,8 +13,6 @@ mod mixed;
 mod mutants;
 mod names;
 mod protocols;
-#[path = "../../../../../tests/support/incidents/mod.rs"]
-mod scripts;
 mod senders;
 mod snapshots;
 mod steered;

@@ -3,9 +3,7 @@
 //! A script begins with its title, and with fields such as `# Rule: no-op`; `docs/dev/recipes.md`
 //! lists them. Which engines play it follows from its commands.
 
-#![allow(dead_code, reason = "the tests of each engine use a part of it")]
-
-pub(crate) mod real;
+pub mod real;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,13 +15,13 @@ use kvorum_trace::format::System;
 
 /// A public failure of a system that uses Raft.
 #[derive(Debug)]
-pub(crate) struct Incident {
-    pub(crate) path: PathBuf,
-    pub(crate) text: String,
+pub struct Incident {
+    pub path: PathBuf,
+    pub text: String,
 }
 
 /// The folder of the repository.
-pub(crate) fn root() -> &'static Path {
+pub fn root() -> &'static Path {
     let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
     folders
         .find(|folder| folder.join("content/incidents").is_dir())
@@ -32,33 +30,33 @@ pub(crate) fn root() -> &'static Path {
 
 impl Incident {
     /// All of them, by name.
-    pub(crate) fn all() -> Vec<Self> {
+    pub fn all() -> Vec<Self> {
         let paths = test_support::folder::entries(root().join("content/incidents"));
         let read = |path: PathBuf| Self { text: fs::read_to_string(&path).expect("a text"), path };
         paths.into_iter().map(read).collect()
     }
 
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         self.path.file_stem().and_then(|name| name.to_str()).expect("a name")
     }
 
-    pub(crate) fn title(&self) -> &str {
+    pub fn title(&self) -> &str {
         self.line(1).trim_start_matches("# ")
     }
 
-    pub(crate) fn line(&self, number: usize) -> &str {
+    pub fn line(&self, number: usize) -> &str {
         self.text.lines().nth(number - 1).expect("a line of the script")
     }
 
     /// A field of the script's header. Indented comments continue it.
-    pub(crate) fn field(&self, name: &str) -> Option<String> {
+    pub fn field(&self, name: &str) -> Option<String> {
         let (_, rest) = self.text.split_once(&format!("\n# {name}: "))?;
         let more = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
         Some(rest.lines().take(1).chain(more).collect::<Vec<_>>().join(" "))
     }
 
     /// The rules that guard against it, each of them alone; none if only a practice does.
-    pub(crate) fn rules(&self) -> Vec<Rule> {
+    pub fn rules(&self) -> Vec<Rule> {
         let Some(names) = self.field("Rule") else { return Vec::new() };
         let rule = |name| Rule::named(name).unwrap_or_else(|| panic!("`{name}` is no rule"));
         names.split(", ").map(rule).collect()
@@ -66,7 +64,7 @@ impl Incident {
 
     /// Plays it on our Raft without these rules. Returns the run, and the line at which it stopped,
     /// if any.
-    pub(crate) fn play_without(&self, rules: &[Rule]) -> (Runner, Option<usize>) {
+    pub fn play_without(&self, rules: &[Rule]) -> (Runner, Option<usize>) {
         let mut lines: Vec<String> = self.text.lines().map(str::to_string).collect();
         let cluster = lines.iter().position(|line| line.starts_with("cluster "));
         let after = cluster.expect("a line `cluster`") + 1;
@@ -77,7 +75,7 @@ impl Incident {
     }
 
     /// The line of an expectation that was not met. Any other failure is a mistake in the script.
-    pub(crate) fn unmet_line(&self, failure: &Failure) -> usize {
+    pub fn unmet_line(&self, failure: &Failure) -> usize {
         match failure {
             Failure::Unmet { line, .. } | Failure::Waited { line, .. } => *line,
             _ => panic!("{}: {failure}", self.name()),
@@ -85,7 +83,7 @@ impl Incident {
     }
 
     /// The line at which it goes wrong on our Raft without its rules.
-    pub(crate) fn wrong_line(&self) -> Option<usize> {
+    pub fn wrong_line(&self) -> Option<usize> {
         self.play_without(&self.rules()).1
     }
 
@@ -101,14 +99,14 @@ impl Incident {
     }
 
     /// Whether it relies on the random numbers of one simulated run.
-    pub(crate) fn has_seed(&self) -> bool {
+    pub fn has_seed(&self) -> bool {
         self.text.lines().any(|line| line.starts_with("cluster ") && line.contains(" seed "))
     }
 }
 
 /// The engines that play incidents, besides our Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Engine {
+pub enum Engine {
     /// `content/programs/raft.js`
     JavaScript,
     /// `content/programs/nodes/raft.py`
@@ -117,10 +115,10 @@ pub(crate) enum Engine {
 }
 
 impl Engine {
-    pub(crate) const ALL: [Self; 3] = [Self::JavaScript, Self::Python, Self::Etcd];
+    pub const ALL: [Self; 3] = [Self::JavaScript, Self::Python, Self::Etcd];
 
     /// Whether it supports all commands of the script.
-    pub(crate) fn plays(self, incident: &Incident) -> bool {
+    pub fn plays(self, incident: &Incident) -> bool {
         let commands = incident.commands();
         let can = |system: System| {
             !incident.has_seed() && commands.iter().all(|it| system.check_command(it).is_ok())
@@ -136,7 +134,7 @@ impl Engine {
     }
 
     /// The rules that it lacks, without any substitute.
-    pub(crate) fn lacks(self) -> &'static [Rule] {
+    pub fn lacks(self) -> &'static [Rule] {
         match self {
             Self::JavaScript | Self::Python => {
                 &[Rule::PreVote, Rule::LeaderStickiness, Rule::CheckQuorum]
@@ -147,7 +145,7 @@ impl Engine {
     }
 
     /// Whether it lacks every rule that guards against the incident, which may then happen to it.
-    pub(crate) fn is_exposed_to(self, incident: &Incident) -> bool {
+    pub fn is_exposed_to(self, incident: &Incident) -> bool {
         let rules = incident.rules();
         !rules.is_empty() && rules.iter().all(|rule| self.lacks().contains(rule))
     }

@@ -1,6 +1,6 @@
 //! A recorded run: actions by event counts, and the digest after every event; and the ends of fifty
 //! runs of the swarm; and how challenges are graded; and links to runs that were made with each
-//! behavior. Natively and in WebAssembly all that must be as in the files beside this one.
+//! behavior. Natively and in WebAssembly all that must be as in the files in `tests/recorded`.
 
 use std::rc::Rc;
 
@@ -41,11 +41,14 @@ const EVENTS: u64 = 6_000;
 
 /// The recorded runs of each behavior, the first behavior first. Each line has a name and a link.
 /// They never change.
-pub(crate) const RUNS: [&str; 3] =
-    [include_str!("runs-1.txt"), include_str!("runs-2.txt"), include_str!("runs-3.txt")];
+pub const RUNS: [&str; 3] = [
+    include_str!("../../../recorded/runs-1.txt"),
+    include_str!("../../../recorded/runs-2.txt"),
+    include_str!("../../../recorded/runs-3.txt"),
+];
 
 /// The seeds of the swarm whose runs are recorded too.
-pub(crate) const SEEDS: std::ops::Range<u64> = 0..50;
+pub const SEEDS: std::ops::Range<u64> = 0..50;
 
 /// The simulation version that `digests.txt` and `swarm.txt` were recorded with.
 fn recorded_behavior() -> Behavior {
@@ -53,7 +56,7 @@ fn recorded_behavior() -> Behavior {
 }
 
 /// One line for each seed of the swarm: the number of events of its run, and the digest at its end.
-pub(crate) fn swarm(seeds: std::ops::Range<u64>) -> String {
+pub fn swarm(seeds: std::ops::Range<u64>) -> String {
     // The kinds of faults at the time of the recording.
     let search = Search { faults: FaultKind::first(), ..Search::default() };
     let line = |seed| {
@@ -64,7 +67,7 @@ pub(crate) fn swarm(seeds: std::ops::Range<u64>) -> String {
 }
 
 /// One line for every hundred events: a digest of the digests after each of them.
-pub(crate) fn digests() -> String {
+pub fn digests() -> String {
     let mut run = Run::with_behavior(ClusterConfig { nodes: 5, seed: 42 }, recorded_behavior());
     let mut actions = ACTIONS.iter().peekable();
     let mut sum = Digest::default();
@@ -89,9 +92,9 @@ pub(crate) fn digests() -> String {
 }
 
 /// Plays a saved run with a base to its digest, and returns the text of the run that follows it.
-pub(crate) fn next_run() -> String {
+pub fn next_run() -> String {
     let mut playground = Playground::new(1, 0);
-    let run = SavedRun::parse(include_str!("base.kvorum")).expect("a saved run");
+    let run = SavedRun::parse(include_str!("../../../recorded/base.kvorum")).expect("a saved run");
     playground.open_at_once(run).expect("it opens");
     assert!(playground.base().is_some() && playground.differs_from().is_none());
     assert!(playground.drop_history());
@@ -99,7 +102,7 @@ pub(crate) fn next_run() -> String {
 }
 
 /// How the solution of each challenge is graded, one a line.
-pub(crate) fn grades() -> String {
+pub fn grades() -> String {
     let graded = CHALLENGES.iter().map(|entry| {
         let challenge = Challenge::parse(entry.text).expect("a challenge of the course");
         let (grade, ..) = try_solution(&Rc::new(challenge)).expect("a solution that can be played");
@@ -110,7 +113,7 @@ pub(crate) fn grades() -> String {
 }
 
 /// The same lines, with links to where the recorded ones lead now.
-pub(crate) fn replayed(runs: &str) -> String {
+pub fn replayed(runs: &str) -> String {
     let line = |line: &str| {
         let (name, link) = line.split_once(' ').expect("a name and a link");
         let bookmark = Bookmark::parse(link).expect("a recorded link");

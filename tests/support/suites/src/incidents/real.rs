@@ -23,12 +23,13 @@ const AT_ONCE: usize = 8;
 const RETRIES: usize = 3;
 
 /// Asserts that the incidents pass that the engine can play, as a sweep. `program` is the `kvorum`
-/// binary, and `on` is the value of its `--on`.
-pub(crate) fn assert_all_pass(engine: Engine, program: &str, on: &str) {
+/// binary, and `on` is the value of its `--on`. The traces are saved in `folder`. Pass
+/// `CARGO_TARGET_TMPDIR`, which Cargo sets only when it compiles an integration test.
+pub fn assert_all_pass(engine: Engine, program: &str, on: &str, folder: &str) {
     let mut incidents = Incident::all();
     incidents.retain(|incident| engine.plays(incident));
     assert!(incidents.len() >= 10, "{engine:?} plays only {}", incidents.len());
-    let play = |incident: &Incident| play(engine, incident, program, on);
+    let play = |incident: &Incident| play(engine, incident, program, on, folder);
     let waiting = Mutex::new(sweep::sample(3, &incidents));
     let next = || waiting.lock().expect("nobody panics with it").next();
     let failed: Vec<&Incident> = thread::scope(|scope| {
@@ -48,9 +49,15 @@ pub(crate) fn assert_all_pass(engine: Engine, program: &str, on: &str) {
 }
 
 /// Plays the incident once. The error is the CLI's output.
-fn play(engine: Engine, incident: &Incident, program: &str, on: &str) -> Result<(), String> {
+fn play(
+    engine: Engine,
+    incident: &Incident,
+    program: &str,
+    on: &str,
+    folder: &str,
+) -> Result<(), String> {
     let name = format!("{}-{engine:?}.trace", incident.name());
-    let recording = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    let recording = Path::new(folder).join(name);
     // An earlier attempt may have left one.
     let _ = fs::remove_file(&recording);
     let mut command = Command::new(program);

@@ -1,0 +1,6 @@
+//! Test cases that run in more than one test program, for example both natively and in a browser,
+//! or on several Raft implementations. The `#[test]` functions that call them are in those programs.
+
+#[cfg(any(unix, windows))]
+pub mod incidents;
+pub mod recorded;
