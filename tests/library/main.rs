@@ -10,6 +10,7 @@ mod counterexamples;
 mod digests;
 mod example;
 mod layers;
+mod lessons;
 #[rustfmt::skip]
 #[allow(clippy::all, reason = "a generated list of paths")]
 #[path = "../recorded/library-b7155900.rs"]

@@ -54,10 +54,6 @@
 //! - A [`Scene`] identifies the moment to show in the thumbnail for a lesson or other item.
 //! - [`CourseSearch`] searches the course material for the answer to a student's question.
 
-// `tests/lessons` is also compiled outside of this crate.
-#[cfg(test)]
-extern crate self as kvorum_course;
-
 mod attempt;
 mod catalog;
 mod challenge;

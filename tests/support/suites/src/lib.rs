@@ -3,4 +3,6 @@
 
 #[cfg(any(unix, windows))]
 pub mod incidents;
+#[cfg(any(unix, windows))]
+pub mod lessons;
 pub mod recorded;

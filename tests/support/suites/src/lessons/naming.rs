@@ -1,9 +1,9 @@
 //! A node that a lesson's sentence names either acts in that step or is highlighted by its `#show`.
 
-use kvorum_course::{Lesson, step_subjects};
+use kvorum_course::{Entry, Lesson, step_subjects};
 use kvorum_playground::view::Subject;
 
-use super::{begin, finish, lessons};
+use super::{begin, finish};
 
 /// The nodes that a sentence names outside of commands.
 fn named(sentence: &str) -> Vec<String> {
@@ -21,10 +21,9 @@ fn is_shown(subject: &Subject, node: &str) -> bool {
     shown.any(|id| id.to_string() == node)
 }
 
-#[test]
-fn a_named_node_acts_in_its_step_or_is_highlighted() {
+pub fn a_named_node_acts_in_its_step_or_is_highlighted(lessons: &[Entry]) {
     let mut wrong = String::new();
-    for entry in lessons() {
+    for entry in lessons {
         let lesson = Lesson::parse(entry.text).unwrap();
         let (mut player, mut playground) = begin(entry.text, 1_000);
         let mut first = 0;

@@ -3,7 +3,7 @@
 
 use kvorum_course::{Entry, Feedback, Lesson, Rehearsal};
 
-use super::{counterexample_stories, lessons};
+use super::counterexample_stories;
 
 /// How far a guessing strategy may be from chance, as a fraction of all questions.
 const MAX_DEVIATION: f64 = 0.1;
@@ -99,14 +99,12 @@ fn assert_guessing_scores_close_to_chance(entries: &[Entry]) {
     assert!(is_close, "chance scores {chance:.2}, but the strategies score {scores:.2?}");
 }
 
-#[test]
-fn guessing_by_position_or_length_does_not_pay_in_the_lessons() {
-    assert_guessing_scores_close_to_chance(&lessons());
+pub fn guessing_by_position_or_length_does_not_pay_in_the_lessons(lessons: &[Entry]) {
+    assert_guessing_scores_close_to_chance(lessons);
 }
 
 /// The stories are scored separately, because the many lessons could hide a pattern in them.
-#[test]
-fn guessing_by_position_or_length_does_not_pay_in_the_stories() {
+pub fn guessing_by_position_or_length_does_not_pay_in_the_stories() {
     assert_guessing_scores_close_to_chance(&counterexample_stories());
 }
 
@@ -210,26 +208,23 @@ fn assert_wording_is_no_clue(entries: &[Entry]) {
     assert!(patterns.is_empty(), "{patterns:#?}");
 }
 
-#[test]
-fn guessing_by_wording_does_not_pay_in_the_lessons() {
-    assert_wording_is_no_clue(&lessons());
+pub fn guessing_by_wording_does_not_pay_in_the_lessons(lessons: &[Entry]) {
+    assert_wording_is_no_clue(lessons);
 }
 
-#[test]
-fn guessing_by_wording_does_not_pay_in_the_stories() {
+pub fn guessing_by_wording_does_not_pay_in_the_stories() {
     assert_wording_is_no_clue(&counterexample_stories());
 }
 
 /// The names of the questions, in both lessons and stories, that have this flaw.
-fn questions_where(has_flaw: impl Fn(&PlayedQuestion) -> bool) -> Vec<String> {
-    let questions = questions(&[lessons(), counterexample_stories()].concat());
+fn questions_where(lessons: &[Entry], has_flaw: impl Fn(&PlayedQuestion) -> bool) -> Vec<String> {
+    let questions = questions(&[lessons, &counterexample_stories()].concat());
     questions.into_iter().filter(has_flaw).map(|question| question.name).collect()
 }
 
 /// It's tempting to make a wrong choice plausible with a reason, while leaving the right one bare.
-#[test]
-fn all_choices_of_a_question_give_a_reason_or_none_does() {
-    let mixed = questions_where(|question| {
+pub fn all_choices_of_a_question_give_a_reason_or_none_does(lessons: &[Entry]) {
+    let mixed = questions_where(lessons, |question| {
         let with_reason = question.count_choices(gives_reason);
         with_reason > 0 && with_reason < question.labels.len()
     });
@@ -239,9 +234,8 @@ fn all_choices_of_a_question_give_a_reason_or_none_does() {
 
 /// "Which property will break?" implies that one will. That either rules out the choice "None" or
 /// makes it a trick.
-#[test]
-fn a_question_that_offers_none_says_if_any() {
-    let leading = questions_where(|question| {
+pub fn a_question_that_offers_none_says_if_any(lessons: &[Entry]) {
+    let leading = questions_where(lessons, |question| {
         let last_sentence = question.text.rsplit(". ").next().unwrap();
         let asks_to_pick = has_any_word(last_sentence, &["which", "who"]);
         asks_to_pick && question.count_choices(says_none) > 0 && !last_sentence.contains(", if any")
@@ -250,9 +244,8 @@ fn a_question_that_offers_none_says_if_any() {
     assert!(leading.is_empty(), "{leading:#?}");
 }
 
-#[test]
-fn every_wrong_choice_has_feedback_and_no_right_one_does() {
-    let entries = [lessons(), counterexample_stories()].concat();
+pub fn every_wrong_choice_has_feedback_and_no_right_one_does(lessons: &[Entry]) {
+    let entries = [lessons, &counterexample_stories()].concat();
     for PlayedQuestion { name, labels, has_feedback, right, .. } in questions(&entries) {
         let is_wrong: Vec<bool> = (0..labels.len()).map(|place| place != right).collect();
         assert_eq!(has_feedback, is_wrong, "{name}");

@@ -1,11 +1,11 @@
 //! Everything that a built-in lesson's `#show` names exists while its step rests.
 
-use kvorum_course::{Lesson, step_subjects};
+use kvorum_course::{Entry, Lesson, step_subjects};
 use kvorum_playground::view::{EntryRange, MessageFilter, NodeView, Subject};
 use kvorum_playground::{Playground, ServedStore};
 use kvorum_sim::cluster::Body;
 
-use super::{begin, finish, lessons};
+use super::{begin, finish};
 
 fn has_entries(nodes: &[&NodeView], range: EntryRange) -> bool {
     let subject = Subject { entries: vec![range], ..Subject::default() };
@@ -39,18 +39,16 @@ fn missing_parts(subject: &Subject, playground: &Playground) -> Vec<String> {
         .collect()
 }
 
-#[test]
-fn every_step_states_its_subject() {
-    for entry in lessons() {
+pub fn every_step_states_its_subject(lessons: &[Entry]) {
+    for entry in lessons {
         let shows = entry.text.lines().filter(|line| line.starts_with("#show ")).count();
         assert_eq!(shows, Lesson::parse(entry.text).unwrap().steps.len(), "{}", entry.id);
     }
 }
 
-#[test]
-fn the_nodes_entries_and_message_of_each_step_exist() {
+pub fn the_nodes_entries_and_message_of_each_step_exist(lessons: &[Entry]) {
     let mut failures = String::new();
-    for entry in lessons() {
+    for entry in lessons {
         let (mut player, mut playground) = begin(entry.text, 1_000);
         for (number, subject) in (1..).zip(step_subjects(player.lesson(), Some(entry.text))) {
             // A question rests twice: while it waits for the answer, and at its end.

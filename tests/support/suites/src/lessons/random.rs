@@ -5,7 +5,7 @@
 //! Each seed is one user who gives some dozens of inputs. `KVORUM_SEEDS=0..1000` sets the range of
 //! seeds; a seed that fails is printed, and should be added to [`REGRESSION_SEEDS`].
 
-use kvorum_course::{COUNTEREXAMPLES, Lesson, Player, StepProblem};
+use kvorum_course::{COUNTEREXAMPLES, Entry, Lesson, Player, StepProblem};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::{JobProgress, Speed, Spot};
@@ -102,6 +102,7 @@ impl Drop for SeedReporter {
 struct RandomUser {
     rng: Rng,
     lines: Vec<&'static str>,
+    lessons: Vec<Entry>,
     playground: Playground,
     /// Stored runs that can be opened.
     kept: Vec<Archive>,
@@ -109,8 +110,7 @@ struct RandomUser {
     lesson: Option<Player>,
 }
 
-#[test]
-fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording() {
+pub fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording(lessons: &[Entry]) {
     let seeds = std::env::var("KVORUM_SEEDS").ok().and_then(|text| {
         let (first, end) = text.split_once("..")?;
         Some(first.parse().ok()?..end.parse().ok()?)
@@ -122,7 +122,7 @@ fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording() {
     for seed in seeds {
         let _named = SeedReporter(seed);
         for lines in [LINES.to_vec(), [&LINES[..], &SCRIPTS].concat()] {
-            let mut user = RandomUser::new(seed, lines);
+            let mut user = RandomUser::new(seed, lines, lessons.to_vec());
             for _ in 0..INPUTS {
                 user.does_something();
             }
@@ -134,11 +134,11 @@ fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording() {
 }
 
 impl RandomUser {
-    fn new(seed: u64, lines: Vec<&'static str>) -> Self {
+    fn new(seed: u64, lines: Vec<&'static str>, lessons: Vec<Entry>) -> Self {
         let mut rng = Rng::new(seed, 1);
         let nodes = u32::try_from(rng.range(1..=5)).unwrap();
         let playground = Playground::new(nodes, rng.range(0..=50));
-        Self { rng, lines, playground, kept: Vec::new(), spots: Vec::new(), lesson: None }
+        Self { rng, lines, lessons, playground, kept: Vec::new(), spots: Vec::new(), lesson: None }
     }
 
     fn draw(&mut self, max: u64) -> u64 {
@@ -174,7 +174,7 @@ impl RandomUser {
         match self.draw(25) {
             0..=5 => self.lets_time_pass(),
             6 => {
-                let entry = *self.rng.pick(&super::lessons()).unwrap();
+                let entry = *self.rng.pick(&self.lessons).unwrap();
                 let lesson = Lesson::parse(entry.text).unwrap();
                 let before = self.playground.run_id();
                 self.lesson = Some(Player::begin(lesson, &mut self.playground));

@@ -1,15 +1,16 @@
 //! Plays each lesson from start to end, forward and backward.
 //!
-//! The course's own tests have no JavaScript engine, so they leave out the lessons that run a
-//! program. `crates/js/tests/programs` includes this module again, with the engine and all lessons.
+//! Each public function is a test that runs twice. `tests/library/lessons.rs` has no JavaScript
+//! engine, so it leaves out the lessons that run a program. `crates/js/tests/programs/lessons.rs`
+//! passes all of the lessons. When you add a function, call it from both files.
 #![allow(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
-mod choices;
-mod guessing;
-mod naming;
-mod random;
-mod subjects;
-mod waiting;
+pub mod choices;
+pub mod guessing;
+pub mod naming;
+pub mod random;
+pub mod subjects;
+pub mod waiting;
 
 use kvorum_course::{COUNTEREXAMPLES, Caption, Entry, Lesson, Player};
 use kvorum_determinism::digest::Digest;
@@ -17,18 +18,16 @@ use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_script::Runner;
 
-use super::playable_lessons as lessons;
-
 /// The real time of one frame.
-pub(super) const FRAME: RealTime = RealTime::from_millis(16);
+const FRAME: RealTime = RealTime::from_millis(16);
 
 /// The story of each rule's counterexample. Unlike the stories of incidents, these ask questions.
-pub(super) fn counterexample_stories() -> Vec<Entry> {
+fn counterexample_stories() -> Vec<Entry> {
     COUNTEREXAMPLES.iter().map(|run| *Entry::named(run.rule.about().name).unwrap()).collect()
 }
 
 /// Plays the current step to its end, at the current speed. Returns the number of frames.
-pub(super) fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
+fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
     for frame in 0..100_000 {
         // The choice does not affect the run.
         player.answer(Some(0), playground);
@@ -41,24 +40,23 @@ pub(super) fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
     panic!("{:?}", player.caption(playground));
 }
 
-pub(super) fn begin(text: &str, speed: u32) -> (Player, Playground) {
+fn begin(text: &str, speed: u32) -> (Player, Playground) {
     begin_lesson(Lesson::parse(text).unwrap(), speed)
 }
 
-pub(super) fn begin_lesson(lesson: Lesson, speed: u32) -> (Player, Playground) {
+fn begin_lesson(lesson: Lesson, speed: u32) -> (Player, Playground) {
     let mut playground = Playground::new(3, 1);
     playground.apply(Input::Speed(Speed::new(speed))).unwrap();
     (Player::begin(lesson, &mut playground), playground)
 }
 
 /// The caption and the state of the cluster.
-pub(super) fn state(player: &Player, playground: &Playground) -> (Caption, Digest, Time) {
+fn state(player: &Player, playground: &Playground) -> (Caption, Digest, Time) {
     (player.caption(playground), playground.digest(), playground.now())
 }
 
-#[test]
-fn at_any_speed_a_lesson_ends_in_the_state_of_its_script() {
-    for entry in lessons() {
+pub fn at_any_speed_a_lesson_ends_in_the_state_of_its_script(lessons: &[Entry]) {
+    for entry in lessons {
         let mut runner = Runner::default();
         assert_eq!(runner.run_script(entry.text), Ok(()), "{}", entry.id);
         for speed in [50, 1_000, Speed::UNBOUNDED.get()] {
@@ -79,9 +77,8 @@ fn at_any_speed_a_lesson_ends_in_the_state_of_its_script() {
     }
 }
 
-#[test]
-fn each_step_back_and_forth_again_shows_the_same() {
-    for entry in [lessons(), counterexample_stories()].concat() {
+pub fn each_step_back_and_forth_again_shows_the_same(lessons: &[Entry]) {
+    for entry in [lessons, &counterexample_stories()].concat() {
         let (mut player, mut playground) = begin(entry.text, 1_000);
         finish(&mut player, &mut playground);
         let mut states = vec![state(&player, &playground)];
@@ -117,9 +114,8 @@ fn each_step_back_and_forth_again_shows_the_same() {
     }
 }
 
-#[test]
-fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before() {
-    for entry in [lessons(), counterexample_stories()].concat() {
+pub fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before(lessons: &[Entry]) {
+    for entry in [lessons, &counterexample_stories()].concat() {
         let (mut walked, mut playground) = begin(entry.text, 1_000);
         for number in 1.. {
             let (mut skipped, mut other) = begin(entry.text, 50);

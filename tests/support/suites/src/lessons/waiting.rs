@@ -1,14 +1,18 @@
 //! How long a lesson's steps keep the user waiting, in real time.
 
-use super::*;
+use kvorum_course::Entry;
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Input, Speed};
+use kvorum_script::Runner;
+
+use super::{FRAME, begin, finish};
 
 /// The maximum time that a step may play.
 const MAX_WAIT: RealTime = RealTime::from_secs(15);
 
-#[test]
-fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting() {
+pub fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting(lessons: &[Entry]) {
     let mut waits = Vec::new();
-    for entry in lessons() {
+    for entry in lessons {
         let (mut player, mut playground) = begin(entry.text, 1_000);
         playground.apply(Input::Speed(Speed::Automatic)).unwrap();
         loop {

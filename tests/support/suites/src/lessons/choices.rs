@@ -1,9 +1,9 @@
 //! The choices of the lessons' questions.
 
-use kvorum_course::{Choice, Lesson};
+use kvorum_course::{Choice, Entry, Lesson};
 use test_support::sweep;
 
-use super::{begin_lesson, counterexample_stories, finish, lessons};
+use super::{begin_lesson, counterexample_stories, finish};
 
 /// Plays a lesson to its end, and says for each question which choices come true.
 fn outcomes(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
@@ -26,9 +26,8 @@ fn outcomes(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
     }
 }
 
-#[test]
-fn of_each_question_exactly_one_choice_comes_true() {
-    for entry in [lessons(), counterexample_stories()].concat() {
+pub fn of_each_question_exactly_one_choice_comes_true(lessons: &[Entry]) {
+    for entry in [lessons, &counterexample_stories()].concat() {
         let mut lesson = Lesson::parse(entry.text).unwrap();
         let first = outcomes(&lesson);
         for (question, right) in &first {

@@ -1,11 +1,13 @@
 //! Tests of the course, and of the player of a lesson.
+//!
+//! More tests of the built-in lessons are in `tests/support/suites/src/lessons`. A few helpers are
+//! copied from there, because that package is compiled against a separate copy of this crate.
 
 mod builder;
 mod challenges;
 mod copies;
 mod feedback;
 mod handouts;
-mod lessons;
 mod paper;
 mod platforms;
 mod practice;
@@ -19,13 +21,13 @@ mod submissions;
 mod talks;
 mod untrusted_files;
 
-use kvorum_determinism::time::Time;
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::NodeId;
 use kvorum_script::Runner;
 use kvorum_sim::cluster::Action;
 
-use self::lessons::{FRAME, begin, begin_lesson, counterexample_stories, finish, state};
 use super::*;
 
 /// The head of a lesson or a challenge, to be followed by its lines.
@@ -34,6 +36,43 @@ const HEAD: &str = "# T\n# x\n#id t\n#chapter t\n";
 /// The lessons that need no JavaScript engine.
 fn playable_lessons() -> Vec<Entry> {
     LESSONS.iter().copied().filter(|entry| !entry.text.contains("\nprogram ")).collect()
+}
+
+/// The real time of one frame.
+const FRAME: RealTime = RealTime::from_millis(16);
+
+/// The story of each rule's counterexample. Unlike the stories of incidents, these ask questions.
+fn counterexample_stories() -> Vec<Entry> {
+    COUNTEREXAMPLES.iter().map(|run| *Entry::named(run.rule.about().name).unwrap()).collect()
+}
+
+/// Plays the current step to its end, at the current speed. Returns the number of frames.
+fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
+    for frame in 0..100_000 {
+        // The choice does not affect the run.
+        player.answer(Some(0), playground);
+        if playground.waits_since().is_none() {
+            return frame;
+        }
+        playground.apply(Input::Advance(FRAME)).unwrap();
+        player.advance(playground, FRAME);
+    }
+    panic!("{:?}", player.caption(playground));
+}
+
+fn begin(text: &str, speed: u32) -> (Player, Playground) {
+    begin_lesson(Lesson::parse(text).unwrap(), speed)
+}
+
+fn begin_lesson(lesson: Lesson, speed: u32) -> (Player, Playground) {
+    let mut playground = Playground::new(3, 1);
+    playground.apply(Input::Speed(Speed::new(speed))).unwrap();
+    (Player::begin(lesson, &mut playground), playground)
+}
+
+/// The caption and the state of the cluster.
+fn state(player: &Player, playground: &Playground) -> (Caption, Digest, Time) {
+    (player.caption(playground), playground.digest(), playground.now())
 }
 
 /// A playground that plays in real time.
