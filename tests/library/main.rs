@@ -1,5 +1,5 @@
 //! Tests the parts of the library that don't need a JavaScript engine, including Raft, the
-//! checkers, and the log parsers. These tests also check the structure of the codebase.
+//! checkers, and the lessons. These tests also check the structure of the codebase.
 //!
 //! Don't install an engine in any of these tests. It would stay installed for the whole process and
 //! interfere with the tests in `without_engine.rs`.
@@ -19,13 +19,11 @@ mod offered;
 #[allow(clippy::all, reason = "a generated list of paths")]
 #[path = "../recorded/library-ea33b4f0.rs"]
 mod offered_later;
-mod messages;
 mod page_inside;
 mod properties;
 mod protocol_faults;
 mod raft_paper;
 mod raft_scripts;
-mod readers;
 mod released;
 mod swarm;
 mod texts_and_places;

@@ -106,7 +106,7 @@ pub(super) const IGNORED: [IgnoredTests; 4] = [
         step: Step::Processes,
         reason: "needs Python and Node.js",
         set: Set::Playground,
-        targets: &["library"],
+        targets: &["kvorum_trace"],
     },
     IgnoredTests {
         step: Step::Processes,
@@ -124,7 +124,7 @@ pub(super) const IGNORED: [IgnoredTests; 4] = [
         step: Step::Outside,
         reason: "needs a file in ../shared/outside",
         set: Set::Playground,
-        targets: &["library"],
+        targets: &["kvorum_trace"],
     },
 ];
 

@@ -125,6 +125,7 @@ mod tests {
             package("kvorum", &kvorum),
             package("xtask", &chores),
             package("library-tests", &[target("test", "library", true)]),
+            package("kvorum-trace", &[target("lib", "kvorum_trace", true)]),
         ];
         let all = all(&format!(r#"{{"packages": [{}]}}"#, packages.join(","))).unwrap();
         let found: Vec<_> = all.iter().map(|target| (target.name.as_str(), target.step)).collect();
@@ -138,8 +139,9 @@ mod tests {
             ("steps", None),
             ("xtask", Some(Step::Chores)),
             ("library", Some(Step::Playground)),
-            ("library", Some(Step::Processes)),
-            ("library", Some(Step::Outside)),
+            ("kvorum_trace", Some(Step::Playground)),
+            ("kvorum_trace", Some(Step::Processes)),
+            ("kvorum_trace", Some(Step::Outside)),
         ];
         assert_eq!(found, expected);
     }

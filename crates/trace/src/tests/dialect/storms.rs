@@ -4,9 +4,9 @@
 use kvorum_playground::ViewSource;
 use test_support::sweep;
 
-use crate::messages::model::{Mistake, World};
-use crate::messages::styles::STYLES;
-use crate::messages::{broken, told};
+use super::model::{Mistake, World};
+use super::styles::STYLES;
+use super::{broken, told};
 
 /// The number of trials for each style; `STORMS=500` searches for longer.
 pub(super) fn seeds() -> u64 {

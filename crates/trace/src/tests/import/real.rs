@@ -5,15 +5,15 @@ use std::fs;
 
 use kvorum_playground::{Input, ViewSource};
 use kvorum_script::text::decode;
-use kvorum_trace::import::is_trace;
-use kvorum_trace::{Observation, TraceEventKind, format};
 
 use super::read;
+use crate::import::is_trace;
+use crate::{Observation, TraceEventKind, format};
 
 pub(super) const SYSTEMS: [&str; 4] = ["etcd-json", "etcd-text", "consul", "nomad-json"];
 
 pub(super) fn logs(system: &str) -> [String; 3] {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/readers/samples");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/library/readers/samples");
     [1, 2, 3]
         .map(|node| fs::read_to_string(format!("{folder}/{system}-{node}.log")).expect("a log"))
 }
@@ -155,7 +155,7 @@ fn a_log_opens_as_a_file_and_its_trace_gives_the_same_view() {
         assert!(is_trace(&log), "{system}");
         let opened = Observation::of_file(&log).unwrap().at_end();
         assert!(opened.view().summary.leader.is_some(), "{system}");
-        assert_eq!(format::read(&opened.text()), kvorum_trace::import::read(&log));
+        assert_eq!(format::read(&opened.text()), crate::import::read(&log));
     }
 }
 

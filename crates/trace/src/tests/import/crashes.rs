@@ -1,10 +1,9 @@
 //! The lines with which a server's process dies.
 
-use kvorum_trace::TraceEventKind;
-
 use super::hashicorp::log as hashicorp;
 use super::leader_changes::etcd;
 use super::{PlayedImport, read};
+use crate::TraceEventKind;
 
 const FOLLOWS: &str = "a1 became follower at term 4";
 const LOST_ENTRIES: &str = "tocommit(70) is out of range [lastIndex(2)]. Was the raft log lost?";

@@ -1,10 +1,10 @@
 //! Logs as people copy them: reversed, overlapping, cut, mixed, and from some of the nodes.
 
 use kvorum_playground::ViewSource;
-use kvorum_trace::import::{LogFile, Options, import_with_omissions};
 
 use super::real::{SYSTEMS, each_line, logs};
 use super::{PlayedImport, excerpt, read, try_with};
+use crate::import::{LogFile, Options, import_with_omissions};
 
 fn reversed(log: &str) -> String {
     log.lines().rev().map(|line| format!("{line}\n")).collect()

@@ -1,6 +1,9 @@
 //! Tests with traces: two of real runs (etcd 3.5.1, kept in `tests/observed`), and small ones that
 //! a judge must reject.
 
+mod dialect;
+mod import;
+
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{RoleView, View};
 use kvorum_playground::{Input, Playground, ViewSource};
@@ -15,8 +18,8 @@ use super::{
 };
 use crate::import::is_trace;
 
-const KILLED: &str = include_str!("../../../tests/observed/leader_killed.trace");
-const PARTITIONED: &str = include_str!("../../../tests/observed/leader_partitioned.trace");
+const KILLED: &str = include_str!("../../../../tests/observed/leader_killed.trace");
+const PARTITIONED: &str = include_str!("../../../../tests/observed/leader_partitioned.trace");
 
 fn whole(text: &str) -> Observation {
     let mut observation = Observation::new(Source::Live);

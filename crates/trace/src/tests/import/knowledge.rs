@@ -1,11 +1,10 @@
 //! What each node knew, and how little follows from it for the cluster.
 
-use kvorum_trace::LeaderHistory;
-
 use super::hashicorp::log as hashicorp;
 use super::leader_changes::etcd;
 use super::real::{SYSTEMS, logs};
 use super::{PlayedImport, excerpt, read};
+use crate::LeaderHistory;
 
 const FOLLOWS: &str = "Node at 192.0.2.1:8300 [Follower] entering Follower state";
 const RUNS: &str = "Node at 192.0.2.1:8300 [Candidate] entering Candidate state";
@@ -42,7 +41,7 @@ fn fields_are_read_under_any_logger() {
     let zap = "10:00:00.1\tINFO\tstore\tentering candidate state\t\
         {\"node\": \"Node at 192.0.2.1:7000 [Candidate]\", \"term\": 4}";
     assert_eq!(read(&[zap]).states(), "n1 candidate 4");
-    assert!(!kvorum_trace::import::is_log("10:00:00 [INFO] node 3: entering leader state"));
+    assert!(!crate::import::is_log("10:00:00 [INFO] node 3: entering leader state"));
 }
 
 #[test]

@@ -10,11 +10,10 @@ mod systems;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
-use kvorum_trace::format::{Fate, Mail, System, SystemInfo};
-use kvorum_trace::{
-    Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, TraceEventKind,
-};
 use serde_json::Value;
+
+use crate::format::{Fate, Mail, System, SystemInfo};
+use crate::{Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, TraceEventKind};
 
 /// Interprets messages and writes the trace, as the hub does.
 struct Watcher {

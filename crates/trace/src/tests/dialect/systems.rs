@@ -6,10 +6,10 @@ use kvorum_playground::ViewSource;
 use kvorum_playground::view::{Part, RoleView};
 use kvorum_raft::NodeId;
 use kvorum_script::{Command, parse_command};
-use kvorum_trace::format::{Fate, Health, Status, System, TraceAnswer};
-use kvorum_trace::{Dialect, TraceEventKind};
 
-use crate::messages::{Watcher, broken, told};
+use super::{Watcher, broken, told};
+use crate::format::{Fate, Health, Status, System, TraceAnswer};
+use crate::{Dialect, TraceEventKind};
 
 /// Script lines, and the systems that support them: etcd (e), a program (p), read-only (r) or
 /// writable (w) endpoints.

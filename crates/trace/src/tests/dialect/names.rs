@@ -2,10 +2,10 @@
 
 use kvorum_playground::ViewSource;
 use kvorum_playground::view::Shape;
-use kvorum_trace::{Dialect, Kind};
 use serde_json::json;
 
-use crate::messages::{Watcher, broken};
+use super::{Watcher, broken};
+use crate::{Dialect, Kind};
 
 const VOTE_REQUEST: &str =
     r#"1 2 {"type": "request_vote", "term": 3, "msg_id": 7, "last_log_index": 0}"#;
@@ -117,7 +117,7 @@ fn any_message_has_its_type_and_its_json_within_bounds() {
 fn a_mapping_can_take_a_meaning_away() {
     let mut watcher = Watcher::of_program();
     let dialect = Dialect::read("\u{feff}{\"types\": {\"other\": [\"RequestVote\"]}}");
-    watcher.interpreter = kvorum_trace::Interpreter::new(dialect.expect("a mapping"));
+    watcher.interpreter = crate::Interpreter::new(dialect.expect("a mapping"));
     assert_eq!(watcher.hears(VOTE_REQUEST).kind, Kind::Other);
 }
 
@@ -141,7 +141,7 @@ fn a_wrong_mapping_is_refused_with_its_cause() {
 
 #[test]
 fn the_document_has_every_key_of_a_mapping_and_examples_that_work() {
-    let document = include_str!("../../../docs/reference/raft-messages.md");
+    let document = include_str!("../../../../../docs/reference/raft-messages.md");
     for part in ["types", "fields"] {
         let why = Dialect::read(&format!(r#"{{"{part}": {{"x": "y"}}}}"#)).expect_err(part);
         let keys = why.split_once("one of ").and_then(|(_, rest)| rest.split_once(", and "));

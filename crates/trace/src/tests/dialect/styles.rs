@@ -1,9 +1,9 @@
 //! The ways in which programs write the messages of Raft.
 
-use kvorum_trace::Dialect;
 use serde_json::{Map, Value, json};
 
-use crate::messages::model::{Entry, Message, Request};
+use super::model::{Entry, Message, Request};
+use crate::Dialect;
 
 #[derive(Debug)]
 pub(crate) struct Style {

@@ -1,10 +1,9 @@
 //! A time without a leader lasts only as long as the lines show, and a lost leader is told.
 
-use kvorum_trace::LeaderHistory;
-use kvorum_trace::import::date;
-
 use super::hashicorp::log as hashicorp;
 use super::{excerpt, read};
+use crate::LeaderHistory;
+use crate::import::date;
 
 const ANNOUNCEMENT: &str = "[INFO]  agent.server: New leader elected: payload=birch";
 
@@ -102,10 +101,7 @@ fn lines_without_times_show_no_duration() {
         read.assert_note("The lines have no timestamps");
     }
     let timed = hashicorp("", &["Node at 192.0.2.1:8300 [Leader] entering Leader state"]);
-    assert_ne!(
-        LeaderHistory::of(&read(&[timed]).opened()).resolution,
-        kvorum_trace::Resolution::NoTimes
-    );
+    assert_ne!(LeaderHistory::of(&read(&[timed]).opened()).resolution, crate::Resolution::NoTimes);
 }
 
 #[test]

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
-use kvorum_trace::format::{Fate, System};
-use kvorum_trace::{Kind, TraceEventKind};
 
-use crate::messages::Watcher;
-use crate::messages::styles::Style;
+use super::Watcher;
+use super::styles::Style;
+use crate::format::{Fate, System};
+use crate::{Kind, TraceEventKind};
 
 const NODES: u32 = 3;
 

@@ -1,8 +1,7 @@
 //! Lines of etcd that the samples lack.
 
-use kvorum_trace::TraceEventKind;
-
 use super::read;
+use crate::TraceEventKind;
 
 /// Lines of etcd 3.5 and 3.6; each begins with its milliseconds.
 fn log(lines: &[&str]) -> String {

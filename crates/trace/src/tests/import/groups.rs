@@ -1,9 +1,8 @@
 //! Logs of programs that run several Raft groups.
 
-use kvorum_trace::import::Options;
-
 use super::real::each_line;
 use super::{PlayedImport, excerpt, read, try_with};
+use crate::import::Options;
 
 fn run(log: &str, run: usize) -> PlayedImport {
     try_with(&[log], &Options { run: Some(run), ..Options::default() }).expect("the run exists")

@@ -2,10 +2,9 @@
 
 use std::process::Command;
 
-use kvorum_trace::Dialect;
-use kvorum_trace::import::Options;
-
 use super::{blocks, read, try_with};
+use crate::Dialect;
+use crate::import::Options;
 
 const LEADER_LINE: &str = "{\"node\": \"a\", \"state\": \"leader\", \"term\": 1}\n";
 
@@ -38,7 +37,7 @@ fn the_writers_are_short_and_what_they_write_opens() {
         assert_eq!(blocks(language), [&text]);
         assert!(text.lines().count() <= 20, "{file}");
     }
-    assert_opens(include_str!("samples/go.jsonl"));
+    assert_opens(include_str!("../../../../../tests/library/readers/samples/go.jsonl"));
 }
 
 #[test]

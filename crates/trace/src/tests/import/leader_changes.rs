@@ -1,12 +1,12 @@
 //! Why the leader changed: in the list of changes, and in the answer to *Why?*.
 
 use kvorum_playground::{Input, ViewSource};
-use kvorum_trace::import::{Options, Patterns};
-use kvorum_trace::{LeaderChange, LeaderHistory};
 
 use super::hashicorp::log as hashicorp;
 use super::real::{SYSTEMS, logs};
 use super::{PlayedImport, excerpt, read, try_with};
+use crate::import::{Options, Patterns};
+use crate::{LeaderChange, LeaderHistory};
 
 impl PlayedImport {
     /// Each change, with the nodes and kinds of its causes, and what is unknown.

@@ -1,4 +1,6 @@
 //! Reading the logs and traces of other systems. A healthy cluster must never get a violation.
+//!
+//! The sample logs are in `tests/library/readers/samples`, because the manual gives users that path.
 
 mod copies;
 mod crashes;
@@ -16,10 +18,10 @@ mod real;
 mod simple;
 mod writers;
 
-use kvorum_trace::import::{Import, ImportError, LogFile, Options, import};
-use kvorum_trace::{Cluster, Observation};
+use crate::import::{Import, ImportError, LogFile, Options, import};
+use crate::{Cluster, Observation};
 
-const DOCUMENT: &str = include_str!("../../../docs/test-your-system/logs.md");
+const DOCUMENT: &str = include_str!("../../../../../docs/test-your-system/logs.md");
 
 /// The code blocks of the document in a language.
 fn blocks(language: &str) -> Vec<&'static str> {
@@ -29,7 +31,8 @@ fn blocks(language: &str) -> Vec<&'static str> {
 
 /// A short log with invented names.
 fn excerpt(name: &str) -> String {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/readers/samples/excerpts");
+    let folder =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/library/readers/samples/excerpts");
     std::fs::read_to_string(format!("{folder}/{name}")).expect("an excerpt")
 }
 

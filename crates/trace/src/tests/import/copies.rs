@@ -1,11 +1,11 @@
 //! Logs in the JSON of a collector, and copied from a terminal.
 
-use kvorum_trace::Observation;
-use kvorum_trace::import::is_log;
 use serde_json::json;
 
 use super::real::{SYSTEMS, each_line, logs};
 use super::{excerpt, read};
+use crate::Observation;
+use crate::import::is_log;
 
 fn wrapped(line: &str, width: usize) -> String {
     let rows: Vec<_> = line.as_bytes().chunks(width).map(String::from_utf8_lossy).collect();

@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use kvorum_trace::TraceEventKind;
 use serde_json::{Value, json};
 
 use super::read;
+use crate::TraceEventKind;
 
 /// A trace line: the node, the event's name, then role, term, commit index and last index.
 fn line(node: u32, name: &str, (role, term, commit, log): (&str, u64, u64, u64)) -> Value {
@@ -78,8 +78,9 @@ fn a_commit_index_goes_back_only_with_a_start() {
 #[test]
 #[ignore = "needs a file in ../shared/outside"]
 fn the_example_of_the_library_is_sound() {
-    let file = format!("{}/../shared/outside/etcd-raft-example.ndjson", crate::ROOT);
-    let text = fs::read_to_string(&file).unwrap_or_else(|why| panic!("{file}: {why}"));
+    let file =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../shared/outside/etcd-raft-example.ndjson");
+    let text = fs::read_to_string(file).unwrap_or_else(|why| panic!("{file}: {why}"));
     let read = read(&[text]);
     read.assert_sound();
     let members: Vec<_> = read.cluster.servers().map(|(node, _)| node.0).collect();

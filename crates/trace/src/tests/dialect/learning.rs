@@ -1,14 +1,14 @@
 //! Messages with names that nobody has heard of are recognized by what they do, and never misread.
 
 use kvorum_determinism::rng::Rng;
-use kvorum_trace::{Dialect, Interpreter, Kind, RaftMessage};
 use serde_json::{Value, json};
 use test_support::sweep;
 
-use crate::messages::broken;
-use crate::messages::model::{Mistake, World};
-use crate::messages::storms::seeds;
-use crate::messages::styles::{STYLES, Style};
+use super::broken;
+use super::model::{Mistake, World};
+use super::storms::seeds;
+use super::styles::{STYLES, Style};
+use crate::{Dialect, Interpreter, Kind, RaftMessage};
 
 /// Replaces all names of a program's messages by meaningless ones.
 pub(super) struct Disguise {

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use kvorum_raft::NodeId;
-use kvorum_trace::import::is_log;
 use serde_json::Value;
 
 use super::real::each_line;
 use super::{excerpt, read};
+use crate::import::is_log;
 
 pub(super) fn log(prefix: &str, lines: &[&str]) -> String {
     let line =

@@ -1,9 +1,8 @@
 //! Pattern tables: the one for MIT's course, and those that users write.
 
-use kvorum_trace::TraceEventKind;
-use kvorum_trace::import::{ImportError, LogFile, Options, Patterns, import_dropped};
-
 use super::{PlayedImport, blocks, read, try_with};
+use crate::TraceEventKind;
+use crate::import::{ImportError, LogFile, Options, Patterns, import_dropped};
 
 fn with(table: &str, logs: &[&str]) -> Result<PlayedImport, ImportError> {
     let patterns = Some(Patterns::parse(table).expect("a table"));
