@@ -6,7 +6,6 @@
 
 mod behaviors;
 mod boards;
-mod counterexamples;
 mod digests;
 mod example;
 mod layers;

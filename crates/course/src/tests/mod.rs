@@ -5,21 +5,18 @@
 
 mod builder;
 mod challenges;
-mod copies;
+mod counterexamples;
 mod feedback;
-mod handouts;
+mod grading;
+mod help_search;
 mod paper;
-mod platforms;
-mod practice;
 mod predictions;
 mod quiz;
 mod resting_pictures;
-mod search;
 mod stories;
 mod subjects;
-mod submissions;
-mod talks;
 mod untrusted_files;
+mod walkthroughs;
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{RealTime, Time};

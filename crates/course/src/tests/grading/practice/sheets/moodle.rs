@@ -2,7 +2,7 @@
 
 use super::{MOODLE_FILE, ada, assert_fills, assert_warns, fill, link_to, set, work};
 use crate::CHALLENGES;
-use crate::tests::submissions::link;
+use crate::tests::grading::submissions::link;
 
 const HEADER: &str =
     "Identifier,Full name,Status,Grade,Maximum grade,Grade can be changed,Last modified (grade)\n";

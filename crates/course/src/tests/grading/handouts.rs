@@ -1,6 +1,6 @@
 //! The file of an assignment among the answers.
 
-use super::HEAD;
+use crate::tests::HEAD;
 use crate::{Assignment, Handouts, NoAnswer, Part, Submissions};
 
 fn assignment(set_up: &str) -> Assignment {

@@ -5,7 +5,7 @@ use kvorum_practice::{Kind, Kinds};
 use serde_json::{Value, json};
 
 use super::{assignment, correct, grade_all, grade_links, link_to, set, work};
-use crate::tests::submissions::{collected, grade, of_text};
+use crate::tests::grading::submissions::{collected, grade, of_text};
 use crate::{
     ANSWER_MARK, AssignedSet, Assignment, Gradebook, GradedSubmission, Part, PointValues, Slug,
     SubmissionGrader, submissions_as_json,

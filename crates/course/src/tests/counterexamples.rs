@@ -2,13 +2,14 @@
 //! names, and the same actions with the rule in force break nothing, both in a script and on the
 //! page, where both are branches of one run.
 
-use kvorum_course::{COUNTEREXAMPLES, RuleCounterexample};
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::director::{Beat, BeatKind};
 use kvorum_playground::view::{BranchDivergence, Verdict};
 use kvorum_playground::{Archive, Input, Playground, Speed};
 use kvorum_raft::Rule;
 use kvorum_script::{Failure, Runner};
+
+use crate::{COUNTEREXAMPLES, RuleCounterexample};
 
 #[test]
 fn every_rule_has_one_famous_run_with_a_title_and_a_description() {

@@ -1,7 +1,7 @@
 //! Canvas applies every cell of an upload, even an empty one, so the file has only the new grades.
 
 use super::{CANVAS_FILE, CANVAS_HEADER, ada, assert_fills, assert_warns, fill};
-use crate::tests::submissions::link;
+use crate::tests::grading::submissions::link;
 use crate::{CHALLENGES, GradeSheet};
 
 /// A submission that earns 1 point, whoever hands it in.

@@ -5,7 +5,7 @@ use test_support::sweep;
 use unicode_normalization::UnicodeNormalization;
 
 use super::{assignment, grade_all, gradebook_of, link_to, set, work};
-use crate::tests::submissions::of_text;
+use crate::tests::grading::submissions::of_text;
 use crate::{GradeRow, Gradebook, Overview, PointValues, same_name};
 
 /// Each person's official name, followed by other ways to type it. Nobody shares a word.

@@ -6,7 +6,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
 
 use super::submissions::{collected, graded, link, of_text};
-use super::type_line;
+use crate::tests::type_line;
 use crate::{Answer, Attempt, CHALLENGES, Challenge, ClassGrader, Entry, Submissions};
 
 /// The way in which a student lets time pass before an action.
