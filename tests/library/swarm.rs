@@ -2,11 +2,13 @@
 //! shrunk. To run a larger batch, use `kvorum swarm`.
 
 use kvorum_determinism::rng::Chance;
-use kvorum_determinism::time::RealTime;
+use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Bookmark, Input, Playground};
 use kvorum_raft::Rule;
-use kvorum_search::{Effort, FaultChoice, Finding, Search, ShrunkRun, record_trial, shrink};
-use kvorum_sim::check::Property;
+use kvorum_search::{
+    Effort, FaultChoice, Finding, Search, SearchJudgments, ShrunkRun, record_trial, shrink,
+};
+use kvorum_sim::check::{Judgment, Property, Unit};
 use kvorum_sim::cluster::{Action, FaultKind};
 use test_support::sweep;
 
@@ -277,4 +279,32 @@ fn without_any_one_rule_nothing_panics() {
     }
     // A leader lacks committed entries, and sends its own after a snapshot that has them.
     assert!(without(Rule::StepDown).run(5_001_203).events > 0);
+}
+
+/// The results of a search that has judged a single property.
+fn search_with(judgment: Judgment) -> SearchJudgments {
+    let mut search = SearchJudgments::default();
+    search.judgments.push((Property::OneVote.name(), judgment));
+    search
+}
+
+#[test]
+fn a_violation_outweighs_evidence_and_evidence_outweighs_its_absence() {
+    let votes = |count| Judgment::of_count(count, Unit::VOTES, "no {}", "");
+    let broken = |at| Judgment::Broken { at: Time::from_micros(at), how: String::new() };
+    let cases = [
+        (votes(0), votes(0), votes(0)),
+        (votes(0), votes(2), votes(2)),
+        (votes(1), votes(2), votes(3)),
+        (votes(0), broken(2), broken(2)),
+        (votes(1), broken(2), broken(2)),
+        (broken(1), broken(2), broken(1)),
+    ];
+    for (one, other, expected) in cases {
+        for (first, added) in [(one.clone(), other.clone()), (other, one)] {
+            let mut sum = search_with(first);
+            sum.merge(&search_with(added));
+            assert_eq!(sum.judgments, search_with(expected.clone()).judgments);
+        }
+    }
 }

@@ -106,31 +106,3 @@ fn add(sum: &mut Judgment, other: Judgment) {
         *sum = other;
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use kvorum_determinism::time::Time;
-    use kvorum_sim::check::Unit;
-
-    use super::*;
-
-    #[test]
-    fn a_violation_outweighs_evidence_and_evidence_outweighs_its_absence() {
-        let votes = |count| Judgment::of_count(count, Unit::VOTES, "no {}", "");
-        let broken = |at| Judgment::Broken { at: Time::from_micros(at), how: String::new() };
-        let cases = [
-            (votes(0), votes(0), votes(0)),
-            (votes(0), votes(2), votes(2)),
-            (votes(1), votes(2), votes(3)),
-            (votes(0), broken(2), broken(2)),
-            (votes(1), broken(2), broken(2)),
-            (broken(1), broken(2), broken(1)),
-        ];
-        for (one, other, expected) in cases {
-            for (mut sum, added) in [(one.clone(), other.clone()), (other, one)] {
-                add(&mut sum, added);
-                assert_eq!(sum, expected);
-            }
-        }
-    }
-}
