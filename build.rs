@@ -7,7 +7,7 @@
 //! script's dependencies, so it has none. Instead, it runs Cargo again and lets
 //! `xtask/src/app/build.rs` do the work.
 //!
-//! The tests for this script are in `tests/library/page_inside.rs`.
+//! The tests for this script are in `tests/cli/build_script.rs`.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

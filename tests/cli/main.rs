@@ -5,6 +5,7 @@
 #![cfg(any(unix, windows))]
 
 mod binary;
+mod build_script;
 mod desk;
 mod documents;
 mod dump;

@@ -18,7 +18,6 @@ mod offered;
 #[allow(clippy::all, reason = "a generated list of paths")]
 #[path = "../recorded/library-ea33b4f0.rs"]
 mod offered_later;
-mod page_inside;
 mod properties;
 mod protocol_faults;
 mod raft_paper;

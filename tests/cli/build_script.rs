@@ -41,7 +41,7 @@ fn the_page_is_built_with_the_settings_of_the_user_and_not_with_those_of_the_pro
 /// as the binary. The binary would have no page then, so no package here may depend on it.
 #[test]
 fn no_package_here_depends_on_the_program() {
-    let root = Path::new(crate::ROOT);
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let crates = test_support::folder::entries(root.join("crates"));
     let crates = crates.into_iter().filter(|path| path.is_dir());
     for package in crates.chain(
