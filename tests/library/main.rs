@@ -4,25 +4,16 @@
 //! Don't install an engine in any of these tests. It would stay installed for the whole process and
 //! interfere with the tests in `without_engine.rs`.
 
+mod api;
 mod behaviors;
 mod boards;
 mod digests;
-mod example;
 mod layers;
 mod lessons;
-#[rustfmt::skip]
-#[allow(clippy::all, reason = "a generated list of paths")]
-#[path = "../recorded/library-b7155900.rs"]
-mod offered;
-#[rustfmt::skip]
-#[allow(clippy::all, reason = "a generated list of paths")]
-#[path = "../recorded/library-ea33b4f0.rs"]
-mod offered_later;
 mod properties;
 mod protocol_faults;
 mod raft_paper;
 mod raft_scripts;
-mod released;
 mod swarm;
 mod texts_and_places;
 mod traces;

@@ -21,7 +21,7 @@ fn main() -> Result<(), Failure> {
 #[test]
 fn the_example_of_the_library_works_as_it_is_printed() {
     let (_, rest) =
-        include_str!("../../docs/reference/library.md").split_once("```rust\n").unwrap();
+        include_str!("../../../docs/reference/library.md").split_once("```rust\n").unwrap();
     let (printed, _) = rest.split_once("```").unwrap();
     assert!(include_str!("example.rs").contains(printed));
     assert_eq!(main(), Ok(()));
