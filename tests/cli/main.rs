@@ -6,8 +6,7 @@
 
 mod binary;
 mod build_script;
-mod desk;
-mod documents;
+mod docs;
 mod dump;
 mod explain;
 mod exports;
@@ -24,5 +23,6 @@ mod practice;
 mod replay;
 mod scripts;
 mod shell;
+mod teacher_tools;
 mod terminal;
 mod test_command;

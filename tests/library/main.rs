@@ -15,7 +15,7 @@ mod protocol_faults;
 mod raft_paper;
 mod raft_scripts;
 mod swarm;
-mod texts_and_places;
+mod text_and_layout;
 mod traces;
 mod without_engine;
 

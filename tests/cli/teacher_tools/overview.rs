@@ -8,7 +8,7 @@ use kvorum_course::{
 };
 use kvorum_playground::{Input, Playground};
 
-use crate::desk::cells;
+use crate::teacher_tools::cells;
 
 const QUIET: &str = "quiet-election";
 const TWO: &str = "two-believe";

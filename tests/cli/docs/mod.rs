@@ -1,7 +1,7 @@
 //! Checks the documents against the code: generates their tables, runs their examples and follows
 //! their links.
 //!
-//! `UPDATE_EXPECT=1 cargo test --test cli documents` rewrites the generated parts; read the diff
+//! `UPDATE_EXPECT=1 cargo test --test cli docs` rewrites the generated parts; read the diff
 //! before you commit it.
 
 mod examples;

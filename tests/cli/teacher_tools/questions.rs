@@ -5,7 +5,7 @@ use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, PreparedQues
 use kvorum_script::text::decode;
 use proptest::prelude::proptest;
 
-use crate::desk::cells;
+use crate::teacher_tools::cells;
 
 const PLAIN: &str =
     "Who leads?\n- n1\n* The first to ask\nBecause: It’s quick.\n\nMore?\n- Yes\n- No\n";
