@@ -83,7 +83,7 @@ fn the_intact_keys_of_a_damaged_folder_are_salvaged() {
     let (name, file) = (folder.path().to_str().unwrap(), folder.path().join("run.journal"));
     let salvage = ["dump", "--salvage", name];
     assert!(kvorum(&salvage, Stdio::null()).unwrap_err().contains("doesn't contain a cluster"));
-    let journal = include_str!("../recorded/journals/2b48f407-small.journal");
+    let journal = include_str!("../recorded/journals/0.3.0-small.journal");
     fs::write(&file, journal).unwrap();
     let whole = dump(name).unwrap();
     assert_eq!(kvorum(&salvage, Stdio::null()).map(unescaped).as_ref(), Ok(&whole));

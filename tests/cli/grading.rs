@@ -288,7 +288,7 @@ fn a_script_is_linked_saved_exported_and_replayed() {
 
 #[test]
 fn answers_of_an_earlier_release_get_the_grades_that_it_gave() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/ea33b4f0");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/0.3.0-pre");
     let output =
         binary::run_in(&folder, &["grade", "--csv", "answer-passed.txt", "answer-failed.txt"]);
     let table = String::from_utf8(output.stdout).expect("text");
@@ -300,7 +300,7 @@ fn answers_of_an_earlier_release_get_the_grades_that_it_gave() {
 #[test]
 fn a_submission_from_c54103bf_gets_the_same_grade_for_its_assignment() {
     let output = binary::run_in(
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/c54103bf"),
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/0.5.0"),
         &["grade", "--json", "--assignment", "assignment.link.txt", "answer.txt"],
     );
     assert_eq!(output.status.code(), Some(1), "{output:?}");

@@ -37,6 +37,6 @@ fn in_a_lesson_an_expectation_waits() {
 
 #[test]
 fn a_lesson_that_was_edited_in_c54103bf_plays_to_the_same_end() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/c54103bf/edited-lesson.kvorum");
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recorded/0.5.0/edited-lesson.kvorum");
     assert_has(&kvorum(&["run", file], 0), &["ended at 3.367s", "1 passed"]);
 }

@@ -55,7 +55,7 @@ fn runs_of_every_behavior_play_as_they_were_recorded() {
 #[test]
 fn the_runs_that_ea33b4f0_saved_open_with_their_digests() {
     let read = |name: &str| {
-        std::fs::read_to_string(format!("{}/tests/recorded/ea33b4f0/{name}", crate::ROOT))
+        std::fs::read_to_string(format!("{}/tests/recorded/0.3.0-pre/{name}", crate::ROOT))
             .expect("a recorded file")
     };
     let runs: BTreeMap<String, (String, u64)> =

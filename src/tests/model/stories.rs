@@ -172,7 +172,7 @@ fn a_reload_does_not_begin_the_lesson_of_the_address_again_once_it_was_left() {
 
 #[test]
 fn links_from_c54103bf_open_at_questions_about_the_same_subjects() {
-    let links = include_str!("../../../tests/recorded/c54103bf/links.txt");
+    let links = include_str!("../../../tests/recorded/0.5.0/links.txt");
     let subjects = [
         ["n1 and n2", "Will n4 become the leader"],
         ["When will n1 report", "write succeeded"],

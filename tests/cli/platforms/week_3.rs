@@ -181,7 +181,7 @@ fn gradescope_trusts_only_its_own_metadata() {
 
 #[test]
 fn submissions_from_23269a36_keep_their_grades() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/23269a36");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recorded/0.6.0");
     let recorded = |name: &str| fs::read_to_string(folder.join(name)).unwrap();
     let regrade = |options: &str| {
         let files = "--assignment assignment.link.txt answers-zoe.txt answer-sam.txt";

@@ -75,7 +75,7 @@ fn a_backup_survives_a_failed_or_empty_dump() {
 
 #[test]
 fn a_backup_survives_an_incomplete_salvage() {
-    let journal = include_str!("../../recorded/journals/2b48f407-small.journal");
+    let journal = include_str!("../../recorded/journals/0.3.0-small.journal");
     let damaged = journal.replace('❤', "❥");
     let folder = Folder::with(&[
         ("backup", DUMP),

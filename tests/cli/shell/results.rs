@@ -20,7 +20,7 @@ fn closed_pipe() -> Stdio {
 #[test]
 fn a_closed_pipe_changes_neither_the_status_nor_the_saved_file() {
     let failing = format!("{}expect leader n9", "wait 1ms\n".repeat(600));
-    let journal = include_str!("../../recorded/journals/2b48f407-small.journal").replace('❤', "❥");
+    let journal = include_str!("../../recorded/journals/0.3.0-small.journal").replace('❤', "❥");
 
     for (arguments, status) in [
         ("run passing --save saved", 0),

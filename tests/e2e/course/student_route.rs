@@ -307,9 +307,9 @@ async fn the_next_part_is_in_view_after_a_challenge_on_a_phone() -> Outcome {
 
 #[tokio::test]
 async fn a_half_finished_set_from_an_earlier_release_can_be_continued() -> Outcome {
-    const STORAGE: &str = include_str!("../../recorded/23269a36/browser-storage.json");
-    const SESSION: &str = include_str!("../../recorded/23269a36/session-storage.json");
-    const SUBMISSIONS: &str = include_str!("../../recorded/23269a36/answers-zoe.txt");
+    const STORAGE: &str = include_str!("../../recorded/0.6.0/browser-storage.json");
+    const SESSION: &str = include_str!("../../recorded/0.6.0/session-storage.json");
+    const SUBMISSIONS: &str = include_str!("../../recorded/0.6.0/answers-zoe.txt");
 
     let site = Site::open().await;
     let story = async |page: &Page| {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 macro_rules! stored {
     ($name:literal) => {
-        include_str!(concat!("../../recorded/ea33b4f0/", $name))
+        include_str!(concat!("../../recorded/0.3.0-pre/", $name))
     };
 }
 

@@ -156,7 +156,7 @@ fn an_older_copy_does_not_bring_deleted_results_back() {
 
 #[test]
 fn links_from_version_1_open_the_problems_that_it_printed() {
-    let printed = include_str!("../../../../tests/recorded/practice-23269a36.jsonl");
+    let printed = include_str!("../../../../tests/recorded/0.6.0/practice.jsonl");
     let Some(Ok(Link::Set(set))) = Link::from_query("?practice=mixed&set=7&count=6") else {
         panic!("the link doesn't open a set");
     };

@@ -161,10 +161,9 @@ fn a_compaction_that_fails_or_is_overtaken_loses_nothing() {
 #[test]
 fn a_journal_of_version_1_takes_writes_and_survives_a_kill_during_its_migration() {
     let recorded = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/recorded/journals");
-    for (name, keys, city) in [("2b48f407-small", 4, "Київ"), ("c1126d09-chained", 502, "Bergen")]
-    {
+    for (name, keys, city) in [("0.3.0-small", 4, "Київ"), ("0.4.0-chained", 502, "Bergen")] {
         let folder = tempdir().unwrap();
-        let old = fs::read_to_string(recorded.join(name).with_extension("journal")).unwrap();
+        let old = fs::read_to_string(recorded.join(format!("{name}.journal"))).unwrap();
         fs::write(folder.path().join(JOURNAL), &old).unwrap();
         // A second name shows whether the old file is ever written to.
         fs::hard_link(folder.path().join(JOURNAL), folder.path().join("old")).unwrap();
@@ -188,7 +187,7 @@ fn a_journal_of_version_1_takes_writes_and_survives_a_kill_during_its_migration(
 
 #[test]
 fn an_earlier_journal_of_version_2_opens_whole_and_is_appended_to() {
-    let old = include_str!("../../../../../tests/recorded/journals/c54103bf-small.journal");
+    let old = include_str!("../../../../../tests/recorded/journals/0.5.0-small.journal");
     let folder = tempdir().unwrap();
     fs::write(folder.path().join(JOURNAL), old).unwrap();
     let mut writer = Writer::new(folder.path());
