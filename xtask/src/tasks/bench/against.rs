@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::{COMPRESSED, Report, objects, on_page, optimized, payload, simulation_speed};
 use crate::output::steps::Steps;
+use crate::tasks::test::commands::driven;
 use crate::tools::browser::Browser;
 use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 
@@ -101,7 +102,13 @@ fn frames(version: &Toolbox, driver: &Toolbox, browser: &Browser, case: &str) ->
     // Version 0.6.0 and earlier call the folder `tests/measure`.
     let has_single_program =
         ["tests/bench", "tests/measure"].iter().any(|folder| driver.root().join(folder).exists());
-    let mut command = if has_single_program {
+    let manifest = fs::read_to_string(driver.root().join("Cargo.toml"))?;
+    let mut command = if manifest.contains("name = \"measure\"") {
+        // In these versions, the `bench` target still has its old name.
+        let mut command = driven(driver, browser)?;
+        command.args(["--quiet", "--test", "measure", "--", "frames"]);
+        command
+    } else if has_single_program {
         on_page(driver, browser, "frames")?
     } else {
         // Older versions have a test program for each measurement.

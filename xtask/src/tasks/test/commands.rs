@@ -123,7 +123,7 @@ const BROWSER_TIMEOUT_S: u32 = 600;
 
 /// The arguments of `cargo test` that run a measurement of `tests/bench`.
 pub(crate) fn measurement(name: &str) -> [&str; 5] {
-    ["--quiet", "--test", "measure", "--", name]
+    ["--quiet", "--test", "bench", "--", name]
 }
 
 pub(super) fn end_to_end(toolbox: &Toolbox) -> Result<Command> {

@@ -136,7 +136,7 @@ mod tests {
             ("cli", Some(Step::Commands)),
             ("cli", Some(Step::Labs)),
             ("e2e", Some(Step::EndToEnd)),
-            ("measure", None),
+            ("bench", None),
         ];
         let targets = targets.map(|(name, step)| Target {
             name: name.to_owned(),
@@ -233,6 +233,6 @@ mod tests {
         for step in Step::all() {
             assert!(error.contains(&format!("\n  {} ", step.name())), "{error}");
         }
-        assert!(chosen(&["measure"]).is_err());
+        assert!(chosen(&["bench"]).is_err());
     }
 }

@@ -62,7 +62,7 @@ pub(super) fn all(metadata: &str) -> Result<Vec<Target>> {
                 _ if target["test"] == true => &[Step::Commands],
                 "etcd" | "store" => &[Step::Etcd, Step::SecondEtcd],
                 "e2e" => &[Step::EndToEnd],
-                "engines" => &[Step::Engines],
+                "browsers" => &[Step::Engines],
                 _ => &[],
             };
             let ignored = IGNORED.iter().filter(|it| it.set == set && it.targets.contains(&&*name));
@@ -114,7 +114,7 @@ mod tests {
             target("test", "scripts", true),
             target("test", "e2e", false),
             target("bin", "page", true),
-            target("test", "measure", false),
+            target("test", "bench", false),
             target("bench", "steps", false),
         ];
         let package = |name: &str, targets: &[String]| {
@@ -135,7 +135,7 @@ mod tests {
             ("e2e", Some(Step::EndToEnd)),
             ("page", Some(Step::Wasm)),
             ("page", Some(Step::Commands)),
-            ("measure", None),
+            ("bench", None),
             ("steps", None),
             ("xtask", Some(Step::Chores)),
             ("library", Some(Step::Playground)),
