@@ -162,6 +162,9 @@ impl Run {
     }
 
     fn outcome(&self, step: Step, part: &Part) -> Outcome {
+        if let Some(advice) = step.missing_variable() {
+            return Outcome::NotRun(advice);
+        }
         if step.needs_page()
             && matches!(
                 self.summary().0.get(&Step::Page),

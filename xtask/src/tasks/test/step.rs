@@ -1,5 +1,7 @@
 //! The steps of `cargo xtask test`, and what each needs.
 
+use std::env;
+
 use super::sets::Set;
 use crate::tools::prerequisites::{Prerequisite, release_page, target, tools, trunk};
 use crate::tools::rust::RustPart;
@@ -122,11 +124,19 @@ pub(super) const IGNORED: [IgnoredTests; 4] = [
     },
     IgnoredTests {
         step: Step::Outside,
-        reason: "needs a file in ../shared/outside",
+        reason: "needs the file named by KVORUM_ETCD_RAFT_TRACE",
         set: Set::Playground,
         targets: &["kvorum_trace"],
     },
 ];
+
+/// The environment variable that has the path of the trace for [`Step::Outside`].
+const TRACE_VARIABLE: &str = "KVORUM_ETCD_RAFT_TRACE";
+const TRACE_ORIGIN: &str = "tla/example.ndjson from https://github.com/etcd-io/raft";
+
+fn outside_trace() -> Option<String> {
+    env::var(TRACE_VARIABLE).ok().filter(|path| !path.is_empty())
+}
 
 impl Step {
     pub(super) fn all() -> impl Iterator<Item = Self> {
@@ -168,6 +178,13 @@ impl Step {
         self == Self::Outside
     }
 
+    /// Tells the user what to set, if the step needs an environment variable that's missing.
+    pub(super) fn missing_variable(self) -> Option<String> {
+        let is_missing = self == Self::Outside && outside_trace().is_none();
+        is_missing
+            .then(|| format!("Download {TRACE_ORIGIN}, and set {TRACE_VARIABLE} to its path."))
+    }
+
     /// Whether it drives the page in `dist/`.
     pub(super) fn needs_page(self) -> bool {
         matches!(self, Self::EndToEnd | Self::Engines)
@@ -187,10 +204,9 @@ impl Step {
             Self::Vet | Self::Labs => tools([go()]),
             Self::Clippy => vec![Rust(RustPart::Clippy)],
             Self::Processes => [vec![Unix], interpreters].concat(),
-            Self::Outside => vec![File(
-                "../shared/outside/etcd-raft-example.ndjson",
-                "tla/example.ndjson from https://github.com/etcd-io/raft",
-            )],
+            Self::Outside => {
+                Vec::from_iter(outside_trace().map(|path| File(path.leak(), TRACE_ORIGIN)))
+            }
             Self::Etcd => {
                 [vec![Unix, System("curl", CURL)], interpreters, tools([etcd(), etcdctl()])]
                     .concat()

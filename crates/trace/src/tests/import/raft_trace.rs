@@ -1,6 +1,7 @@
 //! The trace format of etcd's raft library, tested with hand-written lines.
 
-use std::fs;
+use std::path::Path;
+use std::{env, fs};
 
 use serde_json::{Value, json};
 
@@ -75,12 +76,14 @@ fn a_commit_index_goes_back_only_with_a_start() {
 }
 
 /// The library's own example, `tla/example.ndjson` of etcd-io/raft, is not in this repository.
+/// A relative path to it starts at the root of the repository.
 #[test]
-#[ignore = "needs a file in ../shared/outside"]
+#[ignore = "needs the file named by KVORUM_ETCD_RAFT_TRACE"]
 fn the_example_of_the_library_is_sound() {
-    let file =
-        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../shared/outside/etcd-raft-example.ndjson");
-    let text = fs::read_to_string(file).unwrap_or_else(|why| panic!("{file}: {why}"));
+    let file = env::var("KVORUM_ETCD_RAFT_TRACE")
+        .expect("set KVORUM_ETCD_RAFT_TRACE to the path of tla/example.ndjson from etcd-io/raft");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(&file);
+    let text = fs::read_to_string(path).unwrap_or_else(|why| panic!("{file}: {why}"));
     let read = read(&[text]);
     read.assert_sound();
     let members: Vec<_> = read.cluster.servers().map(|(node, _)| node.0).collect();
