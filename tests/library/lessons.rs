@@ -1,7 +1,10 @@
 //! Runs the tests in `suites::lessons` on the lessons that don't need a JavaScript engine.
 
+use std::fs;
+
 use kvorum_course::{Entry, LESSONS};
 use suites::lessons::{self, choices, guessing, naming, random, subjects, waiting};
+use test_support::folder::entries;
 
 fn playable_lessons() -> Vec<Entry> {
     LESSONS.iter().copied().filter(|entry| !entry.text.contains("\nprogram ")).collect()
@@ -87,4 +90,20 @@ fn the_nodes_entries_and_message_of_each_step_exist() {
 #[test]
 fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting() {
     waiting::at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting(&playable_lessons());
+}
+
+/// The compiler doesn't warn about a public function that nothing calls.
+#[test]
+fn both_test_programs_run_every_function_of_the_suite() {
+    let callers = ["tests/library/lessons.rs", "crates/js/tests/programs/lessons.rs"];
+    for caller in callers {
+        let calls = fs::read_to_string(format!("{}/{caller}", crate::ROOT)).unwrap();
+        for file in entries(format!("{}/tests/support/suites/src/lessons", crate::ROOT)) {
+            let source = fs::read_to_string(file).unwrap();
+            for function in source.split("\npub fn ").skip(1) {
+                let (name, _) = function.split_once('(').unwrap();
+                assert!(calls.contains(&format!("::{name}(")), "{caller} doesn't call {name}");
+            }
+        }
+    }
 }

@@ -19,6 +19,8 @@ mod clippy;
 pub(crate) mod commands;
 mod failures;
 mod go;
+#[cfg(test)]
+mod left_out;
 mod linters;
 mod log;
 mod selection;
