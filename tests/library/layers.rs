@@ -1,4 +1,4 @@
-//! Checks the imports inside the largest packages: `use` trees and paths in the code. Between
+//! Checks the imports inside the larger packages: `use` trees and paths in the code. Between
 //! packages, the compiler holds the layers. The allowed imports follow from the list of layers in
 //! `ARCHITECTURE.md`: a module in that list imports only from modules in lower layers, and never
 //! from one in its own layer.
@@ -18,20 +18,37 @@ use test_support::folder::entries;
 /// A module's path below the crate: `playground`, `jobs`, `seek`.
 type Module = Vec<String>;
 
-/// The listed packages, and the folders of their sources.
-const PACKAGES: [(&str, &str); 3] =
-    [("sim", "crates/sim/src"), ("playground", "crates/playground/src"), ("page", "src")];
+/// The listed packages, and the folders of their sources. The app must come last, because all the
+/// other folders also end with `src`.
+const PACKAGES: [(&str, &str); 14] = [
+    ("sim", "crates/sim/src"),
+    ("script", "crates/script/src"),
+    ("search", "crates/search/src"),
+    ("playground", "crates/playground/src"),
+    ("trace", "crates/trace/src"),
+    ("hub-protocol", "crates/hub-protocol/src"),
+    ("course", "crates/course/src"),
+    ("render", "crates/render/src"),
+    ("js", "crates/js/src"),
+    ("process", "crates/process/src"),
+    ("server", "crates/server/src"),
+    ("cli", "crates/cli/src"),
+    ("xtask", "xtask/src"),
+    ("page", "src"),
+];
 
-/// The listed modules by path, each with the number of its line in the list.
+/// The listed modules by path, each with the number of its layer in the list.
 struct Layers(BTreeMap<Module, usize>);
 
 impl Layers {
     /// Parses the list in the map: one layer per line, bottom first; indented lines are inside
-    /// of the line above. A name can be a path, such as `features::course`.
+    /// of the line above. A name can be a path, such as `features::course`. To keep the list short,
+    /// ` < ` starts a new layer within an indented line.
     fn parse(map: &str) -> Self {
         let block = map.split("```layers\n").nth(1).and_then(|rest| rest.split("```").next());
         let (mut layers, mut outer) = (BTreeMap::new(), None);
-        for (height, line) in block.expect("the map's list").lines().enumerate() {
+        let lines = block.expect("the map's list").lines().flat_map(|line| line.split(" <"));
+        for (height, line) in lines.enumerate() {
             for name in line.split_whitespace() {
                 let mut path: Module = name.split("::").map(str::to_owned).collect();
                 if line.starts_with(' ') {
@@ -182,6 +199,9 @@ impl<'ast> Visit<'ast> for Reader<'_> {
         self.in_tests = outside;
     }
 
+    /// `pub(in crate::director)` has a path, but imports nothing.
+    fn visit_vis_restricted(&mut self, _: &'ast syn::VisRestricted) {}
+
     fn visit_path(&mut self, path: &'ast syn::Path) {
         let words: Vec<String> = path.segments.iter().map(|word| word.ident.to_string()).collect();
         if matches!(words[0].as_str(), "crate" | "super" | "self") && words.len() > 1 {
@@ -268,7 +288,7 @@ fn root() -> PathBuf {
     PathBuf::from(crate::ROOT)
 }
 
-fn trees() -> [PathBuf; 3] {
+fn trees() -> [PathBuf; PACKAGES.len()] {
     PACKAGES.map(|(_, folder)| root().join(folder))
 }
 
@@ -355,4 +375,17 @@ fn a_module_inside_a_feature_can_be_listed_below_the_model() {
     assert_eq!(fault("app::model", "app::quiz::menu"), Some("runs up"));
     assert_eq!(fault("app::quiz::state", "app::model"), Some("runs up"));
     assert_eq!(fault("app::quiz::state", "app::quiz::menu"), Some("runs up"));
+}
+
+#[test]
+fn a_less_than_sign_starts_a_new_layer() {
+    let layers = Layers::parse("```layers\napp\n    low < left right\n```");
+    let fault = |from: &str, to: &str| {
+        let module = |name: &str| ["app".to_owned(), name.to_owned()];
+        layers.fault(&module(from), &module(to))
+    };
+
+    assert_eq!(fault("left", "low"), None);
+    assert_eq!(fault("low", "left"), Some("runs up"));
+    assert_eq!(fault("left", "right"), Some("runs to a sibling"));
 }
