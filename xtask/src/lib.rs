@@ -22,13 +22,15 @@ pub mod cli;
 pub mod install_check;
 mod interrupt;
 mod output;
+mod repository;
 mod tasks;
 pub mod tools;
 
-use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
+
+pub use self::repository::repository;
 
 /// Prints the error of a task with its causes.
 pub fn exit_code(result: Result<()>) -> ExitCode {
@@ -36,12 +38,4 @@ pub fn exit_code(result: Result<()>) -> ExitCode {
     let reasons: Vec<_> = error.chain().map(ToString::to_string).collect();
     eprintln!("error: {}", reasons.join("\n  caused by: "));
     ExitCode::FAILURE
-}
-
-/// The repository's root. It is looked up at run time, because clones may share one build.
-pub fn repository() -> Result<PathBuf> {
-    let package = std::env::var_os("CARGO_MANIFEST_DIR");
-    let package = package.map_or_else(|| env!("CARGO_MANIFEST_DIR").into(), PathBuf::from);
-    let root = package.ancestors().find(|folder| folder.join("Trunk.toml").exists());
-    root.map(Path::to_owned).context("Trunk.toml is missing.")
 }

@@ -25,14 +25,10 @@
 pub mod etcd;
 pub mod fault_injection;
 pub mod live;
+mod lock;
 pub mod maelstrom;
 pub mod simulated_time;
 pub mod system;
 pub mod worker;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
-/// Locks a mutex, even if a thread has panicked while it held the lock.
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+pub use self::lock::lock;
