@@ -74,7 +74,10 @@ mod tests {
     fn the_last_line_of_a_key_counts() {
         let text =
             "{\"key\":\"a\",\"value\":\"x\"}\r\n\r\n\u{feff}{ \"value\": 1.10, \"key\": \"a\" }";
-        assert_eq!(parse(text), Ok([(Key::new("a").unwrap(), Value::new("1.10").unwrap())].into()));
+        assert_eq!(
+            parse(text).unwrap(),
+            [(Key::new("a").unwrap(), Value::new("1.10").unwrap())].into()
+        );
     }
 
     #[test]
@@ -87,7 +90,7 @@ mod tests {
             (r#"{"key":"","value":"b"}"#, "a key needs"),
             (r#"{"key":"a","value":"b","ttl":3}"#, "only `key` and `value`"),
         ] {
-            let error = parse(&format!("\n{line}\n")).unwrap_err();
+            let error = parse(&format!("\n{line}\n")).unwrap_err().to_string();
             assert!(error.starts_with(&format!("line 2: {why}")), "{error}");
         }
     }

@@ -360,7 +360,7 @@ async fn a_seed_decides_the_faults() {
 #[test]
 fn durations_and_faults_are_read_as_people_write_them() {
     for (text, millis) in [("60s", 60_000), ("2m", 120_000), ("60", 60_000), ("1.5", 1_500)] {
-        assert_eq!(read_duration(text), Ok(Duration::from_millis(millis)), "{text}");
+        assert_eq!(read_duration(text).ok(), Some(Duration::from_millis(millis)), "{text}");
     }
     for text in ["", "0", "soon", "-5", "leader"] {
         assert!(read_duration(text).is_err(), "{text}");
