@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::{panic, thread};
 
+use anyhow::{Result, bail, ensure};
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::Bookmark;
@@ -83,23 +84,29 @@ impl Plan {
         record_trial(&self.search, self.background, seed, &self.first_actions())
     }
 
-    pub(super) fn check_protocol(&self) -> Result<(), String> {
-        self.engine.as_ref().and_then(|engine| engine.protocol_error()).map_or(Ok(()), Err)
+    pub(super) fn check_protocol(&self) -> Result<()> {
+        match self.engine.as_ref().and_then(|engine| engine.protocol_error()) {
+            Some(why) => bail!(why),
+            None => Ok(()),
+        }
     }
 
     /// Fails unless a trial of processes repeats: in fresh processes, in reused ones, and in fresh
     /// ones again. Meanwhile the engine compares their output, and reports any difference as a
     /// protocol error.
-    pub(super) fn check_determinism(&self, trial: &Report) -> Result<(), String> {
+    pub(super) fn check_determinism(&self, trial: &Report) -> Result<()> {
         let Some(engine) = &self.engine else { return Ok(()) };
         let events = || self.record(trial.seed).0.events;
         let (new, used) = (events(), events());
         engine.end_processes();
         let is_repeated = [new, used, events()] == [trial.events; 3];
         self.check_protocol()?;
-        let why = "The program is not deterministic. It behaved differently in runs that used the \
-            same seed.";
-        is_repeated.then_some(()).ok_or(why.to_owned())
+        ensure!(
+            is_repeated,
+            "The program is not deterministic. It behaved differently in runs that used the same \
+             seed."
+        );
+        Ok(())
     }
 
     /// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no
@@ -110,7 +117,7 @@ impl Plan {
         recording: &Recording,
         is_wanted: bool,
         time_limit: Option<RealTime>,
-    ) -> Result<Option<ShrunkRun>, String> {
+    ) -> Result<Option<ShrunkRun>> {
         let Some(Finding::Broken(_, violation)) = report.finding else { return Ok(None) };
         let effort = match (is_wanted, &self.program) {
             (false, _) => Effort(0),
@@ -131,7 +138,7 @@ impl Plan {
     }
 
     /// The trace of a run up to a bookmark; `None` unless the nodes are processes.
-    pub(super) fn trace(&self, end: &Bookmark) -> Result<Option<String>, String> {
+    pub(super) fn trace(&self, end: &Bookmark) -> Result<Option<String>> {
         let Some(engine) = &self.engine else { return Ok(None) };
         let trace =
             simulated_time::trace(engine, &self.adopt(&end.recording), Behavior::NEWEST, end.shown);

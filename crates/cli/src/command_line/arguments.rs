@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use anyhow::Context;
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 use kvorum_process::system::{interrupt, platform};
@@ -382,7 +383,7 @@ impl HeadlessCommand {
         if matches!(self, Self::Run(_) | Self::Swarm { .. })
             && let Err(error) = interrupt::catch()
         {
-            return exit_code(Err(format!("Couldn't set up Ctrl-C: {error}")));
+            return exit_code(Err(error).context("Couldn't set up Ctrl-C"));
         }
 
         exit_code(match self.javascript_threads() {
@@ -393,7 +394,7 @@ impl HeadlessCommand {
 
     fn carry_out_here(self, name: BinaryName, inside: &[u8]) -> CommandResult {
         if self.starts_processes() {
-            platform::check_processes().map_err(|error| error.to_string())?;
+            platform::check_processes()?;
         }
         match self {
             Self::Run(args) => run::run(args),

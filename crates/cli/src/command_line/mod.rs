@@ -40,7 +40,7 @@ fn try_parse(mut words: Vec<OsString>) -> Result<Kvorum, clap::Error> {
         && let Some(command) = Kvorum::command().find_subcommand(name)
     {
         let reordered = program_arguments::flags_first(command, words.split_off(2));
-        words.extend(reordered.map_err(|message| usage_error(&message))?);
+        words.extend(reordered.map_err(|error| usage_error(&format!("{error:#}")))?);
     }
     Kvorum::try_parse_from(words)
 }

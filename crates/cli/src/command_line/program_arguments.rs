@@ -6,6 +6,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, is_separator};
 
+use anyhow::{Result, bail};
 use clap::{Arg, Command};
 use kvorum_lab::Lab;
 
@@ -16,10 +17,7 @@ use crate::files::hints::FileKind;
 const FILE_FLAGS: [(&str, &str); 2] = [("--junit", "kvorum.xml"), ("--save", "run.kvorum")];
 
 /// Reorders a subcommand's arguments so that its flags come first, followed by `--` and the program.
-pub(super) fn flags_first(
-    command: &Command,
-    words: Vec<OsString>,
-) -> Result<Vec<OsString>, String> {
+pub(super) fn flags_first(command: &Command, words: Vec<OsString>) -> Result<Vec<OsString>> {
     let mut flags = Vec::new();
     let mut program = Vec::new();
 
@@ -66,23 +64,19 @@ fn find_flag<'a>(command: &'a Command, word: &str, program: &[OsString]) -> Opti
 
 /// Rejects a flag whose file name was left out. Otherwise, `--junit python3 raft.py` would write
 /// its report to a file named `python3`.
-fn check_file_name(
-    flag: &str,
-    value: Option<&OsStr>,
-    precedes_program: bool,
-) -> Result<(), String> {
+fn check_file_name(flag: &str, value: Option<&OsStr>, precedes_program: bool) -> Result<()> {
     let Some((_, example)) = FILE_FLAGS.iter().find(|(name, _)| *name == flag) else {
         return Ok(());
     };
     let advice = format!("{flag} needs a file name, as in `{flag} {example}`.");
 
     match value {
-        None => Err(advice),
-        Some(value) if value.to_string_lossy().starts_with("--") => Err(advice),
-        Some(value) if precedes_program && is_program(value) => Err(format!(
+        None => bail!(advice),
+        Some(value) if value.to_string_lossy().starts_with("--") => bail!(advice),
+        Some(value) if precedes_program && is_program(value) => bail!(
             "{advice} The next word, `{}`, looks like the program that you want to test.",
             value.display()
-        )),
+        ),
         Some(_) => Ok(()),
     }
 }

@@ -4,6 +4,7 @@
 use std::process::ExitCode;
 use std::time::Instant;
 
+use anyhow::{Result, bail};
 use kvorum_determinism::text::counts::grouped;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
@@ -36,7 +37,7 @@ struct Measurements {
 }
 
 impl Measurements {
-    fn take() -> Result<Self, String> {
+    fn take() -> Result<Self> {
         Ok(Self {
             events_per_second: events_per_second()?.round(),
             cluster_seconds_per_second: swarm()?.round(),
@@ -70,15 +71,15 @@ impl Measurements {
 
 /// Events per second of a busy cluster, with the judges checking each event.
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
-fn events_per_second() -> Result<f64, String> {
+fn events_per_second() -> Result<f64> {
     const EVENTS: u64 = 2_000_000;
-    let mut run = busy().map_err(|failure| failure.to_string())?;
+    let mut run = busy()?;
     let start = Instant::now();
     spin(&mut run, EVENTS);
     let seconds = start.elapsed().as_secs_f64();
     match run.violation() {
         None => Ok(EVENTS as f64 / seconds),
-        Some((_, violation)) => Err(format!("the benchmark run violated a property: {violation}")),
+        Some((_, violation)) => bail!("the benchmark run violated a property: {violation}"),
     }
 }
 
@@ -90,14 +91,14 @@ fn busy() -> Result<Run, Failure> {
 
 /// Seconds of cluster time that one core searches per second.
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
-fn swarm() -> Result<f64, String> {
+fn swarm() -> Result<f64> {
     const SEEDS: u64 = 300;
     let start = Instant::now();
     let mut lasted = 0.0;
     for seed in 0..SEEDS {
         let report = Search::default().run(seed);
         if let Some(finding) = report.finding {
-            return Err(format!("the swarm benchmark failed on seed {seed}: {finding}"));
+            bail!("the swarm benchmark failed on seed {seed}: {finding}");
         }
         lasted += report.lasted.as_micros() as f64 / 1e6;
     }
@@ -139,7 +140,7 @@ fn events_until_found(rule: Rule, first: u64) -> u64 {
 
 /// The number of characters of a link's fragment after ten minutes of cluster time with an action
 /// every ten seconds.
-fn link() -> Result<usize, String> {
+fn link() -> Result<usize> {
     const ACTIONS: [&str; 10] = [
         "set color blue",
         "kill n2",
@@ -160,7 +161,7 @@ fn link() -> Result<usize, String> {
         inputs.push(Input::Console((*line).to_string()));
     }
     for input in inputs {
-        playground.apply(input).map_err(|problem| problem.to_string())?;
+        playground.apply(input)?;
     }
     Ok(playground.bookmark().to_fragment().len())
 }

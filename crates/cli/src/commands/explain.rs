@@ -3,6 +3,7 @@
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 
+use anyhow::{Context, anyhow};
 use kvorum_board::{Draft, Explanation, Fate};
 use serde_json::{Value, json};
 
@@ -13,12 +14,13 @@ use crate::output::say;
 pub(crate) fn explain(logs: Option<String>, as_json: bool) -> CommandResult {
     let text = match logs {
         None if io::stdin().is_terminal() => String::new(),
-        None => io::read_to_string(io::stdin())
-            .map_err(|why| format!("Couldn't read the logs from standard input: {why}"))?,
+        None => {
+            io::read_to_string(io::stdin()).context("Couldn't read the logs from standard input")?
+        }
         Some(logs) => logs,
     };
     let draft = Draft::parse(&text);
-    let explanation = draft.board().map_err(|mistake| mistake.sentence)?.explain();
+    let explanation = draft.board().map_err(|mistake| anyhow!(mistake.sentence))?.explain();
     if as_json {
         say!(
             "{}",

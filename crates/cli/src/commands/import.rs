@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_trace::format::MAX_TRACE_BYTES;
@@ -69,7 +70,7 @@ pub(crate) fn import(args: &ImportArgs) -> CommandResult {
     let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
     let import =
         import::import_with_omissions(&logs, &Options { patterns, dialect, run: args.run });
-    let (mut import, omissions) = import.map_err(|why| explain(&why, args, &logs))?;
+    let (mut import, omissions) = import.map_err(|why| anyhow!(explain(&why, args, &logs)))?;
     if omissions.lacks_fractions {
         import.notes.push(WHOLE_SECONDS.to_string());
     }
@@ -94,7 +95,7 @@ pub(crate) fn import(args: &ImportArgs) -> CommandResult {
     if !args.json {
         import.notes.clear();
     }
-    let trace = Observation::of_import(import).map_err(|why| why.to_string())?;
+    let trace = Observation::of_import(import)?;
     let report = Report::new(trace.at_end());
     if args.json {
         say!("{}", report.to_json())
@@ -104,10 +105,10 @@ pub(crate) fn import(args: &ImportArgs) -> CommandResult {
     Ok(exit_status(!report.is_sound(), false))
 }
 
-fn check_size(bytes: u64) -> Result<(), String> {
+fn check_size(bytes: u64) -> Result<()> {
     match bytes {
         ..=MAX_BYTES => Ok(()),
-        _ => Err(too_long(&format!("{} MB", grouped(bytes.div_ceil(1 << 20))))),
+        _ => bail!(too_long(&format!("{} MB", grouped(bytes.div_ceil(1 << 20))))),
     }
 }
 
@@ -128,26 +129,27 @@ fn is_json_document(text: &str) -> bool {
 
 /// The name and the text of each file. A pipe has no size before it is read, so the limit is
 /// checked here too.
-fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>, String> {
+fn read_logs(files: &[PathBuf]) -> Result<Vec<(String, String)>> {
     let mut left = MAX_BYTES;
     let read = |file: &PathBuf| {
         let name = file.display().to_string();
         if file.is_dir() {
-            return Err(imported_folder(file, files));
+            bail!(imported_folder(file, files));
         }
         if name == "-" && !file.exists() {
-            return Err("`-` isn't a file. To import from a pipe, use /dev/stdin instead. On \
-                Windows, save the log to a file first."
-                .to_owned());
+            bail!(
+                "`-` isn't a file. To import from a pipe, use /dev/stdin instead. On Windows, \
+                 save the log to a file first."
+            );
         }
         if file
             .extension()
             .is_some_and(|extension| ["gz", "xz", "zst", "zip"].iter().any(|end| extension == *end))
         {
-            return Err(format!("{name}: this file is compressed, so you need to unpack it first"));
+            bail!("{name}: this file is compressed, so you need to unpack it first");
         }
-        let text = files::read_up_to(file, left).map_err(|why| format!("{name}: {why}"))?;
-        let text = text.ok_or_else(|| too_long(&format!("over {} MB", MAX_BYTES >> 20)))?;
+        let text = files::read_up_to(file, left).with_context(|| name.clone())?;
+        let text = text.with_context(|| too_long(&format!("over {} MB", MAX_BYTES >> 20)))?;
         left = left.saturating_sub(text.len() as u64);
         Ok((name, text))
     };
@@ -221,7 +223,7 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
 }
 
 /// Writes the trace, and returns its size in bytes.
-fn save(import: &Import, file: &Path) -> Result<usize, String> {
+fn save(import: &Import, file: &Path) -> Result<usize> {
     let mut bytes = 0;
     let lines = import.events.iter().map(format::write).inspect(|line| bytes += line.len());
     OutputOption::Save.write(file, lines)?;

@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use anyhow::{Result, anyhow, bail};
 use clap::Args;
 use kvorum_practice::{
     DEFAULT_COUNT, Error, FIRST_VERSION, Kinds, MAX_COUNT, Problem, ProblemSet, VERSION,
@@ -57,10 +58,10 @@ fn parse_count(text: &str) -> Result<u32, Error> {
     text.parse().ok().filter(|count| (1..=MAX_COUNT).contains(count)).ok_or(Error::InvalidCount)
 }
 
-fn parse_generator(text: &str) -> Result<u32, String> {
+fn parse_generator(text: &str) -> Result<u32> {
     match text.parse() {
         Ok(version @ FIRST_VERSION..=VERSION) => Ok(version),
-        _ => Err(format!("Choose a version from {FIRST_VERSION} to {VERSION}.")),
+        _ => bail!("Choose a version from {FIRST_VERSION} to {VERSION}."),
     }
 }
 
@@ -72,13 +73,13 @@ pub(crate) fn practice(arguments: &PracticeArgs) -> CommandResult {
         None => pick_seed(version)?,
     };
 
-    print_set(arguments, version, seed).map_err(|error| error.to_string())?;
+    print_set(arguments, version, seed)?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn pick_seed(version: u32) -> Result<u64, String> {
+fn pick_seed(version: u32) -> Result<u64> {
     let random = getrandom::u64()
-        .map_err(|why| format!("Kvorum couldn't pick a seed ({why}). Choose one with --seed."))?;
+        .map_err(|why| anyhow!("Kvorum couldn't pick a seed ({why}). Choose one with --seed."))?;
     let seed = random % RANDOM_SEED_LIMIT;
     try_print_error(format_args!(
         "To get these problems again, add --seed {seed} --generator {version}"

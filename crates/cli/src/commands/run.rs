@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{panic, thread};
 
+use anyhow::{Context, Error, Result, bail};
 use clap::Args;
 use kvorum_course::{CourseFile, Rehearsal};
 use kvorum_determinism::time::Time;
@@ -105,7 +106,7 @@ pub(crate) fn run(args: RunArgs) -> CommandResult {
         Some("etcd") => return Ok(run_blocking(etcd::run(setup, files, target))),
         Some(command) => return Ok(run_blocking(nodes::run(command, setup, files, target))),
     };
-    Err(refusal.to_string())
+    bail!(refusal)
 }
 
 /// Executes the scripts in simulated time, and prints a summary. `command` starts a node's process,
@@ -122,7 +123,7 @@ fn run_simulated(args: &Arc<RunArgs>, command: Option<&str>) -> CommandResult {
     let (thread_args, thread_tally) = (Arc::clone(args), Arc::clone(&tally));
     let scripts = platform::thread_builder()
         .spawn(move || execute_all(&thread_args, engine.as_ref(), &thread_tally))
-        .map_err(|error| format!("Couldn't start a thread for the scripts: {error}"))?;
+        .context("Couldn't start a thread for the scripts")?;
     while !scripts.is_finished() && !interrupt::is_requested() {
         thread::sleep(POLL_INTERVAL);
     }
@@ -144,7 +145,7 @@ fn execute_all(
     args: &RunArgs,
     engine: Option<&Arc<ProcessEngine>>,
     tally: &Mutex<ScriptTally>,
-) -> Result<(), String> {
+) -> Result<()> {
     let program = match engine {
         Some(engine) => Some(engine.source()),
         None => args.program.as_deref().map(program).transpose()?,
@@ -158,14 +159,14 @@ fn execute_all(
         let text = files::script(file);
         if engine.is_some() && text.as_deref().is_ok_and(has_program) {
             let file = file.display();
-            return Err(format!(
+            bail!(
                 "{file}: The `program` command cannot be used with `--on`. Remove it from the \
                  script, or leave out `--on`."
-            ));
+            );
         }
         let is_readable = text.is_ok();
         if let Err(why) = &text {
-            report_error(format_args!("{}: {why}", file.display()));
+            report_error(format_args!("{}: {why:#}", file.display()));
         }
 
         let result =
@@ -182,9 +183,9 @@ fn execute_all(
             Err(_) => ScriptOutcome::Unreadable,
         });
 
-        let check_protocol = || {
-            let why = engine.and_then(|engine| engine.protocol_error());
-            why.map_or(Ok(()), |why| Err(format!("{}: {why}", file.display())))
+        let check_protocol = || match engine.and_then(|engine| engine.protocol_error()) {
+            Some(why) => bail!("{}: {why}", file.display()),
+            None => Ok(()),
         };
         check_protocol()?;
         let story = runner.take_story();
@@ -219,9 +220,9 @@ fn execute_all(
     Ok(())
 }
 
-fn print_outcome(file: &Path, runner: &Runner, result: &Result<(), String>) {
+fn print_outcome(file: &Path, runner: &Runner, result: &Result<()>) {
     if let Err(why) = result {
-        say!("  {}: {}: {why}", bad("FAILED"), file.display());
+        say!("  {}: {}: {why:#}", bad("FAILED"), file.display());
         return;
     }
 
@@ -254,20 +255,15 @@ fn print_story(runner: &Runner, story: &[String]) {
 /// Executes a script. The page's own code reads a lesson or a challenge, and plays a lesson; the
 /// runner then only tells the story. The page can't give either a program, so with one they are
 /// plain scripts.
-fn execute(
-    text: &str,
-    runner: &mut Runner,
-    verbosity: Verbosity,
-    has_program: bool,
-) -> Result<(), String> {
+fn execute(text: &str, runner: &mut Runner, verbosity: Verbosity, has_program: bool) -> Result<()> {
     if has_program || !CourseFile::is_meant(text) {
-        return runner.run_script(text).map_err(|failure| failure.to_string());
+        return Ok(runner.run_script(text)?);
     }
-    let file = CourseFile::parse(text).map_err(|why| why.to_string())?;
-    let as_script = runner.run_script(text).map_err(|failure| failure.to_string());
-    let CourseFile::Lesson(lesson) = file else { return as_script };
+    let file = CourseFile::parse(text)?;
+    let as_script = runner.run_script(text);
+    let CourseFile::Lesson(lesson) = file else { return Ok(as_script?) };
     let mut playground = Playground::new(1, 1);
-    Rehearsal::on(&lesson, &mut playground).whole()?;
+    Rehearsal::on(&lesson, &mut playground).whole().map_err(Error::msg)?;
     // In a lesson, `expect` waits instead of failing.
     as_script.or_else(|_| {
         let recording = playground.recording();
@@ -277,24 +273,19 @@ fn execute(
         // Writing to a string can't fail.
         let _ = recording.write_lines(&mut script, None);
         script += &format!("wait {}\n", playground.now().since(last));
-        runner.run_script(&script).map_err(|failure| failure.to_string())
+        Ok(runner.run_script(&script)?)
     })
 }
 
 /// The engine that runs a command's processes in simulated time.
-pub(crate) fn process_engine(
-    command: &str,
-    mapping: Option<&Path>,
-) -> Result<Arc<ProcessEngine>, String> {
+pub(crate) fn process_engine(command: &str, mapping: Option<&Path>) -> Result<Arc<ProcessEngine>> {
     if ["etcd", "kvorum"].contains(&command) {
-        return Err(format!(
+        bail!(
             "`--on {command}` doesn't support ticks, which processes need in order to run in \
              simulated time. Specify a program that asks for ticks, such as \"python3 raft.py\"."
-        ));
+        );
     }
-    let engine =
-        || anyhow::Ok(ProcessEngine::new(NodeCommand::parse(command)?, nodes::dialect(mapping)?));
-    engine().map_err(|why| format!("{why:#}"))
+    Ok(ProcessEngine::new(NodeCommand::parse(command)?, nodes::dialect(mapping)?))
 }
 
 fn end(runner: &Runner) -> Instant {
@@ -315,14 +306,14 @@ fn report(
     file: &Path,
     runner: &Runner,
     story: &[String],
-    error: Option<&String>,
+    error: Option<&Error>,
     link: Option<String>,
 ) -> Value {
     let cluster = runner.run().cluster();
     let mut report = json!({
         "file": file.display().to_string(),
         "ok": error.is_none(),
-        "error": error,
+        "error": error.map(|error| format!("{error:#}")),
         "ended_at_us": runner.now().as_micros(),
         "events": cluster.events(),
         "digest": cluster.digest().to_string(),
@@ -349,7 +340,7 @@ fn violation_to_json((at, violation): &(Time, Violation)) -> Value {
 /// Prints every event of a script.
 pub(crate) fn trace(file: &Path) -> CommandResult {
     let mut runner = Runner::new(Verbosity::Events);
-    let text = files::script(file).map_err(|why| format!("{}: {why}", file.display()))?;
+    let text = files::script(file).with_context(|| file.display().to_string())?;
     let result = runner.run_script(&text);
     for line in runner.take_story() {
         say!("{line}");

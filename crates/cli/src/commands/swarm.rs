@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use anyhow::{Context, Error, Result, anyhow, bail};
 use clap::Args;
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Duration;
@@ -118,29 +119,29 @@ pub(crate) struct SearchArgs {
 
 impl SearchArgs {
     /// Validates the arguments.
-    fn read(&self) -> Result<(Plan, Range<u64>), String> {
-        let seeds = parse(&self.seeds).ok_or_else(|| {
+    fn read(&self) -> Result<(Plan, Range<u64>)> {
+        let seeds = parse(&self.seeds).with_context(|| {
             format!("`--seeds` takes a range such as 0..1000, not `{}`", self.seeds)
         })?;
         let named = |name: &String| {
             let names = Rule::TABLE.iter().map(|about| about.name);
-            Rule::named(name).ok_or_else(|| unknown("rule", name, names))
+            Rule::named(name).with_context(|| unknown("rule", name, names))
         };
-        let switched: Vec<Rule> = self.rules.iter().map(named).collect::<Result<_, _>>()?;
-        let mut aimed_at: Vec<Rule> = self.aims.iter().map(named).collect::<Result<_, _>>()?;
+        let switched: Vec<Rule> = self.rules.iter().map(named).collect::<Result<_>>()?;
+        let mut aimed_at: Vec<Rule> = self.aims.iter().map(named).collect::<Result<_>>()?;
         if aimed_at.is_empty() && self.subject().is_some() {
             aimed_at = Search::for_programs().aimed_at;
         }
         let wanted = match (self.property.as_deref(), switched.as_slice()) {
             (Some("any"), _) => None,
-            (Some(name), _) => Some(read_property(name).map_err(|why| format!("{why}, or any"))?),
+            (Some(name), _) => Some(read_property(name).map_err(|why| anyhow!("{why:#}, or any"))?),
             (None, [rule]) => Search::for_rule(*rule).wanted,
             (None, _) => None,
         };
         let choice = if self.faults.is_empty() {
             FaultChoice::default()
         } else {
-            self.faults.join(",").parse()?
+            self.faults.join(",").parse().map_err(Error::msg)?
         };
         let (faults, background) =
             faults(&choice, Search::usual_faults(&switched), self.on.is_some())?;
@@ -191,20 +192,21 @@ pub(crate) fn faults(
     choice: &FaultChoice,
     mut defaults: Vec<FaultKind>,
     has_processes: bool,
-) -> Result<(Vec<FaultKind>, Background), String> {
+) -> Result<(Vec<FaultKind>, Background)> {
     defaults.retain(|kind| !has_processes || *kind != FaultKind::Ask);
-    let (faults, background) = choice.for_trials(&defaults)?;
+    let (faults, background) = choice.for_trials(&defaults).map_err(Error::msg)?;
     if has_processes && faults.contains(&FaultKind::Ask) {
-        return Err("The `ask` fault deletes keys, which Maelstrom's protocol doesn't support. \
-            Remove it from --faults."
-            .into());
+        bail!(
+            "The `ask` fault deletes keys, which Maelstrom's protocol doesn't support. \
+             Remove it from --faults."
+        );
     }
     Ok((faults, background))
 }
 
-pub(crate) fn read_property(name: &str) -> Result<Property, String> {
+pub(crate) fn read_property(name: &str) -> Result<Property> {
     let names = Property::ALL.iter().map(|property| property.name());
-    Property::named(name).ok_or_else(|| unknown("property", name, names))
+    Property::named(name).with_context(|| unknown("property", name, names))
 }
 
 fn unknown<'a>(what: &str, name: &str, known: impl Iterator<Item = &'a str>) -> String {
@@ -273,16 +275,16 @@ fn search(
     args: &SearchArgs,
     output: FindingArgs,
     name: BinaryName,
-) -> Result<SwarmResult, String> {
+) -> Result<SwarmResult> {
     let total = run_all(plan, seeds, output.is_about_one());
     let first = total.findings.first().or(total.first.as_ref());
     let seed = first.map_or(seeds.start, |report| report.seed);
     let located =
-        |why: &str, seed| format!("{why}\nTo repeat this run, use: {}", args.line(name, seed));
+        |why: &Error, seed| anyhow!("{why:#}\nTo repeat this run, use: {}", args.line(name, seed));
     if let Some((seed, why)) = &total.protocol_error {
         return Err(located(why, *seed));
     }
-    let located = |why: String| located(&why, seed);
+    let located = |why: Error| located(&why, seed);
     first.map_or(Ok(()), |report| plan.check_determinism(report)).map_err(located)?;
     let shrink = |report| plan.shrink(report, &plan.record(seed).1, output.shrink, None);
     let small = total.findings.first().filter(|_| output.shrink || output.link).map(shrink);
@@ -446,7 +448,7 @@ struct Total {
     /// The run of the first seed.
     first: Option<Report>,
     /// The seed at which a process violated the protocol, and the error.
-    protocol_error: Option<(u64, String)>,
+    protocol_error: Option<(u64, Error)>,
     /// The seeds that weren't tried because the user pressed Ctrl-C.
     remaining_seeds: Option<Range<u64>>,
 }

@@ -105,12 +105,11 @@ fn read_module(file: &Path) -> Result<Module> {
 }
 
 /// Parses `--part`: the lab's letter, with or without the lab's number.
-pub(crate) fn read_part(text: &str) -> Result<Part, String> {
+pub(crate) fn read_part(text: &str) -> Result<Part> {
     let letter = text.strip_prefix(['2', '3']).unwrap_or(text);
     let part = Part::OF_LAB.into_iter().find(|part| part.name().eq_ignore_ascii_case(letter));
-    part.ok_or_else(|| {
+    part.context(
         "expected A for elections, B for the log, C for persistence, or D for snapshots. You can \
-         also include the lab number, as in 3A or 2A"
-            .into()
-    })
+         also include the lab number, as in 3A or 2A",
+    )
 }

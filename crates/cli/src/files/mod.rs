@@ -12,11 +12,11 @@ pub(crate) mod saved_run;
 
 use std::borrow::Cow;
 use std::env;
-use std::fmt::Display;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Error, Result, bail, ensure};
 use kvorum_course::CourseFile;
 use kvorum_playground::{Archive, MAX_ARCHIVE_BYTES, SavedRun};
 use kvorum_script::parse_script;
@@ -47,28 +47,27 @@ pub(super) fn read_bytes(file: &Path, max: u64) -> io::Result<Option<Vec<u8>>> {
 }
 
 /// Reads a text file, detecting its encoding.
-pub(super) fn read(file: &Path) -> Result<String, String> {
+pub(super) fn read(file: &Path) -> Result<String> {
     let too_long = || format!("this file is too large: the limit is {} MB", MAX_TEXT_BYTES >> 20);
-    read_up_to(file, MAX_TEXT_BYTES)?.ok_or_else(too_long)
+    read_up_to(file, MAX_TEXT_BYTES)?.with_context(too_long)
 }
 
 /// Reads a script. One without a command would pass, although it has checked nothing.
-pub(super) fn script(file: &Path) -> Result<String, String> {
+pub(super) fn script(file: &Path) -> Result<String> {
     let text = read(file)?;
     if SavedRun::has_base(&text) {
-        return Err(
+        bail!(
             "this run continues an earlier one, so it can't be run as a script. Open it with \
              `kvorum replay`"
-                .to_string(),
         );
     }
     match parse_script(&text) {
         _ if CourseFile::is_meant(&text) => Ok(text),
-        Ok(script) if script.is_empty() => Err("this script has no commands".to_string()),
+        Ok(script) if script.is_empty() => bail!("this script has no commands"),
         // A script with a mistake fails when it runs, with its line.
         Err(_) if !has_command(&text) => match FileKind::of(file) {
             None | Some(FileKind::Script) => Ok(text),
-            Some(other) => Err(other.advice([file])),
+            Some(other) => bail!(other.advice([file])),
         },
         _ => Ok(text),
     }
@@ -80,12 +79,12 @@ fn has_command(text: &str) -> bool {
 }
 
 /// Like [`read`]; `None` if the file has more than `max` bytes.
-pub(super) fn read_up_to(file: &Path, max: u64) -> Result<Option<String>, String> {
-    let bytes = read_bytes(file, max).map_err(|error| format!("can't be read: {error}"))?;
+pub(super) fn read_up_to(file: &Path, max: u64) -> Result<Option<String>> {
+    let bytes = read_bytes(file, max).context("can't be read")?;
     bytes.map(|bytes| into_text(file, bytes)).transpose()
 }
 
-pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String, String> {
+pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String> {
     let (text, encoding) = decode(&bytes);
     if encoding == Encoding::Windows {
         let name = file.display();
@@ -99,32 +98,31 @@ pub(super) fn into_text(file: &Path, mut bytes: Vec<u8>) -> Result<String, Strin
         Cow::Borrowed(text) => {
             let mark = bytes.len() - text.len();
             bytes.drain(..mark);
-            String::from_utf8(bytes).map_err(|error| format!("can't be read: {error}"))
+            String::from_utf8(bytes).context("can't be read")
         }
         Cow::Owned(text) => Ok(text),
     }
 }
 
 /// Reads a text file and parses it. The error names the file.
-pub(super) fn parse<T, E: Display>(
+pub(super) fn parse<T, E: Into<Box<dyn std::error::Error + Send + Sync>>>(
     file: &Path,
     parse: impl FnOnce(&str) -> Result<T, E>,
-) -> Result<T, String> {
-    let parsed = read(file).and_then(|text| parse(&text).map_err(|why| why.to_string()));
-    parsed.map_err(|why| format!("{}: {why}", file.display()))
+) -> Result<T> {
+    let parsed =
+        read(file).and_then(|text| parse(&text).map_err(|why| Error::from_boxed(why.into())));
+    parsed.with_context(|| file.display().to_string())
 }
 
 /// The program in a file, for nodes to run instead of Raft. The error names the file and the line.
-pub(super) fn program(file: &Path) -> Result<Source, String> {
+pub(super) fn program(file: &Path) -> Result<Source> {
     parse(file, |text| {
-        if text.trim().is_empty() {
-            return Err("this file is empty".to_string());
-        }
+        ensure!(!text.trim().is_empty(), "this file is empty");
         let source = Source::new(text.to_string());
-        match engine().map(|engine| engine.check(&source)) {
-            Some(Err(failure)) => Err(failure.to_string()),
-            _ => Ok(source),
+        if let Some(engine) = engine() {
+            engine.check(&source)?;
         }
+        Ok(source)
     })
 }
 

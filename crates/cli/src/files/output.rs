@@ -6,6 +6,7 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
+use anyhow::{Error, Result, anyhow, bail};
 use quick_xml::Reader;
 use quick_xml::events::Event;
 use same_file::is_same_file;
@@ -31,7 +32,7 @@ impl OutputOption {
         self,
         file: &Path,
         inputs: impl IntoIterator<Item: AsRef<Path>>,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         // A comparison opens both files, which would block on a pipe.
         let is_input = |input: &Path| input.is_file() && is_same_file(input, file).unwrap_or(false);
         if file.is_file() && inputs.into_iter().any(|input| is_input(input.as_ref())) {
@@ -46,8 +47,8 @@ impl OutputOption {
         }
 
         self.check_contents(file, |text| match self {
-            Self::Save if !files::is_recording(text) => Err("it isn't a saved run or trace"),
-            Self::Junit if !is_junit_report(text) => Err("it isn't a JUnit report"),
+            Self::Save if !files::is_recording(text) => bail!("it isn't a saved run or trace"),
+            Self::Junit if !is_junit_report(text) => bail!("it isn't a JUnit report"),
             _ => Ok(()),
         })?;
         draft_for(&target).map(drop).map_err(failed)
@@ -60,8 +61,8 @@ impl OutputOption {
     pub(crate) fn check_contents(
         self,
         file: &Path,
-        inspect: impl FnOnce(&str) -> Result<(), &'static str>,
-    ) -> Result<(), String> {
+        inspect: impl FnOnce(&str) -> Result<()>,
+    ) -> Result<()> {
         let failed = |error| self.failure(file, &error);
         let Some(target) = regular_target(file).map_err(failed)? else { return Ok(()) };
         if !target.exists() {
@@ -73,11 +74,11 @@ impl OutputOption {
             return Ok(());
         }
         inspect(&text)
-            .map_err(|why| self.refusal(file, &format!("won't be overwritten because {why}")))
+            .map_err(|why| self.refusal(file, &format!("won't be overwritten because {why:#}")))
     }
 
     /// Refuses the file of another option, although neither may exist yet.
-    pub(crate) fn check_apart(self, file: &Path, other: &Path) -> Result<(), String> {
+    pub(crate) fn check_apart(self, file: &Path, other: &Path) -> Result<()> {
         let place = |file| {
             let target = regular_target(file).ok()??;
             Some(target.parent()?.canonicalize().ok()?.join(target.file_name()?))
@@ -94,7 +95,7 @@ impl OutputOption {
         self,
         file: &Path,
         pieces: impl IntoIterator<Item: AsRef<[u8]>>,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let fill = |file: &File| {
             let mut output = BufWriter::new(file);
             pieces.into_iter().try_for_each(|piece| output.write_all(piece.as_ref()))?;
@@ -103,18 +104,18 @@ impl OutputOption {
         replace(file, fill).map_err(|error| self.failure(file, &error))
     }
 
-    pub(crate) fn failure(self, file: &Path, error: &io::Error) -> String {
+    pub(crate) fn failure(self, file: &Path, error: &io::Error) -> Error {
         self.refusal(file, &format!("can't be written: {error}"))
     }
 
-    fn refusal(self, file: &Path, why: &str) -> String {
+    fn refusal(self, file: &Path, why: &str) -> Error {
         let other = match self {
             Self::Save => "file for --save",
             Self::Junit => "file for --junit",
             Self::Into => "folder for --into",
             Self::Output => "file for --output",
         };
-        format!("{} {why}. Choose another {other}.", file.display())
+        anyhow!("{} {why}. Choose another {other}.", file.display())
     }
 }
 

@@ -7,6 +7,7 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use anyhow::ensure;
 use clap::Args;
 
 use super::output::OutputOption;
@@ -49,12 +50,11 @@ impl OutputArgs {
         let status = result?;
 
         OutputOption::Output.check_contents(file, |old_text| {
-            if text.is_empty() {
-                return Err("the new output is empty");
-            }
-            if signature(old_text) != signature(&text) {
-                return Err("it doesn't look like earlier output of the same kind");
-            }
+            ensure!(!text.is_empty(), "the new output is empty");
+            ensure!(
+                signature(old_text) == signature(&text),
+                "it doesn't look like earlier output of the same kind"
+            );
             Ok(())
         })?;
         OutputOption::Output.write(file, [text])?;

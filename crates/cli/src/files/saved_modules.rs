@@ -1,5 +1,6 @@
 //! Finds the Go modules that a saved run names, in the user's cache.
 
+use anyhow::{Context, Result};
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::Archive;
 use kvorum_sim::program::Source;
@@ -10,12 +11,12 @@ const MISSING: &str = "this run needs its Go module, which isn't on this machine
 
 /// Loads the modules of the branch that a run shows. Fails with a sentence that says how to get a
 /// missing one.
-pub(crate) fn load(run: &Archive) -> Result<(), String> {
+pub(crate) fn load(run: &Archive) -> Result<()> {
     let programs = run.shown_alone().programs();
     let missing = programs.iter().filter(|source| source.listing().is_none());
     missing.filter_map(Source::module).try_for_each(|named| {
-        let module = kvorum_lab::find_module(named.digest).ok_or(MISSING)?;
-        kvorum_lab::load(&module).map_err(|why| format!("{why:#}"))
+        let module = kvorum_lab::find_module(named.digest).context(MISSING)?;
+        kvorum_lab::load(&module)
     })
 }
 

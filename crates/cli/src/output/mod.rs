@@ -13,6 +13,7 @@ use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::sync::OnceLock;
 
 use anstream::{AutoStream, ColorChoice};
+use anyhow::{Result, bail};
 use clap::builder::styling::{AnsiColor, Style};
 
 /// The first error from writing to standard output. Nothing more is written after it.
@@ -86,10 +87,10 @@ pub(super) fn capture<T>(work: impl FnOnce() -> T) -> (T, String) {
 
 /// Fails if any output was lost, for example because the disk is full. A closed pipe doesn't count,
 /// because it means that the reader has seen enough.
-pub(super) fn finish() -> Result<(), String> {
+pub(super) fn finish() -> Result<()> {
     match STDOUT_ERROR.get() {
         Some(error) if error.kind() != ErrorKind::BrokenPipe => {
-            Err(format!("Couldn't write the output: {error}"))
+            bail!("Couldn't write the output: {error}")
         }
         _ => Ok(()),
     }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use anyhow::{Context, Error, Result};
+use anyhow::{Context, Result};
 use kvorum_process::live::{Live, read_script, run_script};
 use kvorum_process::system::interrupt;
 use kvorum_process::system::scratch::Scratch;
@@ -45,7 +45,7 @@ pub(super) async fn run_scripts<L: Live>(
         let text = match files::script(file) {
             Ok(text) => text,
             Err(why) => {
-                report_error(format_args!("{}: {why}", file.display()));
+                report_error(format_args!("{}: {why:#}", file.display()));
                 tally.add(ScriptOutcome::Unreadable);
                 continue;
             }
@@ -67,9 +67,7 @@ pub(super) async fn run_scripts<L: Live>(
                 let done = unless_interrupted(running).await;
                 cluster.end().await;
                 if let Some(into) = save.file_for(file) {
-                    OutputOption::Save
-                        .write(&into, [cluster.journal().trace()])
-                        .map_err(Error::msg)?;
+                    OutputOption::Save.write(&into, [cluster.journal().trace()])?;
                 }
 
                 let Some(done) = done else { break };
@@ -104,7 +102,7 @@ impl<'a> SaveTarget<'a> {
             .with_context(|| format!("Couldn't create the folder {}", folder.display()))?;
         let target = Self::Folder(folder);
         for file in scripts.iter().filter_map(|script| target.file_for(script)) {
-            OutputOption::Save.check(&file, scripts).map_err(Error::msg)?;
+            OutputOption::Save.check(&file, scripts)?;
         }
         Ok(target)
     }

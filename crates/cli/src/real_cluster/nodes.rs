@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Error, Result};
+use anyhow::{Context, Result};
 use clap::{Args, value_parser};
 use kvorum_process::live::{Journal, Live};
 use kvorum_process::maelstrom::{
@@ -64,12 +64,12 @@ pub(crate) struct ProcessArgs {
 }
 
 /// Parses a number of nodes, or Maelstrom's list of their names.
-fn read_nodes(text: &str) -> Result<u32, String> {
+fn read_nodes(text: &str) -> Result<u32> {
     let name =
         |(number, name): (u32, &str)| (name.trim() == format!("n{number}")).then_some(number);
     let listed = || (1..).zip(text.split(',')).map(name).collect::<Option<Vec<_>>>()?.pop();
     let count = text.parse().ok().or_else(listed);
-    count.filter(|count| (1..=MAX_PROCESS_NODES).contains(count)).ok_or_else(|| {
+    count.filter(|count| (1..=MAX_PROCESS_NODES).contains(count)).with_context(|| {
         format!(
             "expected a number from 1 to {MAX_PROCESS_NODES}, or a list of consecutive node names \
              starting at n1, such as n1,n2,n3"
@@ -107,7 +107,7 @@ impl ProcessArgs {
 /// The dialect from the `--mapping` file, or the default one.
 pub(crate) fn dialect(mapping: Option<&Path>) -> Result<Dialect> {
     let Some(file) = mapping else { return Ok(Dialect::default()) };
-    files::parse(file, Dialect::read).map_err(Error::msg)
+    files::parse(file, Dialect::read)
 }
 
 /// Starts the cluster for a page.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use anyhow::Result;
 use kvorum_determinism::text::counts::counted;
 use kvorum_determinism::time::Time;
 use kvorum_playground::history::operation_history::Bar;
@@ -198,9 +199,9 @@ pub(crate) fn node_line(node: &NodeView, with_store: bool) -> String {
 }
 
 /// The contradictions of a run that breaks this property at its saved position.
-pub(crate) fn explain(archive: Archive, property: Property) -> Result<Vec<Contradiction>, String> {
+pub(crate) fn explain(archive: Archive, property: Property) -> Result<Vec<Contradiction>> {
     let mut playground = play(archive.into(), false)?;
     let question = Input::Why(Question::Broken(property.name()));
-    playground.apply_and_finish(question).map_err(|problem| problem.to_string())?;
+    playground.apply_and_finish(question)?;
     Ok(playground.contradictions())
 }

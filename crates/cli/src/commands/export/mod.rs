@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::{fs, io};
 
+use anyhow::{Context, Error, Result, bail};
 use clap::Args;
 use kvorum_playground::{Exportable, Format};
 use kvorum_process::system::platform;
@@ -70,16 +71,16 @@ pub(crate) struct ExportArgs {
     page: Option<PathBuf>,
 }
 
-fn read_output(name: &str) -> Result<Output, String> {
+fn read_output(name: &str) -> Result<Output> {
     if name == "page" { Ok(Output::Page) } else { read_format(name).map(Output::Run) }
 }
 
-fn read_format(name: &str) -> Result<ExportFormat, String> {
+fn read_format(name: &str) -> Result<ExportFormat> {
     let format =
         Format::ALL.into_iter().find(|format| format.name() == name).map(ExportFormat::Text);
     let picture = Picture::ALL.into_iter().find(|picture| picture.name() == name);
     let storyboard = (name == "storyboard").then_some(ExportFormat::Storyboard);
-    format.or(storyboard).or(picture.map(ExportFormat::Picture)).ok_or_else(|| {
+    format.or(storyboard).or(picture.map(ExportFormat::Picture)).with_context(|| {
         let (formats, pictures) = (Format::ALL.map(Format::name), Picture::ALL.map(Picture::name));
         format!("use one of {}, storyboard, {}, page", formats.join(", "), pictures.join(", "))
     })
@@ -90,13 +91,11 @@ pub(crate) fn export(args: &ExportArgs, inside: &[u8]) -> CommandResult {
     let is_printed = args.into.is_none() && args.output.file().is_none();
     let text = match (args.format, args.run.as_deref()) {
         (Output::Page, _) if is_printed && io::stdout().is_terminal() => {
-            return Err(
-                "The app is too large to print. Add `--output kvorum.html` to save it.".to_string()
-            );
+            bail!("The app is too large to print. Add `--output kvorum.html` to save it.");
         }
         (Output::Page, source) => page::write(source, args.end, args.page.as_deref(), inside)?,
         (Output::Run(_), None) => {
-            return Err("Specify the run to export, as either a link or a file.".into());
+            bail!("Specify the run to export, as either a link or a file.");
         }
         (Output::Run(form), Some(run)) => match open(run, args.end)? {
             OpenedRun::Run(playground) => {
@@ -117,7 +116,7 @@ pub(crate) fn export(args: &ExportArgs, inside: &[u8]) -> CommandResult {
 
 /// Writes an export as one or more files, and prints their names. The names can depend on the
 /// run, so they are checked only now, but all before the first is written.
-fn save(args: &ExportArgs, text: &str, folder: &Path) -> Result<(), String> {
+fn save(args: &ExportArgs, text: &str, folder: &Path) -> Result<()> {
     let (files, extension) = match args.format {
         Output::Page => (vec![("kvorum".to_string(), text)], "html"),
         Output::Run(ExportFormat::Text(format)) => (format.files(text), format.extension()),
@@ -149,17 +148,17 @@ fn save(args: &ExportArgs, text: &str, folder: &Path) -> Result<(), String> {
     Ok(())
 }
 
-fn write(form: ExportFormat, source: &dyn Exportable) -> Result<String, String> {
+fn write(form: ExportFormat, source: &dyn Exportable) -> Result<String> {
     let title = source.title();
     match form {
         ExportFormat::Text(format) => {
             // The page's size limit does not apply to the CLI.
             let export = source.export(format).at_most(usize::MAX);
-            export.finish().map_err(|too_long| too_long.to_string())
+            Ok(export.finish()?)
         }
         ExportFormat::Storyboard => Ok(storyboard(&title, &source.storyboard().finish())),
         ExportFormat::Picture(picture) => {
-            picture.draw(source, &PictureOptions::default(), &title).map_err(ToString::to_string)
+            picture.draw(source, &PictureOptions::default(), &title).map_err(Error::msg)
         }
     }
 }

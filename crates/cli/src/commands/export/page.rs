@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use anyhow::{Error, Result, ensure};
 use kvorum_board::Board;
 use kvorum_course::{Assignment, BadHomework, CourseFile, Part, Talk, talk_fragment, talk_in};
 use kvorum_handout::{Content, is_handout, pack};
@@ -21,17 +22,16 @@ pub(crate) fn write(
     end: bool,
     folder: Option<&Path>,
     inside: &[u8],
-) -> Result<String, String> {
+) -> Result<String> {
     let content = match source {
         Some(source) => content(source, end)?,
         None => Content::default(),
     };
-    let packed =
-        serve::site(folder, inside).and_then(|site| pack(|name| site.file(name), &content));
-    packed.map_err(|error| format!("{error:#}"))
+    let site = serve::site(folder, inside)?;
+    pack(|name| site.file(name), &content)
 }
 
-fn content(source: &str, end: bool) -> Result<Content, String> {
+fn content(source: &str, end: bool) -> Result<Content> {
     let is_link = source.contains('=') && !Path::new(source).exists();
     let material = if is_link {
         teaching_material(source)?
@@ -45,21 +45,19 @@ fn content(source: &str, end: bool) -> Result<Content, String> {
 }
 
 /// An assignment, a challenge, a talk or a board; `None` for any other text.
-fn teaching_material(text: &str) -> Result<Option<Content>, String> {
+fn teaching_material(text: &str) -> Result<Option<Content>> {
     if Archive::is_meant(text) {
         return Ok(None);
     }
     match Assignment::parse(text) {
         Ok(given) => return Ok(Some(assignment(given))),
         Err(BadHomework::NoLink) => {}
-        Err(why) => return Err(why.to_string()),
+        Err(why) => return Err(why.into()),
     }
     if let Some(linked) = talk_in(text) {
-        return course_file(&linked?).map(Some);
+        return course_file(&linked.map_err(Error::msg)?).map(Some);
     }
-    if is_handout(text) {
-        return Err("this file is already a standalone HTML file".to_string());
-    }
+    ensure!(!is_handout(text), "this file is already a standalone HTML file");
     if CourseFile::is_meant(text) {
         return course_file(text).map(Some);
     }
@@ -79,18 +77,18 @@ fn assignment(assignment: Assignment) -> Content {
 }
 
 /// A challenge becomes an assignment with one part, so that students can hand it in.
-fn course_file(text: &str) -> Result<Content, String> {
-    let file = CourseFile::parse(text).map_err(|why| why.to_string())?;
+fn course_file(text: &str) -> Result<Content> {
+    let file = CourseFile::parse(text)?;
     let title = file.heading().title.clone();
     if let CourseFile::Challenge(_) = file {
         let parts = vec![Part::Own(text.to_string())];
         return Ok(assignment(Assignment { title, parts, ..Assignment::default() }));
     }
-    let talk = Talk::parse(text).map_err(|why| why.to_string())?.without_notes();
+    let talk = Talk::parse(text)?.without_notes();
     Ok(Content::of_link(title, format!("#{}", talk_fragment(&talk.to_string()))))
 }
 
-fn run(source: &str, end: bool) -> Result<Content, String> {
+fn run(source: &str, end: bool) -> Result<Content> {
     match saved_run::open(source, end)? {
         OpenedRun::Run(playground) => {
             let link = format!("#{}", playground.bookmark().to_fragment());

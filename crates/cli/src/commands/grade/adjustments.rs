@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use anyhow::{Result, bail, ensure};
 use clap::Args;
 use kvorum_course::{
     GradedSubmission, Identity, InvalidPoints, PointValues, Points, Task, listed_answers,
@@ -47,24 +48,22 @@ impl FromStr for TaskPoints {
 
 impl Adjustments {
     /// Matches `--points` with the assignment's tasks.
-    pub(super) fn point_values(&self, tasks: &[Task]) -> Result<PointValues, String> {
+    pub(super) fn point_values(&self, tasks: &[Task]) -> Result<PointValues> {
         if tasks.is_empty() && !self.points.is_empty() {
-            return Err("--points needs to know your tasks, so add --assignment.".to_string());
+            bail!("--points needs to know your tasks, so add --assignment.");
         }
 
         let ids: Vec<&str> = tasks.iter().map(|task| &*task.id).collect();
         let task_list = format!("The tasks are: {}", ids.join(", "));
         let unnamed_count = self.points.iter().filter(|item| item.task_id.is_none()).count();
         if unnamed_count > 0 && (unnamed_count != ids.len() || self.points.len() != ids.len()) {
-            return Err(format!("--points needs exactly one number for each task. {task_list}"));
+            bail!("--points needs exactly one number for each task. {task_list}");
         }
 
         let mut values = PointValues::default();
         for (position, item) in self.points.iter().enumerate() {
             let id = item.task_id.as_deref().unwrap_or_else(|| ids[position]);
-            if !ids.contains(&id) {
-                return Err(format!("The assignment has no task named `{id}`. {task_list}"));
-            }
+            ensure!(ids.contains(&id), "The assignment has no task named `{id}`. {task_list}");
             values.set(id, item.points);
         }
         Ok(values)
@@ -75,7 +74,7 @@ impl Adjustments {
         &self,
         graded: &mut [GradedSubmission],
         columns: &[String],
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let flagged: Vec<(usize, Identity)> = listed_answers(graded, columns)
             .into_iter()
             .filter(|answer| answer.graded.can_be_accepted())
@@ -108,22 +107,22 @@ impl Adjustments {
 fn find_student<'a>(
     name: &str,
     flagged_students: impl Iterator<Item = &'a Identity>,
-) -> Result<&'a Identity, String> {
+) -> Result<&'a Identity> {
     let mut matches = flagged_students.filter(|student| student.is_called(name));
     let Some(student) = matches.next() else {
-        return Err(format!(
+        bail!(
             "There's no submission from “{name}” that can be accepted. Use --students without \
              --accept to see who was flagged."
-        ));
+        );
     };
 
     if let Some(namesake) = matches.find(|other| *other != student) {
-        return Err(format!(
+        bail!(
             "“{name}” matches several students, including {} and {}. Pass an ID or email address \
              to --accept instead.",
             student.contact(),
             namesake.contact()
-        ));
+        );
     }
     Ok(student)
 }

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use anyhow::Result;
 use kvorum_course::{Identity, gradescope_uploaders};
 
 use super::warn;
@@ -12,7 +13,7 @@ const SUBMISSION_FOLDER: &str = "submission";
 const METADATA_FILE: &str = "submission_metadata.json";
 
 /// Returns an empty list if there's no metadata, as when a teacher tests the autograder locally.
-pub(super) fn uploaders(sources: &[String]) -> Result<Vec<Identity>, String> {
+pub(super) fn uploaders(sources: &[String]) -> Result<Vec<Identity>> {
     let Some(file) = sources.iter().find_map(|source| find_metadata(Path::new(source))) else {
         warn(&format!("{METADATA_FILE} wasn't found, so the uploader's name can't be checked."));
         return Ok(Vec::new());

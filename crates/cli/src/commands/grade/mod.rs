@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::rc::Rc;
 
+use anyhow::{Context, Error, Result, anyhow, ensure};
 use clap::Args;
 use kvorum_course::{
     ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, CsvStyle, Gradebook, GradedSubmission,
@@ -101,7 +102,7 @@ pub(crate) fn grade(args: &GradeArgs, output_file: Option<&Path>) -> CommandResu
         return Ok(trials::serve());
     }
 
-    interrupt::catch().map_err(|error| format!("Couldn't set up Ctrl-C: {error}"))?;
+    interrupt::catch().context("Couldn't set up Ctrl-C")?;
     let job = GradingJob::load(args, output_file)?;
     for (file, reason) in &job.class.skipped {
         warn(&format!("{file} was skipped: {reason}"));
@@ -115,9 +116,7 @@ pub(crate) fn grade(args: &GradeArgs, output_file: Option<&Path>) -> CommandResu
 
 /// Exits with status 1 if any submission failed or is missing.
 fn grade_class(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
-    if job.class.answers.is_empty() {
-        return Err("No submissions were found in these files.".to_string());
-    }
+    ensure!(!job.class.answers.is_empty(), "No submissions were found in these files.");
 
     // Grading programs can take minutes, so problems with the sheet are reported first.
     let title = job.assignment.as_ref().map_or("", |assignment| &assignment.title);
@@ -162,7 +161,7 @@ fn grade_upload(args: &GradeArgs, mut job: GradingJob) -> CommandResult {
         warn("These files come from several students, but --gradescope counts them as one.");
     }
 
-    let assignment = job.assignment.ok_or("--gradescope requires --assignment.")?;
+    let assignment = job.assignment.context("--gradescope requires --assignment.")?;
     let results = gradescope_results(&graded, &job.class.skipped, &assignment, &job.values);
     print(format_args!("{results:#}\n"));
     Ok(ExitCode::SUCCESS)
@@ -190,12 +189,11 @@ fn format_grades(
 }
 
 impl GradingJob {
-    fn load(args: &GradeArgs, output_file: Option<&Path>) -> Result<Self, String> {
+    fn load(args: &GradeArgs, output_file: Option<&Path>) -> Result<Self> {
         let (class, mut assignment) =
             sources::collect(&args.answers, args.assignment.as_deref(), output_file)?;
         if let Some(source) = &args.assignment {
-            assignment =
-                Some(read_assignment(source).map_err(|error| format!("{source}: {error}"))?);
+            assignment = Some(read_assignment(source).with_context(|| source.clone())?);
         }
 
         let mut challenges = Vec::new();
@@ -209,7 +207,7 @@ impl GradingJob {
                 assignment.parts.extend(parts);
 
                 let source = args.assignment.as_deref().unwrap_or("the assignment");
-                SubmissionGrader::of(assignment).map_err(|error| format!("{source}: {error}"))?
+                SubmissionGrader::of(assignment).with_context(|| source.to_owned())?
             }
             None => SubmissionGrader::new(challenges),
         };
@@ -220,7 +218,7 @@ impl GradingJob {
     }
 
     /// Grades every submission, testing up to `workers` programs at a time.
-    fn run(&mut self, workers: usize) -> Result<Vec<GradedSubmission>, String> {
+    fn run(&mut self, workers: usize) -> Result<Vec<GradedSubmission>> {
         let progress = Progress::begin();
         let submissions = &self.class.answers;
         self.grader.identify(&self.class);
@@ -260,9 +258,9 @@ impl GradingJob {
 }
 
 /// Partial grades would make the remaining students look as if they hadn't submitted anything.
-fn interruption_error(finished: usize, total: &str) -> String {
+fn interruption_error(finished: usize, total: &str) -> Error {
     let finished = grouped(finished as u64);
-    format!("Grading was interrupted after {finished} of {total}. No grades were written.")
+    anyhow!("Grading was interrupted after {finished} of {total}. No grades were written.")
 }
 
 /// Prints a line to standard error. It may quote a student, so control characters are removed.
@@ -270,16 +268,16 @@ fn warn(message: &str) {
     try_print_error(format_args!("{}", table::printable(message)));
 }
 
-fn read_assignment(link_or_file: &str) -> Result<Assignment, String> {
+fn read_assignment(link_or_file: &str) -> Result<Assignment> {
     let text = if sources::is_link(link_or_file) {
         link_or_file.to_string()
     } else {
         files::read(link_or_file.as_ref())?
     };
-    if text.contains(ANSWER_MARK) {
-        Err("this is a submission, not an assignment".to_string())
-    } else if text.contains(ASSIGNMENT_MARK) {
-        Assignment::parse(&text).map_err(|why| why.to_string())
+    ensure!(!text.contains(ANSWER_MARK), "this is a submission, not an assignment");
+
+    if text.contains(ASSIGNMENT_MARK) {
+        Ok(Assignment::parse(&text)?)
     } else {
         // The file is a single challenge.
         Ok(Assignment { parts: vec![Part::Own(text)], ..Assignment::default() })

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use anyhow::{Result, anyhow, bail};
 use kvorum_course::{GradeSheet, Gradebook};
 use kvorum_determinism::text::counts::counted;
 
@@ -15,26 +16,22 @@ pub(super) struct TargetSheet {
 }
 
 impl TargetSheet {
-    pub(super) fn open(
-        file: &Path,
-        column: Option<&str>,
-        assignment_title: &str,
-    ) -> Result<Self, String> {
+    pub(super) fn open(file: &Path, column: Option<&str>, assignment_title: &str) -> Result<Self> {
         let sheet = files::parse(file, GradeSheet::parse)?;
         let Some(column) = column.or_else(|| sheet.default_column(assignment_title)) else {
             let advice = column_advice(&sheet);
-            return Err(format!("It isn't clear which column is for this assignment. {advice}"));
+            bail!("It isn't clear which column is for this assignment. {advice}");
         };
 
         Ok(Self { column: column.to_string(), sheet })
     }
 
     /// Returns the text of the completed sheet, and reports on it to standard error.
-    pub(super) fn fill(&self, gradebook: &Gradebook) -> Result<String, String> {
+    pub(super) fn fill(&self, gradebook: &Gradebook) -> Result<String> {
         let completed = self
             .sheet
             .fill(gradebook, &self.column)
-            .map_err(|error| format!("{error} {}", column_advice(&self.sheet)))?;
+            .map_err(|error| anyhow!("{error} {}", column_advice(&self.sheet)))?;
 
         for warning in &completed.warnings {
             warn(warning);

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use anyhow::{Context, Result};
 use kvorum_course::{
     ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Handouts, MAX_SUBMISSION_BYTES, Submissions,
 };
@@ -21,7 +22,7 @@ pub(super) fn collect(
     sources: &[String],
     chosen_assignment: Option<&str>,
     output_file: Option<&Path>,
-) -> Result<(Submissions, Option<Assignment>), String> {
+) -> Result<(Submissions, Option<Assignment>)> {
     let (mut collected, mut handouts) = (Submissions::default(), Handouts::default());
     for (number, source) in (1..).zip(sources) {
         if is_link(source) {
@@ -38,9 +39,9 @@ pub(super) fn collect(
                 continue;
             }
 
-            let read = files::read_bytes(&path, MAX_SUBMISSION_BYTES);
-            let Some(bytes) = read.map_err(|error| format!("{name}: can't be read: {error}"))?
-            else {
+            let bytes = files::read_bytes(&path, MAX_SUBMISSION_BYTES)
+                .with_context(|| format!("{name}: can't be read"))?;
+            let Some(bytes) = bytes else {
                 collected.skipped.push((name, "it is too large to grade".to_string()));
                 continue;
             };
@@ -90,16 +91,16 @@ fn is_same_file(path: &Path, other: &Path) -> bool {
 }
 
 /// The file itself, or all files below a folder.
-fn files_in(path: &Path) -> Result<Vec<PathBuf>, String> {
+fn files_in(path: &Path) -> Result<Vec<PathBuf>> {
     if !path.is_dir() {
         return Ok(vec![path.to_path_buf()]);
     }
-    let failed = |error: io::Error| format!("{}: can't be read: {error}", path.display());
-    let inside = path.read_dir().map_err(failed)?;
+    let failed = || format!("{}: can't be read", path.display());
+    let inside = path.read_dir().with_context(failed)?;
     let inside: io::Result<Vec<PathBuf>> = inside.map(|entry| Ok(entry?.path())).collect();
-    let mut inside = inside.map_err(failed)?;
+    let mut inside = inside.with_context(failed)?;
     inside.sort();
     // Skip symlinks to folders, which could form a cycle.
     inside.retain(|path| !(path.is_symlink() && path.is_dir()));
-    Ok(inside.iter().map(|path| files_in(path)).collect::<Result<Vec<_>, _>>()?.concat())
+    Ok(inside.iter().map(|path| files_in(path)).collect::<Result<Vec<_>>>()?.concat())
 }

@@ -9,6 +9,7 @@ use std::sync::Mutex;
 use std::time::Instant;
 use std::{panic, thread};
 
+use anyhow::{Context, Result};
 use kvorum_course::{ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict};
 use kvorum_process::system::{interrupt, platform};
 use kvorum_process::worker::{self, Breach, Limits, watchdog};
@@ -24,8 +25,8 @@ pub(super) fn play_all<'a>(
     programs: &'a [ExerciseProgram],
     workers: usize,
     progress: &Progress,
-) -> Result<Vec<(&'a ExerciseProgram, Verdict)>, String> {
-    Limits::from_env(1)?;
+) -> Result<Vec<(&'a ExerciseProgram, Verdict)>> {
+    Limits::from_env(1).map_err(anyhow::Error::msg)?;
     let waiting = Mutex::new(programs.iter().zip(1..));
     let next = || waiting.lock().ok()?.next();
     let all = programs.len();
@@ -43,7 +44,7 @@ pub(super) fn play_all<'a>(
         }
         Ok(verdicts)
     };
-    let verdicts = thread::scope(|scope| {
+    let verdicts: io::Result<_> = thread::scope(|scope| {
         // If no thread can be spawned, this one does all the work.
         let spawn = |_| thread::Builder::new().spawn_scoped(scope, work).ok();
         let threads: Vec<_> = (1..workers.min(all)).filter_map(spawn).collect();
@@ -53,9 +54,7 @@ pub(super) fn play_all<'a>(
         }
         Ok(verdicts)
     });
-    verdicts.map_err(|why: io::Error| {
-        format!("Couldn't start a process to test the submitted programs: {why}")
-    })
+    verdicts.context("Couldn't start a process to test the submitted programs")
 }
 
 fn play(program: &ExerciseProgram) -> io::Result<Verdict> {

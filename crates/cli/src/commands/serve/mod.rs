@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use kvorum_playground::{Chain, Input, ViewSource};
@@ -66,10 +66,11 @@ pub(crate) struct DataArgs {
 
 fn data_folder_parser() -> impl TypedValueParser<Value = PathBuf> {
     PathBufValueParser::new().try_map(|path| {
-        if path.is_file() {
-            return Err("this is a file, but Kvorum keeps its data in a folder. Name a new or \
-                existing folder, as in `--data my-store`.");
-        }
+        ensure!(
+            !path.is_file(),
+            "this is a file, but Kvorum keeps its data in a folder. Name a new or existing \
+             folder, as in `--data my-store`."
+        );
         Ok(path)
     })
 }
@@ -82,9 +83,7 @@ impl DataArgs {
             match saved_modules::load(&run.archive) {
                 // Only now can the replay be compared with its digest.
                 Ok(()) => drop(DataFolder::read(path)?),
-                Err(why) => {
-                    note!("The cluster can't serve requests: {why}.")
-                }
+                Err(why) => note!("The cluster can't serve requests: {why:#}."),
             }
         }
         Ok(Some(folder))
@@ -177,8 +176,7 @@ pub(crate) fn runtime() -> Result<Runtime> {
 
 /// Runs `work` on a new runtime, and prints its error, if any.
 pub(crate) fn run_blocking(work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
-    let result = runtime().and_then(|runtime| runtime.block_on(work));
-    exit_code(result.map_err(|error| format!("{error:#}")))
+    exit_code(runtime().and_then(|runtime| runtime.block_on(work)))
 }
 
 /// Like [`run_blocking`]. With `with_parent`, stops early when the parent process exits.
@@ -373,9 +371,8 @@ pub(crate) async fn saved_run(
     args: &PageArgs,
     inside: &[u8],
 ) -> Result<ExitCode> {
-    let opened =
-        saved_run::open(run, false).and_then(|opened| program_override::apply(opened, program));
-    let (what, fragment) = match opened.map_err(|why| anyhow!(why))? {
+    let opened = program_override::apply(saved_run::open(run, false)?, program)?;
+    let (what, fragment) = match opened {
         OpenedRun::Run(playground) if playground.base().is_some() => ("run", None),
         OpenedRun::Run(playground) => ("run", Some(playground.bookmark().to_fragment())),
         OpenedRun::Trace(trace) => ("trace", at_first_violation(*trace).to_fragment()),

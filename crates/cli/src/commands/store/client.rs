@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use anyhow::{Result, anyhow, bail};
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::header::AUTHORIZATION;
 use axum::http::{Method, Request, StatusCode, Uri};
@@ -48,7 +49,7 @@ impl StoreClient {
         text.contains("://") || port.is_some_and(|(_, port)| port.parse::<u16>().is_ok())
     }
 
-    pub(super) fn new(url: &str, token: &TokenArgs) -> Result<Self, String> {
+    pub(super) fn new(url: &str, token: &TokenArgs) -> Result<Self> {
         let whole = if url.contains("://") { url.to_string() } else { format!("http://{url}") };
         let uri = whole
             .parse::<Uri>()
@@ -58,9 +59,9 @@ impl StoreClient {
             Some(format!("http://{}{}", uri.authority()?, path_prefix(uri.path())))
         });
         let Some(address) = address else {
-            return Err(format!(
+            bail!(
                 "{url} isn't a plain HTTP address. Use an address such as http://localhost:8080."
-            ));
+            );
         };
         let mut connector = HttpConnector::new();
         connector.set_nodelay(true);
@@ -69,12 +70,7 @@ impl StoreClient {
     }
 
     /// Returns the body of a successful answer, or else a sentence.
-    pub(super) async fn ask(
-        &self,
-        method: Method,
-        path: &str,
-        body: String,
-    ) -> Result<Bytes, String> {
+    pub(super) async fn ask(&self, method: Method, path: &str, body: String) -> Result<Bytes> {
         let address = &self.address;
         let exchange = async {
             let mut request = Request::builder().method(method).uri(format!("{address}{path}"));
@@ -87,22 +83,22 @@ impl StoreClient {
         match timeout(TIMEOUT, exchange).await {
             // A server that answers everything with a page is no store.
             Ok(Ok((StatusCode::OK, body))) if body.is_empty() || body.starts_with(b"{") => Ok(body),
-            Ok(Ok((StatusCode::UNAUTHORIZED, _))) if self.token.is_none() => Err(format!(
+            Ok(Ok((StatusCode::UNAUTHORIZED, _))) if self.token.is_none() => bail!(
                 "{address} requires a token. Set the KVORUM_TOKEN environment variable, or use \
                  --token-file to read the token from a file."
-            )),
+            ),
             Ok(Ok((status, body))) => {
                 let text = String::from_utf8_lossy(&body);
                 let line =
                     excerpt(&text.lines().next().unwrap_or_default().trim_end_matches('.'), 300);
-                Err(format!("{address}{path} responded with status {}: {line}.", status.as_u16()))
+                bail!("{address}{path} responded with status {}: {line}.", status.as_u16())
             }
-            Ok(Err(error)) => Err(format!(
+            Ok(Err(error)) => bail!(
                 "{address} isn't responding: {}. Check that Kvorum is running at that address.",
                 error.root_cause()
-            )),
+            ),
             Err(_) => {
-                Err(format!("{address} didn't respond within {} seconds.", TIMEOUT.as_secs()))
+                bail!("{address} didn't respond within {} seconds.", TIMEOUT.as_secs())
             }
         }
     }
@@ -116,7 +112,7 @@ fn path_prefix(path: &str) -> &str {
 }
 
 /// Runs requests to their end.
-pub(super) fn block_on<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+pub(super) fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| format!("Couldn't start the HTTP client: {error}."))?.block_on(work)
+    runtime.map_err(|error| anyhow!("Couldn't start the HTTP client: {error}."))?.block_on(work)
 }

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use axum::http::Method;
 use kvorum_playground::{Playground, RUN_MARK, ServedStore};
 use kvorum_script::Listing;
@@ -64,9 +65,7 @@ fn dump_run(source: &str, output: &OutputArgs) -> CommandResult {
         note!("{warning}");
     }
     let answer = playground.list(&Listing::Dump);
-    if answer.status != 200 {
-        return Err(format!("{source}: {}.", answer.body));
-    }
+    ensure!(answer.status == 200, "{source}: {}.", answer.body);
     print_lines(&answer.body, output);
     Ok(ExitCode::SUCCESS)
 }
@@ -77,8 +76,8 @@ pub(crate) fn salvage(source: &str, output: &OutputArgs) -> CommandResult {
 }
 
 fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
-    let salvage = folder_of(source).map_or(Ok(None), Salvage::read);
-    let salvage = salvage.map_err(|why| why.to_string())?.ok_or_else(|| no_cluster(source))?;
+    let salvage = folder_of(source).map_or(Ok(None), Salvage::read)?;
+    let salvage = salvage.with_context(|| no_cluster(source))?;
     if let Some(run) = salvage.run() {
         saved_modules::load(&run.archive)?;
     }
@@ -89,7 +88,7 @@ fn salvage_folder(source: &str, output: &OutputArgs) -> CommandResult {
         && let Some(file) = output.file()
     {
         OutputOption::Output
-            .check_contents(file, |_| Err("it may contain keys that couldn't be salvaged"))?;
+            .check_contents(file, |_| bail!("it may contain keys that couldn't be salvaged"))?;
     }
 
     let entries = entries.iter().map(|(key, value)| (key.as_str(), value.as_str()));
@@ -111,25 +110,24 @@ fn no_cluster(source: &str) -> String {
 }
 
 /// The cluster at the end of its run.
-fn open(source: &str) -> Result<Playground, String> {
+fn open(source: &str) -> Result<Playground> {
     let Some(folder) = folder_of(source) else {
         return match saved_run::open(source, true)? {
             OpenedRun::Run(playground) => Ok(*playground),
             OpenedRun::Trace(_) => {
-                Err("A trace doesn't contain the whole store. Specify a data folder, a saved run, \
+                bail!(
+                    "A trace doesn't contain the whole store. Specify a data folder, a saved run, \
                      or a server instead."
-                    .into())
+                )
             }
         };
     };
-    let Some(run) = DataFolder::read(folder).map_err(|why| why.to_string())? else {
-        return Err(no_cluster(source));
-    };
+    let run = DataFolder::read(folder)?.with_context(|| no_cluster(source))?;
     saved_modules::load(&run.archive)?;
     kvorum_server::replay(run).map_err(|why| match why {
         ReplayError::MissingProgram => {
-            format!("Couldn't find the program used by the cluster in {source}.")
+            anyhow!("Couldn't find the program used by the cluster in {source}.")
         }
-        ReplayError::Rejected(_) => format!("{source}: {why}."),
+        ReplayError::Rejected(_) => anyhow!("{source}: {why}."),
     })
 }

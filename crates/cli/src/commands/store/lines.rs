@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::{Context, Result, anyhow, bail};
 use kvorum_hub_protocol::MAX_STORE_BYTES;
 use kvorum_raft::store::{Key, Value};
 use serde_json::value::RawValue;
@@ -15,7 +16,7 @@ const FROM_ETCDCTL: &str =
     r#"jq -c '.kvs[]?, select(.key) | {key, value} | map_values(. // "" | @base64d)'"#;
 
 /// The last value of each key. The error names the first bad line.
-pub(super) fn parse(text: &str) -> Result<BTreeMap<Key, Value>, String> {
+pub(super) fn parse(text: &str) -> Result<BTreeMap<Key, Value>> {
     let mut entries = BTreeMap::new();
     for (number, line) in (1..).zip(text.lines()) {
         // Files that were joined can each begin with a byte order mark.
@@ -23,7 +24,7 @@ pub(super) fn parse(text: &str) -> Result<BTreeMap<Key, Value>, String> {
         if !line.trim().is_empty() {
             let (key, value) = parse_line(line).map_err(|why| {
                 let advice = entries.is_empty().then(|| conversion(text)).flatten();
-                format!("line {number}: {why}{}", advice.unwrap_or_default())
+                anyhow!("line {number}: {why:#}{}", advice.unwrap_or_default())
             })?;
             entries.insert(key, value);
         }
@@ -47,21 +48,22 @@ fn conversion(text: &str) -> Option<String> {
     }
 }
 
-fn parse_line(line: &str) -> Result<(Key, Value), String> {
+fn parse_line(line: &str) -> Result<(Key, Value)> {
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_str(line)
-        .map_err(|_| r#"expected one JSON object, such as {"key":"color","value":"blue"}"#)?;
-    let mut take = |name: &str| -> Result<String, String> {
-        let json = fields.remove(name).ok_or_else(|| format!("`{name}` is missing"))?.get();
+        .ok()
+        .context(r#"expected one JSON object, such as {"key":"color","value":"blue"}"#)?;
+    let mut take = |name: &str| -> Result<String> {
+        let json = fields.remove(name).with_context(|| format!("`{name}` is missing"))?.get();
         // As in `/set`, a number is stored as it was typed.
         if json.starts_with(|first: char| first == '-' || first.is_ascii_digit()) {
             return Ok(json.to_string());
         }
-        serde_json::from_str(json).map_err(|_| format!("`{name}` must be a string or a number"))
+        serde_json::from_str(json).map_err(|_| anyhow!("`{name}` must be a string or a number"))
     };
-    let key = Key::new(take("key")?).map_err(|why| why.to_string())?;
-    let value = Value::new(take("value")?).map_err(|why| why.to_string())?;
+    let key = Key::new(take("key")?)?;
+    let value = Value::new(take("value")?)?;
     match fields.into_keys().next() {
-        Some(other) => Err(format!("only `key` and `value` can be stored, not {other:?}")),
+        Some(other) => bail!("only `key` and `value` can be stored, not {other:?}"),
         None => Ok((key, value)),
     }
 }

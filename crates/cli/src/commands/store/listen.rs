@@ -2,7 +2,7 @@
 
 use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
 
-use anyhow::{Error, Result, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 use kvorum_server::StoreListener;
 
@@ -29,7 +29,7 @@ impl ListenArgs {
             );
             return Ok(None);
         };
-        let token = self.token.read().map_err(Error::msg)?;
+        let token = self.token.read()?;
         ensure!(
             token.is_some() || address.ip().to_canonical().is_loopback(),
             "Other machines can reach {address}, so the store needs a token. Set the KVORUM_TOKEN \
@@ -56,13 +56,13 @@ const fn other_than(port: u16) -> u16 {
 }
 
 /// Reads a host and a port. As in Go, `:8080` means all addresses of this machine.
-fn read_address(text: &str) -> Result<SocketAddr, &'static str> {
+fn read_address(text: &str) -> Result<SocketAddr> {
     let text = text.trim_start_matches("http://").trim_end_matches('/');
     let host = if text.starts_with(':') { "0.0.0.0" } else { "" };
     let addresses = format!("{host}{text}").to_socket_addrs().into_iter().flatten();
-    addresses
-        .min_by_key(SocketAddr::is_ipv6)
-        .ok_or("expected this machine's address and a port, such as 10.0.0.1:8080 or 0.0.0.0:8080")
+    addresses.min_by_key(SocketAddr::is_ipv6).context(
+        "expected this machine's address and a port, such as 10.0.0.1:8080 or 0.0.0.0:8080",
+    )
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::io::{self, IsTerminal, Read};
 use std::path::Path;
 use std::process::ExitCode;
 
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use axum::http::Method;
 use futures_util::{StreamExt, stream};
 use kvorum_determinism::text::counts::{counted, grouped};
@@ -34,7 +35,7 @@ pub(crate) fn load(url: &str, file: Option<&Path>, token: &TokenArgs) -> Command
     let name = file.unwrap_or(Path::new("standard input"));
     let entries = read(file)
         .and_then(|bytes| lines::parse(&files::into_text(name, bytes)?))
-        .map_err(|why| format!("{}: {why}. Nothing was loaded.", name.display()))?;
+        .map_err(|why| anyhow!("{}: {why:#}. Nothing was loaded.", name.display()))?;
     warn_if_garbled(&entries);
 
     block_on(set_all(&client, &entries))?;
@@ -42,20 +43,21 @@ pub(crate) fn load(url: &str, file: Option<&Path>, token: &TokenArgs) -> Command
     Ok(ExitCode::SUCCESS)
 }
 
-fn read(file: Option<&Path>) -> Result<Vec<u8>, String> {
-    let unreadable = |error| format!("can't be read: {error}");
+fn read(file: Option<&Path>) -> Result<Vec<u8>> {
     let source: Box<dyn Read> = match file {
-        Some(file) => Box::new(File::open(file).map_err(unreadable)?),
+        Some(file) => Box::new(File::open(file).context("can't be read")?),
         None if io::stdin().is_terminal() => {
-            return Err("pipe a dump into this command, or specify a file".into());
+            bail!("pipe a dump into this command, or specify a file");
         }
         None => Box::new(io::stdin()),
     };
     let mut bytes = Vec::new();
-    source.take(MAX_DUMP_BYTES as u64 + 1).read_to_end(&mut bytes).map_err(unreadable)?;
-    if bytes.len() > MAX_DUMP_BYTES {
-        return Err(format!("a dump can't be larger than {} MB", MAX_DUMP_BYTES / 1_000_000));
-    }
+    source.take(MAX_DUMP_BYTES as u64 + 1).read_to_end(&mut bytes).context("can't be read")?;
+    ensure!(
+        bytes.len() <= MAX_DUMP_BYTES,
+        "a dump can't be larger than {} MB",
+        MAX_DUMP_BYTES / 1_000_000
+    );
     Ok(bytes)
 }
 
@@ -73,9 +75,9 @@ fn warn_if_garbled(entries: &BTreeMap<Key, Value>) {
     );
 }
 
-async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result<(), String> {
+async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result<()> {
     client.ask(Method::GET, "/cluster", String::new()).await?;
-    interrupt::catch().map_err(|error| format!("Couldn't set up Ctrl-C: {error}"))?;
+    interrupt::catch().context("Couldn't set up Ctrl-C")?;
 
     // After Ctrl-C, the writes in flight are allowed to finish so that the final count is exact.
     let writes = entries.iter().take_while(|_| !interrupt::is_requested()).map(|(key, value)| {
@@ -89,9 +91,7 @@ async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result
     while let Some(response) = responses.next().await {
         if let Err(error) = response {
             let count = key_count(loaded, total);
-            return Err(format!(
-                "{error}\nAt least {count} were loaded. You can load the same dump again."
-            ));
+            bail!("{error:#}\nAt least {count} were loaded. You can load the same dump again.");
         }
 
         loaded += 1;
@@ -103,9 +103,7 @@ async fn set_all(client: &StoreClient, entries: &BTreeMap<Key, Value>) -> Result
 
     if loaded < total {
         let count = key_count(loaded, total);
-        return Err(format!(
-            "Loading was interrupted after {count}. To finish, load the same dump again."
-        ));
+        bail!("Loading was interrupted after {count}. To finish, load the same dump again.");
     }
     Ok(())
 }

@@ -4,6 +4,7 @@
 use std::env;
 use std::path::PathBuf;
 
+use anyhow::{Context, Result};
 use clap::Args;
 use kvorum_server::Token;
 
@@ -21,11 +22,11 @@ pub(crate) struct TokenArgs {
 }
 
 impl TokenArgs {
-    pub(super) fn read(&self) -> Result<Option<Token>, String> {
+    pub(super) fn read(&self) -> Result<Option<Token>> {
         let (source, text) = match (&self.token_file, env::var_os(VARIABLE)) {
             (Some(file), _) => {
                 let name = file.display().to_string();
-                let text = files::read(file).map_err(|why| format!("{name}: {why}"))?;
+                let text = files::read(file).with_context(|| name.clone())?;
                 (name, text)
             }
             (None, Some(text)) if !text.is_empty() => {
@@ -33,7 +34,7 @@ impl TokenArgs {
             }
             (None, _) => return Ok(None),
         };
-        Token::chosen(&text).map(Some).ok_or_else(|| {
+        Token::chosen(&text).map(Some).with_context(|| {
             format!(
                 "{source} must contain a token made up of ASCII letters, digits, or punctuation, \
                  with no spaces."

@@ -1,6 +1,6 @@
 //! The report as JUnit XML: one suite for the target, and one test case for each property.
 
-use anyhow::{Error, Result};
+use anyhow::Result;
 use kvorum_sim::check::Judgment;
 use quick_xml::escape::escape;
 
@@ -82,5 +82,5 @@ fn write(args: &TestArgs, cases: &[Case<'_>], output: &str) -> Result<()> {
     }
     lines.push(format!("    <system-out>{}</system-out>", xml(output)));
     lines.push("  </testsuite>\n</testsuites>\n".to_owned());
-    OutputOption::Junit.write(file, [lines.join("\n")]).map_err(Error::msg)
+    OutputOption::Junit.write(file, [lines.join("\n")])
 }

@@ -213,7 +213,7 @@ fn test_part(args: &TestArgs, program: ModuleRef, share: f64) -> Result<TestRepo
     let plan = Plan { search, background, program: Some(program.source()), engine: None };
     let budget =
         Budget { time_limit: args.time_limit().map(|limit| limit.mul_f64(share)), runs: args.runs };
-    let mut report = simulated::search_and_report(args, &plan, budget).map_err(Error::msg)?;
+    let mut report = simulated::search_and_report(args, &plan, budget)?;
     if args.part.is_none() && part != Part::LinKv {
         report.repeat += &format!(" --part {}", part.name());
     }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum, value_parser};
 use kvorum_process::fault_injection::{Plan, Topology, Workload, read_duration};
 use kvorum_process::maelstrom::{Conventions, LatencyDistribution, MessageLog};
@@ -177,27 +178,27 @@ impl MaelstromArgs {
     }
 }
 
-fn read_rate(text: &str) -> Result<f64, &'static str> {
+fn read_rate(text: &str) -> Result<f64> {
     let rate = text.parse().ok().filter(|rate| *rate == 0.0 || (0.01..=100_000.0).contains(rate));
-    rate.ok_or("expected a number from 0.01 to 100000, or 0 to send no requests")
+    rate.context("expected a number from 0.01 to 100000, or 0 to send no requests")
 }
 
-fn read_concurrency(text: &str) -> Result<Concurrency, String> {
+fn read_concurrency(text: &str) -> Result<Concurrency> {
     let per_node = text.strip_suffix('n');
     match per_node.unwrap_or(text).parse() {
         Ok(clients @ 1..=MAX_CONCURRENCY) => {
             Ok(Concurrency { clients, is_per_node: per_node.is_some() })
         }
-        _ => Err(format!(
+        _ => bail!(
             "expected a number from 1 to {MAX_CONCURRENCY}, such as 10, or 2n for two clients per \
              node"
-        )),
+        ),
     }
 }
 
-fn read_availability(text: &str) -> Result<f64, &'static str> {
+fn read_availability(text: &str) -> Result<f64> {
     let share = if text == "total" { Some(1.0) } else { text.parse().ok() };
     share
         .filter(|share| (0.0..=1.0).contains(share))
-        .ok_or("expected a number from 0 to 1, or `total`")
+        .context("expected a number from 0 to 1, or `total`")
 }

@@ -45,14 +45,14 @@ pub(crate) fn test(args: &TestArgs) -> ExitCode {
         OutputOption::Junit.check(file, inputs.iter().chain(&args.save))?;
         args.save.iter().try_for_each(|run| OutputOption::Junit.check_apart(file, run))
     };
-    let checked = args.junit.as_deref().map_or(Ok(()), check_junit).map_err(Error::msg);
+    let checked = args.junit.as_deref().map_or(Ok(()), check_junit);
     // A test that is killed must not leave the result of an earlier one behind.
     let unfinished = "The test didn't finish.";
     if let Err(why) = checked.and_then(|()| junit::write_error(args, unfinished)) {
         report_error(why);
         return ExitCode::from(EXIT_ERROR);
     }
-    let check_save = |file| OutputOption::Save.check(file, &inputs).map_err(Error::msg);
+    let check_save = |file| OutputOption::Save.check(file, &inputs);
     let no_program = || wrong_files(&args.words(), FileKind::Program).map(Error::msg);
     let advise = |why| args.misspelled_flag().or_else(no_program).unwrap_or(why);
     let about_folders = |why| tested_folders(&args.words(), why);
@@ -72,7 +72,6 @@ pub(crate) fn test(args: &TestArgs) -> ExitCode {
         isolate(bug_search::threads(), || {
             conclude(args, test_javascript(args, file).map_err(advise))
         })
-        .map_err(Error::msg)
     });
     done.unwrap_or_else(|why| conclude(args, Err(why)))
 }
@@ -92,9 +91,8 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
     if let Some(flag) = args.process_flag() {
         bail!("{flag} only applies to programs that run as separate processes.\n{}", for_node());
     }
-    let program = files::program(file).map_err(|why| {
-        if file.is_file() { anyhow!("{why}\n{}", for_node()) } else { anyhow!(why) }
-    })?;
+    let program = files::program(file)
+        .map_err(|why| if file.is_file() { anyhow!("{why:#}\n{}", for_node()) } else { why })?;
     Ok(TestReport { is_javascript: true, ..simulated::test(args, program, None)? })
 }
 

@@ -143,7 +143,7 @@ impl TestReport {
         let file = chosen.map_or_else(|| files::name_for(text, stem, extension), Path::to_path_buf);
         match OutputOption::Save.write(&file, [text]) {
             Ok(()) => self.recording = Some(file),
-            Err(why) => self.notes.push(why),
+            Err(why) => self.notes.push(format!("{why:#}")),
         }
     }
 

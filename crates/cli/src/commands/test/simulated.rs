@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use anyhow::{Error, Result, anyhow};
+use anyhow::{Context, Result, anyhow};
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::{Duration, RealTime, Time};
@@ -80,7 +80,7 @@ pub(super) fn test(
 ) -> Result<TestReport> {
     let choice = args.faults();
     let (mut faults, mut background) =
-        swarm::faults(&choice, FaultKind::ALL.to_vec(), engine.is_some()).map_err(Error::msg)?;
+        swarm::faults(&choice, FaultKind::ALL.to_vec(), engine.is_some())?;
     announce_limits(args);
 
     let is_asked = KILLS.iter().any(|kind| choice.allows(Fault::Kind(*kind), false));
@@ -98,8 +98,8 @@ pub(super) fn test(
 
     let budget = Budget { time_limit: args.time_limit(), runs: args.runs };
     let mut report = search_and_report(args, &plan, budget).map_err(|why| match plan.engine {
-        Some(_) => anyhow!("{why}\nTo test in real time instead, add --real-time."),
-        None => anyhow!(why),
+        Some(_) => anyhow!("{why:#}\nTo test in real time instead, add --real-time."),
+        None => why,
     })?;
     if is_spared {
         let note = "No nodes were killed because the program doesn't persist any data. To test \
@@ -129,7 +129,7 @@ pub(super) fn search_and_report(
     args: &TestArgs,
     plan: &Plan,
     budget: Budget,
-) -> Result<TestReport, String> {
+) -> Result<TestReport> {
     let result = steering::search(args, plan, budget)?;
     let is_interrupted = interrupt::is_requested();
     let mut report = summary(args, plan, &result);
@@ -144,7 +144,7 @@ pub(super) fn search_and_report(
                  command in this report"
             ));
         }
-        let small = small.ok_or(
+        let small = small.context(
             "The program is not deterministic. Kvorum found a failure but couldn't reproduce it \
              by replaying the same run.",
         )?;
@@ -294,7 +294,7 @@ enum RecordedRun {
 }
 
 impl RecordedRun {
-    fn new(plan: &Plan, end: Bookmark) -> Result<Self, String> {
+    fn new(plan: &Plan, end: Bookmark) -> Result<Self> {
         Ok(plan.trace(&end)?.map_or_else(|| Self::Actions(Box::new(end)), Self::Trace))
     }
 

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use anyhow::Result;
 use kvorum_determinism::text::counts::counted;
 use kvorum_process::system::interrupt;
 use kvorum_search::{Activity, SearchJudgments, SteeredProgress, SteeredRun, SteeredSearch};
@@ -38,7 +39,7 @@ pub(super) struct FoundRun {
 }
 
 /// Searches until the first finding, a limit, or Ctrl-C. Fails if a process breaks the protocol.
-pub(super) fn search(args: &TestArgs, plan: &Plan, budget: Budget) -> Result<SearchResult, String> {
+pub(super) fn search(args: &TestArgs, plan: &Plan, budget: Budget) -> Result<SearchResult> {
     let (progress, began) = (Progress::begin(), Instant::now());
     let (all_runs, is_over) = (AtomicU64::new(0), AtomicBool::new(false));
     let goes_on = |own: SteeredProgress| {
@@ -63,7 +64,7 @@ pub(super) fn search(args: &TestArgs, plan: &Plan, budget: Budget) -> Result<Sea
         is_over.store(true, Ordering::Relaxed);
         own.check_protocol().map(|()| SearchResult::of(&search, seed))
     });
-    let results = results.into_iter().collect::<Result<Vec<_>, _>>()?;
+    let results = results.into_iter().collect::<Result<Vec<_>>>()?;
     Ok(results.into_iter().reduce(SearchResult::merged).unwrap_or_default())
 }
 

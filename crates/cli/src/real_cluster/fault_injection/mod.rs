@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context, Error, Result};
+use anyhow::{Context, Result};
 use kvorum_process::fault_injection::{
     Counts, LATENCY, Performance, Plan, Quantiles, Target, Workload,
 };
@@ -208,7 +208,7 @@ fn save_recording(
     let new = || report.is_broken().then(|| files::name_for(&report.recording, &stem, "trace"));
     let file = chosen.map(Path::to_path_buf).or_else(new);
     if let Some(file) = &file {
-        OutputOption::Save.write(file, [&report.recording]).map_err(Error::msg)?;
+        OutputOption::Save.write(file, [&report.recording])?;
     }
     Ok(file)
 }
