@@ -16,7 +16,7 @@ use crate::output::{Progress, report_error};
 /// Starts a worker and waits for it; in that worker, calls `command`, which may use so many
 /// threads.
 pub(crate) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> CommandResult {
-    let limits = Limits::from_env(threads).map_err(anyhow::Error::msg)?;
+    let limits = Limits::from_env(threads)?;
     let failed = "Couldn't start a process for the simulation";
     if worker::is_worker() {
         watchdog::start(limits, report_breach).context(failed)?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Error, Result, ensure};
+use anyhow::{Error, Result, bail, ensure};
 use kvorum_raft::store::ClientId;
 use kvorum_script::{Command, Wait, parse_command};
 use kvorum_search::{Fault, FaultChoice};
@@ -107,12 +107,12 @@ fn supports(system: System, fault: Fault) -> bool {
 }
 
 /// Parses a duration in the syntax of scripts. A bare number means seconds.
-pub fn read_duration(text: &str) -> Result<Duration, String> {
+pub fn read_duration(text: &str) -> Result<Duration> {
     let unit = if text.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
     match parse_command(&format!("wait {text}{unit}")) {
         Ok(Some(Command::Wait(Wait::For(span)))) if span.as_micros() > 0 => {
             Ok(Duration::from_micros(span.as_micros()))
         }
-        _ => Err("expected a duration such as 60s, 2m, or 60".to_string()),
+        _ => bail!("expected a duration such as 60s, 2m, or 60"),
     }
 }

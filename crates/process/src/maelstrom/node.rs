@@ -5,7 +5,7 @@ use std::process::ExitStatus;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, anyhow};
 use kvorum_trace::TraceEventKind;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{ChildStderr, ChildStdin, ChildStdout};
@@ -205,13 +205,13 @@ impl Incarnation {
         let (mut lines, mut has_flooded) = (Lines::new(stdout), false);
         while let Some(line) = lines.next().await {
             let sent = match line.trim_start_matches('\u{feff}').trim() {
-                _ if lines.is_cut => Err(format!("is longer than {} MB.", MAX_LINE_BYTES >> 20)),
+                _ if lines.is_cut => Err(anyhow!("is longer than {} MB.", MAX_LINE_BYTES >> 20)),
                 "" => Ok(()),
                 line => Message::read(line, self.node, self.names)
                     .and_then(|message| self.router.send(self.node, message)),
             };
             if let Err(why) = sent {
-                self.report_problem(format!("line {} of its output {why}", lines.number));
+                self.report_problem(format!("line {} of its output {why:#}", lines.number));
             }
             if let Some(until) = lines.is_too_fast(self.message_rate) {
                 if !std::mem::replace(&mut has_flooded, true) {

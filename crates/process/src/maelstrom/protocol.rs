@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use anyhow::{Context, Result, anyhow, ensure};
 use kvorum_determinism::text::shortened;
 use kvorum_raft::store::Command;
 use kvorum_sim::cluster::Operation;
@@ -72,28 +73,28 @@ struct Envelope {
 impl Message {
     /// Parses a line that the node `from` has printed. The error completes a sentence
     /// that begins with "line 3 of its output".
-    pub fn read(line: &str, from: u32, names: NodeNames) -> Result<Self, String> {
+    pub fn read(line: &str, from: u32, names: NodeNames) -> Result<Self> {
         let shown = || printable(line, 80);
-        if !line.trim_start().starts_with('{') {
-            return Err(format!("is not a message: `{}`. Print other text to stderr.", shown()));
-        }
+        ensure!(
+            line.trim_start().starts_with('{'),
+            "is not a message: `{}`. Print other text to stderr.",
+            shown()
+        );
         let unreadable = |why: serde_json::Error| {
             let why = why.to_string().replace(" at line 1 column", " at column");
             let rule = "A message must be one line of JSON with src, dest, and body fields.";
-            format!("is not a message ({why}): `{}`. {rule}", shown())
+            anyhow!("is not a message ({why}): `{}`. {rule}", shown())
         };
         let Envelope { src, dest, body: written } =
             serde_json::from_str(line).map_err(unreadable)?;
         let body: Value = serde_json::from_str(written.get()).map_err(unreadable)?;
-        if !body.is_object() {
-            return Err(format!("has a body that is not a JSON object: `{}`.", shown()));
-        }
+        ensure!(body.is_object(), "has a body that is not a JSON object: `{}`.", shown());
         let number = |letter| dest.strip_prefix(letter)?.parse::<u32>().ok();
         let node = number('n').and_then(|number| names.node(number));
         let to = (node.map(Address::Node))
             .or(number('c').map(|_| Address::Client))
             .or(Service::named(&dest).map(Address::Service));
-        let to = to.ok_or_else(|| {
+        let to = to.with_context(|| {
             let dest = printable(&dest, 40);
             format!("is a message to `{dest}`, which does not exist. {}", names.advice(&dest))
         })?;

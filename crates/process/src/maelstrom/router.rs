@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use anyhow::{Context, Result};
 use kvorum_determinism::rng::Rng;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::format::Fate;
@@ -156,7 +157,7 @@ impl MessageRouter {
 
     /// Routes a message that a node has printed. The error has the same form as that of
     /// [`Message::read`].
-    pub(super) fn send(&self, from: u32, message: Message) -> Result<(), String> {
+    pub(super) fn send(&self, from: u32, message: Message) -> Result<()> {
         let mut state = lock(&self.state);
         state.log.sent(&message);
         match message.to {
@@ -164,7 +165,7 @@ impl MessageRouter {
             Address::Client => {
                 state.log.received(&message);
                 let Message { body, written, .. } = message;
-                let id = body["in_reply_to"].as_u64().ok_or(
+                let id = body["in_reply_to"].as_u64().context(
                     "responds to a client without `in_reply_to`. Set that field to the request's \
                      `msg_id`.",
                 )?;

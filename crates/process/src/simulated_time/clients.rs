@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use anyhow::{Context, Result, anyhow, bail};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Value};
 use kvorum_sim::cluster::{Consistency, Operation};
@@ -46,12 +47,12 @@ impl Clients {
         to: NodeId,
         request: u64,
         client_op: &ClientOp,
-    ) -> Result<Option<(String, Json)>, String> {
+    ) -> Result<Option<(String, Json)>> {
         let operation = match client_op.clone() {
             ClientOp::Read(key) => Operation::Read { key, consistency: Consistency::Linearizable },
             ClientOp::Write(command) => Operation::Write(command),
         };
-        let mut body = protocol::request(&operation).ok_or_else(|| {
+        let mut body = protocol::request(&operation).with_context(|| {
             format!(
                 "can't send `{operation}` because Maelstrom's protocol has no delete operation."
             )
@@ -72,12 +73,12 @@ impl Clients {
         at: NodeId,
         (client, body): (&str, &Json),
         relay: impl FnOnce(NodeId) -> EffectKind,
-    ) -> Result<Option<EffectKind>, String> {
+    ) -> Result<Option<EffectKind>> {
         let place = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
         let attempt = place.and_then(|place| self.attempts.get_mut(usize::try_from(place).ok()?));
         let attempt = attempt.filter(|attempt| client == format!("c{}", attempt.request));
         let attempt =
-            attempt.ok_or("has no `in_reply_to` that matches a `msg_id` from this client")?;
+            attempt.context("has no `in_reply_to` that matches a `msg_id` from this client")?;
         let outcome = parse_outcome(&attempt.operation, body)?;
         if attempt.to != at {
             return Ok(Some(relay(attempt.to)));
@@ -97,13 +98,13 @@ impl Clients {
     }
 }
 
-fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome, String> {
+fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome> {
     let executed = |text: String| match Value::new(text) {
         Ok(value) => Ok(AnswerOutcome::Executed(Some(value))),
-        Err(why) => Err(format!("has a value that no client has written ({why})")),
+        Err(why) => bail!("has a value that no client has written ({why})"),
     };
     let answer = parse_answer(operation, body)
-        .map_err(|_| format!("is not a valid response to `{operation}`"))?;
+        .map_err(|_| anyhow!("is not a valid response to `{operation}`"))?;
     match (answer, operation) {
         (TraceAnswer::Written, Operation::Write(Command::Cas { old, .. })) => {
             executed(old.to_string())
@@ -117,7 +118,7 @@ fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome, St
             let value = &body["value"];
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             if value.is_null() || text == old.as_str() {
-                return Err("reports error 22 but doesn't include the key's actual `value`".into());
+                bail!("reports error 22 but doesn't include the key's actual `value`");
             }
             executed(text)
         }

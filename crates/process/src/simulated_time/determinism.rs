@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::{Result, bail};
 use kvorum_determinism::digest::Digest;
 
 use super::excerpt;
@@ -19,7 +20,7 @@ pub(super) struct DeterminismCheck {
 
 impl DeterminismCheck {
     /// Compares a step's numbered output lines with those of an earlier step with the same input.
-    pub(super) fn check(&mut self, input: Digest, lines: Vec<(u32, String)>) -> Result<(), String> {
+    pub(super) fn check(&mut self, input: Digest, lines: Vec<(u32, String)>) -> Result<()> {
         let Some(earlier) = self.lines.get(&input) else {
             if self.bytes > MAX_REMEMBERED_BYTES {
                 *self = Self::default();
@@ -39,13 +40,13 @@ impl DeterminismCheck {
             Some((from, _)) if from > 0 => format!("…{}", excerpt(&line[from..])),
             _ => excerpt(line),
         };
-        Err(format!(
+        bail!(
             "line {number} of its output differs between two runs with the same input, so the \
              program is not deterministic. It must get the time from `now`, derive random \
              numbers from `seed`, iterate over sets and maps in a fixed order, and reset its \
              in-memory state on `init`.\n  before: {}\n  now:    {}",
             near(then),
             near(now)
-        ))
+        )
     }
 }

@@ -1,6 +1,7 @@
 //! One node: an event of the world becomes a line for its process, and the process's lines become
 //! effects.
 
+use anyhow::{Error, Result, anyhow, bail};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
@@ -80,7 +81,7 @@ impl Step<'_> {
 
 impl Node {
     pub(super) fn new() -> Result<Self, StepError> {
-        let folder = Folder::new().map_err(|why| StepError::Fatal(format!("{why:#}")))?;
+        let folder = Folder::new().map_err(fatal)?;
         Ok(Self { process: None, folder, is_reusable: false, life: Incarnation::default() })
     }
 
@@ -101,7 +102,7 @@ impl Node {
             },
             Event::Timer { .. } => self.tick(step),
             Event::Request { id: request, wanted } => {
-                match step.shared.clients.ask(id, *request, wanted).map_err(StepError::Fatal)? {
+                match step.shared.clients.ask(id, *request, wanted).map_err(fatal)? {
                     Some((client, body)) => self.exchange(&client, &body.to_string(), step),
                     None => Ok(()),
                 }
@@ -110,8 +111,7 @@ impl Node {
                 if let Some((client, body)) = unpack_answer(message) {
                     let relay = |to| EffectKind::Send { to, message: message.clone() };
                     let does = step.shared.clients.answer(id, (client, &body), relay);
-                    step.effects
-                        .extend(does.map_err(StepError::Fatal)?.map(|kind| self.effect(kind)));
+                    step.effects.extend(does.map_err(fatal)?.map(|kind| self.effect(kind)));
                     return Ok(());
                 }
                 let (src, body) = unpack(*from, message);
@@ -130,7 +130,7 @@ impl Node {
         self.folder.restore(saved).map_err(io_error("can't write to its data folder"))?;
         if self.process.is_none() {
             let process = ProcessIo::start(program, self.folder.path());
-            self.process = Some(process.map_err(|why| StepError::Fatal(format!("{why:#}")))?);
+            self.process = Some(process.map_err(fatal)?);
         }
         self.life = Incarnation {
             input: saved.map(ProgramValue::digest).unwrap_or_default(),
@@ -227,21 +227,21 @@ impl Node {
             if line.trim().is_empty() {
                 continue;
             }
-            let wrong = |why| StepError::Fatal(format!("line {number} of its output {why}"));
+            let wrong = |why| StepError::Fatal(format!("line {number} of its output {why:#}"));
             let message = Message::read(&line, step.context.id.0, step.names()).map_err(wrong)?;
-            let quoted = |why| wrong(format!("{why}.\n  output: {}", excerpt(&line)));
+            let quoted = |why| wrong(anyhow!("{why:#}.\n  output: {}", excerpt(&line)));
             let is_done = self.handle_output(&message, step).map_err(quoted)?;
             lines.push((number, line));
             if is_done {
                 let determinism = &mut step.shared.determinism;
-                return determinism.check(self.life.input, lines).map_err(StepError::Fatal);
+                return determinism.check(self.life.input, lines).map_err(fatal);
             }
         }
     }
 
     /// Handles an output message, and returns whether it ends the step. The error completes a
     /// sentence that begins with "line 3 of its output".
-    fn handle_output(&mut self, message: &Message, step: &mut Step<'_>) -> Result<bool, String> {
+    fn handle_output(&mut self, message: &Message, step: &mut Step<'_>) -> Result<bool> {
         let id = step.context.id;
         let does = match message.to {
             Address::Node(to) => {
@@ -260,10 +260,7 @@ impl Node {
                 step.shared.clients.answer(id, (&message.dest, &message.body), relay)?
             }
             Address::Service(_) => {
-                return Err(
-                    "is addressed to a service, but services aren't available in simulated time"
-                        .into(),
-                );
+                bail!("is addressed to a service, but services aren't available in simulated time");
             }
         };
         step.effects.extend(does.map(|does| self.effect(does)));
@@ -271,7 +268,7 @@ impl Node {
     }
 
     /// Handles a message to Kvorum, and returns whether it ends the step.
-    fn handle_own_output(&mut self, body: &Value, step: &mut Step<'_>) -> Result<bool, String> {
+    fn handle_own_output(&mut self, body: &Value, step: &mut Step<'_>) -> Result<bool> {
         match body["type"].as_str() {
             Some("init_ok") if body["ticks"] == true => {
                 self.life.has_asked_for_ticks = true;
@@ -279,13 +276,14 @@ impl Node {
                 Ok(false)
             }
             Some("init_ok") => {
-                Err("doesn't include `\"ticks\": true`, so the program runs only in real time \
+                bail!(
+                    "doesn't include `\"ticks\": true`, so the program runs only in real time \
                      (see docs/test-your-system/nodes.md#simulated-time for what to add)"
-                    .into())
+                )
             }
             Some("done") if self.life.has_asked_for_ticks => {
                 let done = DoneMessage::deserialize(body)
-                    .map_err(|why| format!("can't be parsed ({why})"))?;
+                    .map_err(|why| anyhow!("can't be parsed ({why})"))?;
                 if self.life.due != done.next_tick {
                     self.life.due = done.next_tick;
                     step.effects.push(self.timer(step.context));
@@ -293,10 +291,14 @@ impl Node {
                 step.memory = done.memory(&step.memory)?;
                 Ok(true)
             }
-            Some("done") => Err("ends the first step without an `init_ok`".into()),
-            _ => Err(format!("is addressed to {KVORUM} but is neither `init_ok` nor `done`")),
+            Some("done") => bail!("ends the first step without an `init_ok`"),
+            _ => bail!("is addressed to {KVORUM} but is neither `init_ok` nor `done`"),
         }
     }
+}
+
+fn fatal(error: Error) -> StepError {
+    StepError::Fatal(format!("{error:#}"))
 }
 
 fn io_error(what: &str) -> impl FnOnce(std::io::Error) -> StepError {

@@ -1,6 +1,7 @@
 //! The message `done`, which ends a step: the time of the next tick, and the node's state as the
 //! world's judges read it.
 
+use anyhow::{Context, Result, bail};
 use kvorum_sim::program::ProgramValue;
 use serde::Deserialize;
 use serde_json::Value;
@@ -23,10 +24,10 @@ pub(super) struct DoneMessage {
 impl DoneMessage {
     /// The node's memory after the step, with the paper's field names. The error completes a
     /// sentence that begins with "line 3 of its output".
-    pub(super) fn memory(self, before: &ProgramValue) -> Result<ProgramValue, String> {
+    pub(super) fn memory(self, before: &ProgramValue) -> Result<ProgramValue> {
         let roles = ["follower", "candidate", "leader"];
         if self.state.as_deref().is_some_and(|state| !roles.contains(&state)) {
-            return Err("has a `state` other than follower, candidate, or leader".into());
+            bail!("has a `state` other than follower, candidate, or leader");
         }
         let log = self.whole_log(before.get("log"))?;
         let voted_for = self.voted_for.as_deref().map_or(ProgramValue::Null, ProgramValue::text);
@@ -43,10 +44,10 @@ impl DoneMessage {
         ))
     }
 
-    fn whole_log(&self, before: Option<&ProgramValue>) -> Result<Option<ProgramValue>, String> {
+    fn whole_log(&self, before: Option<&ProgramValue>) -> Result<Option<ProgramValue>> {
         let Some(entries) = &self.log else { return Ok(before.cloned()) };
         let known = before.and_then(ProgramValue::as_list).unwrap_or_default();
-        let kept = known.get(..self.log_kept).ok_or_else(|| {
+        let kept = known.get(..self.log_kept).with_context(|| {
             let (kept, known) = (self.log_kept, known.len());
             format!(
                 "sets `log_kept` to {kept}, but the log reported since `init` has {known} entries"
@@ -56,13 +57,13 @@ impl DoneMessage {
             return Ok(before.cloned());
         }
         let log = kept.iter().cloned().map(Ok).chain(entries.iter().map(entry));
-        Ok(Some(ProgramValue::List(log.collect::<Result<_, _>>()?)))
+        Ok(Some(ProgramValue::List(log.collect::<Result<_>>()?)))
     }
 }
 
 /// An entry as the judges compare it: its term and its JSON.
-fn entry(entry: &Value) -> Result<ProgramValue, String> {
-    let term = entry["term"].as_u64().ok_or("has an entry without a `term` in its `log`")?;
+fn entry(entry: &Value) -> Result<ProgramValue> {
+    let term = entry["term"].as_u64().context("has an entry without a `term` in its `log`")?;
     Ok(ProgramValue::record([
         ("term", number(term)),
         ("json", ProgramValue::text(&entry.to_string())),

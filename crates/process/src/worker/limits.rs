@@ -3,6 +3,8 @@
 use std::num::NonZeroU32;
 use std::{env, fmt};
 
+use anyhow::{Result, anyhow};
+
 const STEP_VARIABLE: &str = "KVORUM_STEP_SECONDS";
 const MEMORY_VARIABLE: &str = "KVORUM_MEMORY_MB";
 
@@ -21,7 +23,7 @@ pub struct Limits {
 
 impl Limits {
     /// The limits for a worker with so many threads, unless the environment sets others.
-    pub fn from_env(threads: usize) -> Result<Self, String> {
+    pub fn from_env(threads: usize) -> Result<Self> {
         let further = u32::try_from(threads.saturating_sub(1)).unwrap_or(u32::MAX);
         let memory_mb = further.saturating_mul(THREAD_MEMORY_MB).saturating_add(MEMORY_MB);
         Ok(Self {
@@ -31,11 +33,11 @@ impl Limits {
     }
 }
 
-fn variable(name: &str, default: u32) -> Result<u32, String> {
+fn variable(name: &str, default: u32) -> Result<u32> {
     let Some(text) = env::var_os(name).filter(|text| !text.is_empty()) else { return Ok(default) };
     let text = text.to_string_lossy();
     let number = text.parse().map(NonZeroU32::get);
-    number.map_err(|_| format!("{name} must be a whole number above 0, not `{text}`."))
+    number.map_err(|_| anyhow!("{name} must be a whole number above 0, not `{text}`."))
 }
 
 /// A limit that a worker has exceeded.

@@ -26,7 +26,7 @@ pub(super) fn play_all<'a>(
     workers: usize,
     progress: &Progress,
 ) -> Result<Vec<(&'a ExerciseProgram, Verdict)>> {
-    Limits::from_env(1).map_err(anyhow::Error::msg)?;
+    Limits::from_env(1)?;
     let waiting = Mutex::new(programs.iter().zip(1..));
     let next = || waiting.lock().ok()?.next();
     let all = programs.len();
