@@ -29,7 +29,7 @@ pub(crate) enum Prerequisite {
     /// A system on which Kvorum can control processes.
     Unix,
     /// A file of somebody else: its path from the repository, and its origin.
-    File(&'static str, &'static str),
+    File(String, &'static str),
 }
 
 enum Availability {
@@ -294,7 +294,7 @@ mod tests {
     fn a_missing_prerequisite_costs_only_its_own_task_and_nothing_is_installed_for_that() {
         let root = crate::repository().unwrap();
         let [there, absent] =
-            ["Cargo.toml", "absent"].map(|path| Prerequisite::File(path, "that file"));
+            ["Cargo.toml", "absent"].map(|path| Prerequisite::File(path.to_owned(), "that file"));
         // An attempt to install it would leave a lock file.
         let unknown = Prerequisite::Tool(Tool {
             version: "none".to_owned(),

@@ -204,9 +204,7 @@ impl Step {
             Self::Vet | Self::Labs => tools([go()]),
             Self::Clippy => vec![Rust(RustPart::Clippy)],
             Self::Processes => [vec![Unix], interpreters].concat(),
-            Self::Outside => {
-                Vec::from_iter(outside_trace().map(|path| File(path.leak(), TRACE_ORIGIN)))
-            }
+            Self::Outside => Vec::from_iter(outside_trace().map(|path| File(path, TRACE_ORIGIN))),
             Self::Etcd => {
                 [vec![Unix, System("curl", CURL)], interpreters, tools([etcd(), etcdctl()])]
                     .concat()
