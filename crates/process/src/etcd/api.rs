@@ -1,7 +1,6 @@
 //! A client for etcd's JSON API over HTTP.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,17 +25,22 @@ const MAX_RESPONSE_BYTES: usize = 300 * 1024 * 1024;
 
 pub(super) const SILENT: &str = "no response (it's down or unreachable)";
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum ApiError {
     /// Timed out: the request may or may not have taken effect.
+    #[error("the request timed out")]
     Unanswered,
     /// No connection was made, so the request was not sent.
+    #[error("{0}")]
     Unreachable(String),
     /// The connection failed, perhaps after the request had arrived.
+    #[error("{0}")]
     Broken(String),
     /// The response does not come from the JSON API. `text` is its first line.
+    #[error("the response didn't come from the JSON API of etcd 3.4 or later ({status}: {text})")]
     NotApi { status: StatusCode, text: String },
     /// Etcd refuses, with its reason and gRPC's status code.
+    #[error("etcd rejected the request: {why}")]
     Refused { why: String, code: u64 },
 }
 
@@ -59,23 +63,6 @@ impl ApiError {
         matches!(self, Self::Refused { code: 3 | 7 | 8 | 9 | 16, .. }) && !self.is_out_of_space()
     }
 }
-
-impl fmt::Display for ApiError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unanswered => write!(f, "the request timed out"),
-            Self::Unreachable(why) | Self::Broken(why) => write!(f, "{why}"),
-            Self::NotApi { status, text } => write!(
-                f,
-                "the response didn't come from the JSON API of etcd 3.4 or later ({status}: \
-                 {text})"
-            ),
-            Self::Refused { why, .. } => write!(f, "etcd rejected the request: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for ApiError {}
 
 pub(super) struct Api {
     transport: Transport,

@@ -60,48 +60,26 @@ pub(crate) async fn parse_request(request: Request) -> Result<StoreRequest, Curl
     Ok(StoreRequest { path, parameters, client: None })
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 enum BodyError {
+    #[error("the request body has invalid JSON at line {line}, column {column}")]
     InvalidJson { line: usize, column: usize },
+    #[error("the JSON in the body must be an object, such as {{\"key\":\"color\"}}")]
     NotAnObject,
+    #[error("the parameter `{parameter:.40}` must be a string or a number")]
     WrongType { parameter: String },
+    #[error(
+        "`expected` can't be null. It must be the key's current value, so you can't use it to \
+         create a key. Leave it out to write unconditionally. If you need a lock, create its key \
+         once beforehand, as shown in docs/clients.md#a-lock"
+    )]
     ExpectedIsNull,
+    #[error("the multipart form is incomplete, or one of its parts has no name")]
     InvalidMultipart,
+    #[error("a string in the body contains an unpaired surrogate")]
     UnpairedSurrogate,
+    #[error("the body's encoding isn't supported; use UTF-8 for text and Base64 for binary data")]
     UnsupportedEncoding,
-}
-
-impl fmt::Display for BodyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::InvalidJson { line, column } => {
-                write!(f, "the request body has invalid JSON at line {line}, column {column}")
-            }
-            Self::NotAnObject => {
-                write!(f, "the JSON in the body must be an object, such as {{\"key\":\"color\"}}")
-            }
-            Self::WrongType { parameter } => {
-                write!(f, "the parameter `{parameter:.40}` must be a string or a number")
-            }
-            Self::ExpectedIsNull => write!(
-                f,
-                "`expected` can't be null. It must be the key's current value, so you can't use \
-                 it to create a key. Leave it out to write unconditionally. If you need a lock, \
-                 create its key once beforehand, as shown in docs/clients.md#a-lock"
-            ),
-            Self::UnpairedSurrogate => {
-                write!(f, "a string in the body contains an unpaired surrogate")
-            }
-            Self::UnsupportedEncoding => write!(
-                f,
-                "the body's encoding isn't supported; use UTF-8 for \
-                text and Base64 for binary data"
-            ),
-            Self::InvalidMultipart => {
-                write!(f, "the multipart form is incomplete, or one of its parts has no name")
-            }
-        }
-    }
 }
 
 impl From<BodyError> for CurlAnswer {

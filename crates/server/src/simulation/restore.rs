@@ -3,8 +3,6 @@
 //! If a tab was left open, the run may end with hours of nothing but heartbeats. Replaying those
 //! would slow down startup, so most of them are skipped.
 
-use std::fmt;
-
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Archive, Input, Playground, Problem, SavedRun};
 use kvorum_script::recording::Instant;
@@ -24,27 +22,17 @@ const MAX_IDLE_EVENTS: u64 = 500_000;
 const REPLAY_STEP: RealTime = RealTime::from_millis(100);
 
 /// The reason why a stored run can't be replayed.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum ReplayError {
     /// This process doesn't have the program that the nodes run.
+    #[error(
+        "the cluster needs a Go module that isn't on this machine; add it with \
+         `kvorum nodes MODULE.wasm` and restart the server, or click Start over in the app"
+    )]
     MissingProgram,
+    #[error("the cluster can't be reopened: {0}")]
     Rejected(Problem),
 }
-
-impl fmt::Display for ReplayError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::MissingProgram => f.write_str(
-                "the cluster needs a Go module that isn't on this machine; add it with \
-                 `kvorum nodes MODULE.wasm` and restart the server, or click Start over in \
-                 the app",
-            ),
-            Self::Rejected(problem) => write!(f, "the cluster can't be reopened: {problem}"),
-        }
-    }
-}
-
-impl std::error::Error for ReplayError {}
 
 /// Replays a stored run and returns the cluster that a server would continue with after a restart.
 pub fn replay(mut run: SavedRun) -> Result<Playground, ReplayError> {

@@ -1,61 +1,40 @@
 //! Why a request to etcd has no result, with its sentence and its HTTP status.
 
-use std::fmt;
-
 use kvorum_script::CurlAnswer;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(in crate::etcd) enum ClientError {
     /// No member could take the request in time, so it was never sent.
+    #[error(
+        "no leader with a majority can be reached, so nothing was changed; see /cluster for each \
+         member's status"
+    )]
     NoMajority,
     /// The request did not reach this member, so another one may get it.
+    #[error("{0}; nothing was changed")]
     NotSent(String),
     /// A read got no answer.
+    #[error("{0}; check /cluster to see if a majority is up")]
     Unanswered(String),
     /// A write got no answer. It must not be repeated.
+    #[error("{0}: the write may or may not have happened, so read the key before you retry")]
     UnknownFate(String),
     /// The member does not have the revision of a listing.
+    #[error("etcd compacted its history while the keys were being read; try again")]
     MissingRevision,
     /// The database has reached its quota.
+    #[error("{0}. If this write filled the database, it may have been stored")]
     Full(String),
+    #[error("this request exceeds etcd's size limit (--max-request-bytes), so nothing was changed")]
     TooLarge,
+    #[error("{0}")]
     Denied(String),
+    #[error("{0}")]
     Refused(String),
     /// Etcd contains data that an answer can't carry.
+    #[error("{0}")]
     Unreadable(String),
 }
-
-impl fmt::Display for ClientError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoMajority => write!(
-                f,
-                "no leader with a majority can be reached, so nothing was changed; see /cluster \
-                 for each member's status"
-            ),
-            Self::NotSent(why) => write!(f, "{why}; nothing was changed"),
-            Self::Unanswered(why) => write!(f, "{why}; check /cluster to see if a majority is up"),
-            Self::UnknownFate(why) => write!(
-                f,
-                "{why}: the write may or may not have happened, so read the key before you retry"
-            ),
-            Self::MissingRevision => {
-                write!(f, "etcd compacted its history while the keys were being read; try again")
-            }
-            Self::Full(why) => {
-                write!(f, "{why}. If this write filled the database, it may have been stored")
-            }
-            Self::TooLarge => write!(
-                f,
-                "this request exceeds etcd's size limit (--max-request-bytes), so nothing was \
-                 changed"
-            ),
-            Self::Denied(why) | Self::Refused(why) | Self::Unreadable(why) => f.write_str(why),
-        }
-    }
-}
-
-impl std::error::Error for ClientError {}
 
 impl From<ClientError> for CurlAnswer {
     fn from(error: ClientError) -> Self {
