@@ -42,7 +42,7 @@ fn main() {
         eprintln!("The page runs in a browser. Start it with `cargo xtask serve`.");
         std::process::exit(2);
     }
-    // assets/boot.js tells the user. It also sees errors that a panic hook can't see.
+    // assets/startup/boot.js tells the user. It also sees errors that a panic hook can't see.
     console_error_panic_hook::set_once();
     if browser::page::window().is_none() {
         return features::search::worker::serve();

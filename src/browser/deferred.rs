@@ -2,7 +2,7 @@
 //!
 //! A release is split into two WebAssembly modules (`xtask/release/src/split`). The first draws the first
 //! cards. The page loads the deferred one once a leader is elected, or when the user needs it. A
-//! link element in the page, or `assets/searcher.js`, names its file. Without one, as under
+//! link element in the page, or `assets/workers/searcher.js`, names its file. Without one, as under
 //! `trunk serve`, the first module contains everything.
 //!
 //! # Design

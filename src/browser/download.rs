@@ -34,8 +34,8 @@ pub(crate) fn download_from(name: &str, url: &str) {
     link.click();
 }
 
-/// Whether this is a handout in the sandbox of a preview (`assets/unpack.js`). A sandbox may drop a
-/// download, and the page can't notice that.
+/// Whether this is a handout in the sandbox of a preview (`assets/startup/unpack.js`). A sandbox
+/// may drop a download, and the page can't notice that.
 pub(crate) fn is_sandboxed() -> bool {
     page::has("html[data-sandboxed]")
 }

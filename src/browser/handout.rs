@@ -25,7 +25,7 @@ pub(crate) fn shows_example() -> bool {
         || link().is_some_and(|link| !link.is_empty() && !link.contains(ASSIGNMENT_MARK))
 }
 
-/// Calls a function of `assets/unpack.js`; `None` if the page is no handout.
+/// Calls a function of `assets/startup/unpack.js`; `None` if the page is no handout.
 fn call_unpacker(name: &str, address: &str) -> Option<JsValue> {
     let function = Reflect::get(&js_sys::global(), &name.into()).ok()?;
     function.dyn_ref::<Function>()?.call1(&JsValue::NULL, &address.into()).ok()
@@ -37,7 +37,7 @@ pub(super) async fn resolve(address: &str) -> Result<String, JsValue> {
     JsFuture::from(Promise::from(unpacked)).await?.as_string().ok_or(JsValue::NULL)
 }
 
-/// A file that the page has loaded, as `assets/searcher.js` takes it.
+/// A file that the page has loaded, as `assets/workers/searcher.js` takes it.
 pub(super) fn for_worker(address: &str) -> JsValue {
     call_unpacker("kvorumBytes", address).unwrap_or_else(|| address.into())
 }

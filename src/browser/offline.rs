@@ -1,9 +1,9 @@
 //! Caches the release so that the page opens without a network, and detects its next version.
 //!
-//! A service worker (`assets/service-worker.js`) caches the files. Where there can be none (plain
-//! http in a local network, a browser without storage), the page needs its host but works the same.
-//! A page that a hub or `trunk serve` serves is not cached, because the content at its address
-//! depends on the server that is running.
+//! A service worker (`assets/workers/service-worker.js`) caches the files. Where there can be none
+//! (plain http in a local network, a browser without storage), the page needs its host but works
+//! the same. A page that a hub or `trunk serve` serves is not cached, because the content at its
+//! address depends on the server that is running.
 //!
 //! # Design
 //!

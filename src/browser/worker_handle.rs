@@ -91,7 +91,7 @@ fn address() -> Option<String> {
     Some(format!("{address}?id={}", page::random_id()))
 }
 
-/// A worker's first message: the files of the app, in the order of `assets/searcher.js`.
+/// A worker's first message: the files of the app, in the order of `assets/workers/searcher.js`.
 fn files(has_go: bool) -> Array {
     let links = ["#kvorum-js", "#kvorum-wasm", "#kvorum-later"];
     let links = links.into_iter().chain(has_go.then_some("#kvorum-go-glue"));

@@ -1,8 +1,8 @@
 //! Packs the app into a standalone HTML file that works without a server or a network connection.
 //!
 //! The code calls this file a *handout*. It contains the app's files, each compressed with gzip and
-//! encoded in Base64. When someone opens it, an embedded copy of `assets/unpack.js` turns those
-//! files into `blob:` URLs that the browser can load.
+//! encoded in Base64. When someone opens it, an embedded copy of `assets/startup/unpack.js` turns
+//! those files into `blob:` URLs that the browser can load.
 //!
 //! Start reading at [`pack`]. The app, `kvorum export page`, and `cargo xtask release` all build
 //! handouts with this crate, and differ only in where they get the files. Handouts are built on
@@ -21,7 +21,7 @@ pub const INDEX: &str = "index.html";
 /// The name under which [`Content::file`] is packed.
 const CONTENT_FILE: &str = "content.txt";
 
-const UNPACKER: &str = include_str!("../../../assets/unpack.js");
+const UNPACKER: &str = include_str!("../../../assets/startup/unpack.js");
 
 /// The run, talk, board or assignment in a handout. The default is a new cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

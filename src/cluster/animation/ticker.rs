@@ -63,8 +63,9 @@ pub(crate) fn start(session: Session) -> IdleLoop {
     let mut pacer = Pacer::default();
     let mut is_starting = true;
     let tick = move |now_ms: f64| {
-        // At startup, `assets/picture.js` replays any input that the prerendered page received.
-        // That input applies to the instant that was shown, so the clock has to wait for it.
+        // At startup, `assets/startup/picture.js` replays any input that the prerendered page
+        // received. That input applies to the instant that was shown, so the clock has to wait for
+        // it.
         is_starting = is_starting && page::has("[data-starting]");
         if is_starting && !is_opening_run(&session) {
             return;

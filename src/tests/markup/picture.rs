@@ -1,9 +1,9 @@
-//! Checks that a release's prerendered first picture (`assets/picture.html`) is the page of a first
-//! visit, as the components render it. `UPDATE_EXPECT=1 cargo test --bin page picture` regenerates
-//! the file.
+//! Checks that a release's prerendered first picture (`assets/startup/picture.html`) is the page of
+//! a first visit, as the components render it. `UPDATE_EXPECT=1 cargo test --bin page picture`
+//! regenerates the file.
 //!
-//! `xtask/release/src/page` puts it into the page, and `assets/picture.js` shows it. Styles and
-//! scripts decide how large the stage is, so the file has one stage for each card density.
+//! `xtask/release/src/page` puts it into the page, and `assets/startup/picture.js` shows it. Styles
+//! and scripts decide how large the stage is, so the file has one stage for each card density.
 //! Invisible parts are left out.
 
 use expect_test::expect_file;
@@ -44,7 +44,8 @@ async fn the_first_picture_is_up_to_date() {
     let picture = UNUSED.into_iter().fold(page, without_attribute);
     // One element a line makes changes readable. A release removes the line breaks again.
     assert!(!picture.contains('\n'), "{picture}");
-    expect_file!["../../../assets/picture.html"].assert_eq(&(picture.replace("><", ">\n<") + "\n"));
+    expect_file!["../../../assets/startup/picture.html"]
+        .assert_eq(&(picture.replace("><", ">\n<") + "\n"));
 }
 
 const STRIP: &str = "<canvas id=\"timeline-canvas\" aria-hidden=\"true\"></canvas>";

@@ -14,7 +14,7 @@ const CPU_SLOWDOWN: u32 = 6;
 const MEASURE_DURATION: Duration = Duration::from_secs(14);
 
 /// Notes the instants of frames, and the tasks that take longer than 50 ms, from when cluster time
-/// starts (`assets/picture.js`).
+/// starts (`assets/startup/picture.js`).
 const WATCH: &str = "(() => {
     const frames = [], tasks = [];
     new MutationObserver(() => document.body.matches('[data-starting]')

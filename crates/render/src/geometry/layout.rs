@@ -5,8 +5,8 @@
 //! deliberately knows neither the cluster's state nor the DOM, so that a card moves only because
 //! the stage or the number of nodes changed. The one exception is a partition (`sides.rs`).
 //!
-//! Up to 51 cards are on a ring, or in rows where the ring would be too small. `assets/picture.js`
-//! repeats this for five cards, and a test compares the two.
+//! Up to 51 cards are on a ring, or in rows where the ring would be too small.
+//! `assets/startup/picture.js` repeats this for five cards, and a test compares the two.
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::NodeId;

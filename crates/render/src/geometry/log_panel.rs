@@ -1,7 +1,8 @@
 //! Decides whether the log table fits next to the cards, and on which side.
 //!
 //! The decision depends only on the available area and the number of nodes, so nothing moves while
-//! the logs grow. `assets/picture.js` repeats it for five nodes, and a test compares the two.
+//! the logs grow. `assets/startup/picture.js` repeats it for five nodes, and a test compares the
+//! two.
 
 /// The place of the log table and the height of its rows, in pixels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -249,7 +249,7 @@ async fn the_page_is_served_and_says_that_there_is_a_class() {
     let (hub, _) = class().await;
     let (status, page) = get(hub, "/").await;
     assert!(status == 200 && page.contains(r#"name="kvorum-hub" content="class""#));
-    assert_eq!(get(hub, "/assets/favicon.svg").await.0, 200);
+    assert_eq!(get(hub, "/assets/icons/favicon.svg").await.0, 200);
     assert_eq!(get(hub, "/nothing.html").await.0, 404);
     assert_eq!(get(hub, "/set?key=a&value=1").await.0, 200, "a terminal of the host");
 }

@@ -1,7 +1,7 @@
 // Simulates a browser's translator, which needs a network. It "translates" a text by putting it between « and », skips whatever
 // has translate="no", and goes on translating new text.
 //
-// A real translator has its own prototypes, so this one avoids the methods that `assets/translation.js` wraps.
+// A real translator has its own prototypes, so this one avoids the methods that `assets/startup/translation.js` wraps.
 (browser) => {
   if (window.translator) return;
   const DELAY_MS = 30;

@@ -83,8 +83,8 @@ fn release(root: &Path, folder: &Path, page: &str, minification: Minification) -
 /// own components draw it, and a test keeps the file up to date (`src/tests/markup/picture.rs`), so
 /// a release needs no native build of the page.
 fn with_first_picture(root: &Path, page: &str) -> Result<String> {
-    let picture = fs::read_to_string(root.join("assets/picture.html"));
-    let picture = picture.context("assets/picture.html is missing.")?.replace('\n', "");
+    let picture = fs::read_to_string(root.join("assets/startup/picture.html"));
+    let picture = picture.context("assets/startup/picture.html is missing.")?.replace('\n', "");
     replace_once(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
 }
 

@@ -1,6 +1,6 @@
-//! Tells the service worker (`assets/service-worker.js`) which files to cache for offline use: all
-//! files of a release. Each is listed with its digest, so that the worker never caches wrong
-//! content.
+//! Tells the service worker (`assets/workers/service-worker.js`) which files to cache for offline
+//! use: all files of a release. Each is listed with its digest, so that the worker never caches
+//! wrong content.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -56,7 +56,7 @@ fn with_named_searcher(folder: &Path, page: &str) -> Result<String> {
 mod tests {
     use super::*;
 
-    const TEMPLATE: &str = include_str!("../../../../assets/service-worker.js");
+    const TEMPLATE: &str = include_str!("../../../../assets/workers/service-worker.js");
     const HEAD: &str = "<head>\n<link href=\"./searcher.js\">\n</head>";
 
     /// The page and the worker that `list_files` produces from a folder with these styles.
