@@ -11,6 +11,7 @@ mod hub;
 mod incidents;
 mod judges;
 mod language;
+mod library;
 mod links;
 mod made;
 mod plans;

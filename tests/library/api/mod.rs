@@ -3,7 +3,6 @@
 //! The `offered_` modules are generated lists of what the library offered on each date. Don't edit
 //! them.
 
-mod example;
 #[rustfmt::skip]
 #[allow(clippy::all, reason = "a generated list of paths")]
 mod offered_2026_12_26;

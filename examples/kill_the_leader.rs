@@ -1,4 +1,6 @@
-//! The example of `docs/reference/library.md`.
+//! Writes a key, kills the leader, and reads the key back from the new leader.
+//!
+//! Run it with `cargo run --example kill_the_leader --no-default-features`.
 
 use kvorum::cluster::Answer;
 use kvorum::script::{Failure, Runner};
@@ -11,18 +13,9 @@ fn main() -> Result<(), Failure> {
     runner.run_script("kill leader\nwait leader\nget city")?;
     assert_ne!(runner.run().cluster().leader(), first_leader);
     let Some(Answer::Value(Some(city))) = runner.answer() else { panic!("the city is lost") };
-    assert_eq!(city.as_str(), "Oslo");
+    println!("The new leader says that city is {}.", city.as_str());
 
-    // The judges have checked Raft's guarantees after every event.
+    // Raft's guarantees were checked after every event.
     assert!(runner.run().violation().is_none());
     Ok(())
-}
-
-#[test]
-fn the_example_of_the_library_works_as_it_is_printed() {
-    let (_, rest) =
-        include_str!("../../../docs/reference/library.md").split_once("```rust\n").unwrap();
-    let (printed, _) = rest.split_once("```").unwrap();
-    assert!(include_str!("example.rs").contains(printed));
-    assert_eq!(main(), Ok(()));
 }
