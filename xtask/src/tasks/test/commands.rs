@@ -99,6 +99,15 @@ pub(super) fn deny(toolbox: &Toolbox) -> Result<Command> {
     Ok(command)
 }
 
+/// Builds the API documentation, and fails on a broken link or any other warning. Private items are
+/// included, because most of the crates' explanations are attached to them.
+pub(super) fn document(toolbox: &Toolbox) -> Result<Command> {
+    let mut command = toolbox.cargo(&["doc", "--locked", "--no-deps", "--keep-going"])?;
+    command.args(["--workspace", "--features=kvorum/page", "--document-private-items"]);
+    command.env("RUSTDOCFLAGS", "--deny warnings");
+    Ok(command)
+}
+
 /// Builds the command that runs the app's `wasm-bindgen-test` tests in headless Chrome. The tests reuse
 /// most of the libraries compiled for the app in `profile`, but Yew is compiled again with its `test` feature.
 pub(crate) fn in_browser(toolbox: &Toolbox, profile: &str) -> Result<Command> {

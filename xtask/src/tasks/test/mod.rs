@@ -147,7 +147,7 @@ impl Run {
             ]);
             // These tests mostly wait, so they need no core of their own.
             scope.spawn(|| self.some(&[Step::Etcd, Step::SecondEtcd, Step::Chores]));
-            self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside]);
+            self.some(&[Step::Commands, Step::Processes, Step::Labs, Step::Outside, Step::Doc]);
         });
         self.some(&[Step::EndToEnd, Step::Engines, Step::Windows]);
         self.some(&[Step::WasmPack, Step::TrunkRelease]);
@@ -214,6 +214,7 @@ impl Run {
             Step::Linters => check(linters::check(toolbox, log)),
             Step::Vet => check(go::lint(toolbox, log)),
             Step::Clippy => check(clippy::lint(toolbox, &self.targets, log)),
+            Step::Doc => check(log.run(&mut commands::document(toolbox)?)),
             Step::Page => check(release_page(toolbox)),
             Step::Windows => {
                 log.run(&mut windows::check(toolbox, None)?)?;

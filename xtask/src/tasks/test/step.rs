@@ -22,6 +22,7 @@ pub(super) enum Step {
     Linters,
     Vet,
     Clippy,
+    Doc,
     Commands,
     Processes,
     Labs,
@@ -39,7 +40,7 @@ pub(super) enum Step {
 
 /// Each step with its name, its other words, and its description. Several steps may share another
 /// word.
-const TABLE: [(Step, &str, &[&str], &str); 21] = [
+const TABLE: [(Step, &str, &[&str], &str); 22] = [
     (
         Step::Playground,
         "playground",
@@ -58,6 +59,7 @@ const TABLE: [(Step, &str, &[&str], &str); 21] = [
     (Step::Linters, "linters", &[], "lint the JavaScript, Python, and CSS"),
     (Step::Vet, "vet", &["clippy"], "lint the Go code and check its formatting"),
     (Step::Clippy, "clippy", &[], "lint every target while compiling the tests"),
+    (Step::Doc, "rustdoc", &[], "build the API documentation, and fail on warnings"),
     (
         Step::Commands,
         "commands",
@@ -194,7 +196,7 @@ impl Step {
         use Prerequisite::{Bindgen, Browser, File, OtherBrowsers, Rust, System, Unix};
         let interpreters = vec![System("python3", PYTHON), System("node", NODE)];
         match self {
-            Self::Playground | Self::Commands => Vec::new(),
+            Self::Playground | Self::Doc | Self::Commands => Vec::new(),
             Self::Chores => vec![System("git", GIT)],
             Self::Wasm => vec![target(WASM_TARGET), Bindgen, Browser],
             Self::Fmt => vec![Rust(RustPart::Rustfmt)],
