@@ -84,7 +84,9 @@ fn release(root: &Path, folder: &Path, page: &str, minification: Minification) -
 /// a release needs no native build of the page.
 fn with_first_picture(root: &Path, page: &str) -> Result<String> {
     let picture = fs::read_to_string(root.join("assets/startup/picture.html"));
-    let picture = picture.context("assets/startup/picture.html is missing.")?.replace('\n', "");
+    let picture = picture.context("assets/startup/picture.html is missing.")?;
+    // The first line only says that the file is generated.
+    let picture: String = picture.lines().skip(1).collect();
     replace_once(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
 }
 
