@@ -14,13 +14,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::{env, fs};
 
-/// The variable that names an archive of the page which is there already. If it is empty, the
-/// program gets no page.
-const GIVEN: &str = "KVORUM_PAGE_ARCHIVE";
+/// The environment variable that holds the path of a prebuilt archive of the app. If it's set but
+/// empty, the binary is built without the app.
+const ARCHIVE_VARIABLE: &str = "KVORUM_PAGE_ARCHIVE";
 
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// The page's inputs.
+/// The files and folders that the app is built from. Cargo reruns this script when any of them
+/// changes.
 const SOURCES: [&str; 13] = [
     "Cargo.lock",
     "Cargo.toml",
@@ -37,21 +38,22 @@ const SOURCES: [&str; 13] = [
     "xtask/wasm",
 ];
 
-/// Which page a program gets.
+/// Where the embedded app comes from.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Page {
+pub(crate) enum AppSource {
     None,
-    Given(PathBuf),
+    Prebuilt(PathBuf),
     Built,
 }
 
-impl Page {
-    /// Decides by what cargo says of this build: whether it optimizes, and whether the package is
-    /// what the user builds.
-    pub(crate) fn of(given: Option<OsString>, profile: &str, is_primary: bool) -> Self {
-        match given {
-            Some(given) if given.is_empty() => Self::None,
-            Some(given) => Self::Given(given.into()),
+impl AppSource {
+    /// Chooses the source from the value of `KVORUM_PAGE_ARCHIVE` and from Cargo's profile.
+    /// `is_primary` is true if the user is building the binary itself, rather than something that
+    /// depends on this package.
+    pub(crate) fn choose(prebuilt: Option<OsString>, profile: &str, is_primary: bool) -> Self {
+        match prebuilt {
+            Some(prebuilt) if prebuilt.is_empty() => Self::None,
+            Some(prebuilt) => Self::Prebuilt(prebuilt.into()),
             None if profile == "release" && is_primary => Self::Built,
             None => Self::None,
         }
@@ -60,7 +62,7 @@ impl Page {
 
 fn main() -> ExitCode {
     println!("cargo::rerun-if-changed=build.rs");
-    println!("cargo::rerun-if-env-changed={GIVEN}");
+    println!("cargo::rerun-if-env-changed={ARCHIVE_VARIABLE}");
     match archive() {
         Ok(archive) => {
             println!("cargo::rustc-env=KVORUM_PAGE={}", archive.display());
@@ -73,43 +75,48 @@ fn main() -> ExitCode {
     }
 }
 
-/// The archive for the program.
+/// Returns the path of the archive to embed, building it first if necessary. A binary without the
+/// app gets an empty file, because `include_bytes!` always needs something to include.
 fn archive() -> Result<PathBuf, String> {
     let variable = |name| env::var_os(name).ok_or(format!("Cargo didn't set {name}."));
-    let own = PathBuf::from(variable("OUT_DIR")?).join("page.zip");
-    // The page belongs to this package too: its own build must not start another one.
+    let output = PathBuf::from(variable("OUT_DIR")?).join("page.zip");
+    // The app is part of this package, so building it runs this script again. Checking the target
+    // keeps that nested build from starting yet another one.
     let has_binary =
         env::var_os("CARGO_FEATURE_PROGRAM").is_some() && variable("TARGET")? != WASM_TARGET;
+    // Cargo sets this variable only while compiling the script, not while running it.
     let is_primary = option_env!("CARGO_PRIMARY_PACKAGE").is_some() && has_binary;
     let profile = variable("PROFILE")?;
-    match Page::of(env::var_os(GIVEN), &profile.to_string_lossy(), is_primary) {
-        Page::None => fs::write(&own, "").map_err(|why| format!("{}: {why}", own.display()))?,
-        Page::Given(file) => {
+    match AppSource::choose(env::var_os(ARCHIVE_VARIABLE), &profile.to_string_lossy(), is_primary) {
+        AppSource::None => {
+            fs::write(&output, "").map_err(|why| format!("{}: {why}", output.display()))?
+        }
+        AppSource::Prebuilt(file) => {
             println!("cargo::rerun-if-changed={}", file.display());
             return Ok(file);
         }
-        Page::Built => {
+        AppSource::Built => {
             let root = PathBuf::from(variable("CARGO_MANIFEST_DIR")?);
             SOURCES.iter().for_each(|name| println!("cargo::rerun-if-changed={name}"));
-            build(&root, &own)?;
+            build(&root, &output)?;
         }
     }
-    Ok(own)
+    Ok(output)
 }
 
-/// Has cargo build the page, in a folder of its own: the cargo that runs this script holds the
-/// usual one.
+/// Runs Cargo again to build the app and write it to `archive`. The nested build needs its own
+/// target folder, because the Cargo process that's running this script has locked the usual one.
 fn build(root: &Path, archive: &Path) -> Result<(), String> {
-    if !has_wasm() {
+    if !has_wasm_target() {
         return Err(format!(
             "Building the app requires Rust's WebAssembly target. Install it with `rustup target \
              add {WASM_TARGET}` and try again."
         ));
     }
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // Cargo's variables for this build would mislead the nested one.
+    // The variables that describe the binary's build would be wrong for the app's.
     for (name, _) in env::vars_os() {
-        if is_of_this_build(&name.to_string_lossy()) {
+        if is_outer_build_variable(&name.to_string_lossy()) {
             command.env_remove(name);
         }
     }
@@ -124,10 +131,11 @@ fn build(root: &Path, archive: &Path) -> Result<(), String> {
     }
 }
 
-/// Whether cargo has set a variable for this script alone. `RUSTC_WRAPPER` is the user's: a cache
-/// such as sccache serves the page's build too.
-pub(crate) fn is_of_this_build(name: &str) -> bool {
-    const BEGINNINGS: [&str; 6] =
+/// Returns whether a variable describes the outer build and should be hidden from the nested one.
+/// `RUSTC_WRAPPER` is kept so that a compiler cache, such as sccache, also speeds up the app's
+/// build.
+pub(crate) fn is_outer_build_variable(name: &str) -> bool {
+    const PREFIXES: [&str; 6] =
         ["CARGO_CFG_", "CARGO_FEATURE_", "CARGO_MANIFEST_", "CARGO_PKG_", "DEP_", "RUSTC"];
     const NAMES: [&str; 10] = [
         "CARGO",
@@ -141,11 +149,13 @@ pub(crate) fn is_of_this_build(name: &str) -> bool {
         "PROFILE",
         "TARGET",
     ];
-    let has_beginning = BEGINNINGS.iter().any(|beginning| name.starts_with(beginning));
-    (has_beginning || NAMES.contains(&name)) && name != "RUSTC_WRAPPER"
+    let has_prefix = PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+    (has_prefix || NAMES.contains(&name)) && name != "RUSTC_WRAPPER"
 }
 
-fn has_wasm() -> bool {
+/// Returns whether Rust's WebAssembly target is installed. `rustc` prints the path of a target's
+/// libraries even if they're missing, so we have to check that the path exists.
+fn has_wasm_target() -> bool {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let mut command = Command::new(rustc);
     let output = command.args(["--print", "target-libdir", "--target", WASM_TARGET]).output();

@@ -7,34 +7,38 @@ mod script;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use script::{Page, is_of_this_build};
+use script::{AppSource, is_outer_build_variable};
 
 #[test]
 fn only_an_optimized_build_of_the_program_itself_builds_the_page() {
-    assert_eq!(Page::of(None, "release", true), Page::Built, "cargo install");
-    assert_eq!(Page::of(None, "release", false), Page::None, "somebody else's program");
-    assert_eq!(Page::of(None, "debug", true), Page::None, "cargo test");
+    assert_eq!(AppSource::choose(None, "release", true), AppSource::Built, "cargo install");
+    assert_eq!(
+        AppSource::choose(None, "release", false),
+        AppSource::None,
+        "somebody else's program"
+    );
+    assert_eq!(AppSource::choose(None, "debug", true), AppSource::None, "cargo test");
 }
 
 #[test]
 fn a_page_that_is_there_is_taken_in_every_build() {
     for profile in ["release", "debug"] {
-        let page = Page::of(Some("/a/page.zip".into()), profile, true);
-        assert_eq!(page, Page::Given(PathBuf::from("/a/page.zip")));
-        assert_eq!(Page::of(Some("".into()), profile, true), Page::None);
+        let page = AppSource::choose(Some("/a/page.zip".into()), profile, true);
+        assert_eq!(page, AppSource::Prebuilt(PathBuf::from("/a/page.zip")));
+        assert_eq!(AppSource::choose(Some("".into()), profile, true), AppSource::None);
     }
 }
 
 #[test]
 fn the_page_is_built_with_the_settings_of_the_user_and_not_with_those_of_the_program() {
     for name in ["CARGO_ENCODED_RUSTFLAGS", "CARGO_CFG_UNIX", "CARGO_PKG_NAME", "RUSTC", "TARGET"] {
-        assert!(is_of_this_build(name), "{name}");
+        assert!(is_outer_build_variable(name), "{name}");
     }
     for name in ["CARGO_HOME", "CARGO_NET_OFFLINE", "CARGO_MAKEFLAGS", "PATH", "HTTPS_PROXY"] {
-        assert!(!is_of_this_build(name), "{name}");
+        assert!(!is_outer_build_variable(name), "{name}");
     }
-    assert!(!is_of_this_build("RUSTC_WRAPPER"), "a compiler's cache serves the page too");
-    assert!(is_of_this_build("RUSTC_WORKSPACE_WRAPPER"), "clippy does not");
+    assert!(!is_outer_build_variable("RUSTC_WRAPPER"), "a compiler's cache serves the page too");
+    assert!(is_outer_build_variable("RUSTC_WORKSPACE_WRAPPER"), "clippy does not");
 }
 
 /// Cargo doesn't recompile the build script if the package is built first as a dependency and then
