@@ -54,9 +54,19 @@ pub(super) fn documents() -> Vec<String> {
     documents
 }
 
+/// The READMEs that describe a folder. The index doesn't list them, because readers find them by
+/// browsing the repository.
+const FOLDER_READMES: [&str; 5] = [
+    "content/README.md",
+    "crates/README.md",
+    "tests/README.md",
+    "tests/labs/README.md",
+    "tests/recorded/README.md",
+];
+
 #[test]
 fn every_link_leads_to_something() {
-    for document in documents() {
+    for document in documents().into_iter().chain(FOLDER_READMES.map(String::from)) {
         let folder = document.rsplit_once('/').map_or("", |(folder, _)| folder);
         for target in targets(&document) {
             if target.contains("://") {
