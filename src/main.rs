@@ -51,7 +51,7 @@ fn main() {
     let Some(document) = browser::page::document() else { return };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
     let Some(root) = root else { return };
-    if !app::startup::starts_without_deferred() {
+    if !app::runtime::startup::starts_without_deferred() {
         browser::deferred::on_failure(browser::deferred::show_load_failure);
         browser::deferred_styles::need();
         browser::deferred::ask();

@@ -4,42 +4,28 @@
 //! rendering. It passes plain, cheaply compared values to its children, so Yew can skip the ones
 //! that haven't changed.
 
-pub(crate) mod announcer;
-mod background;
-mod bars;
 mod caption;
 mod class;
-mod cluster_view;
 pub(crate) mod commands;
 mod dialogs;
-mod guide_column;
 pub(crate) mod header;
-mod keyboard;
 mod layout;
-mod main_view;
-pub(crate) mod notices;
-pub(crate) mod painter;
-mod placeholders;
-pub(crate) mod projector;
-mod runtime;
-mod side;
-mod sounds;
-pub(crate) mod startup;
-pub(crate) mod try_next;
-pub(crate) mod view_cache;
-pub(crate) mod view_switcher;
-mod warm_up;
+mod overlays;
+pub(crate) mod runtime;
+mod views;
 
 use std::rc::Rc;
 
 use kvorum_determinism::time::Duration;
 use yew::{Callback, Component, Context, ContextProvider, Html, Properties, html};
 
-use crate::app::announcer::Announcer;
-use crate::app::background::Background;
+use self::runtime::announcer::Announcer;
+use self::runtime::background;
+use self::runtime::background::Background;
+use self::runtime::sounds::Sounds;
+use self::runtime::startup;
+use self::views::cache::ViewCache;
 use crate::app::runtime::Runtime;
-use crate::app::sounds::Sounds;
-use crate::app::view_cache::ViewCache;
 use crate::browser::{deferred, idle_loop, page};
 use crate::cluster::props::ClusterCallbacks;
 use crate::features::course::guide::Guide;

@@ -8,9 +8,10 @@
 //! # Design
 //!
 //! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts
-//! with both modules (`starts_without_deferred` in `src/app/startup.rs`). If the first module calls a
-//! function that is not loaded yet, [`load_now`] loads the deferred one synchronously, which blocks
-//! the page. This is a safety net: a test checks that the page does not need it.
+//! with both modules (`starts_without_deferred` in `src/app/runtime/startup.rs`). If the first
+//! module calls a function that is not loaded yet, [`load_now`] loads the deferred one
+//! synchronously, which blocks the page. This is a safety net: a test checks that the page does not
+//! need it.
 
 use std::cell::{Cell, RefCell};
 

@@ -3,7 +3,7 @@
 use web_sys::KeyboardEvent;
 use yew::{Callback, Html, Properties, component, html, use_state};
 
-use crate::app::sounds::NEW_LEADER_SOUND;
+use crate::app::runtime::sounds::NEW_LEADER_SOUND;
 use crate::browser::keyboard::key_press;
 use crate::browser::preferences::{ALL, Preference, SOUNDS};
 use crate::model::keys::keymap::{BindError, key_name};

@@ -15,8 +15,8 @@ use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
-use crate::app::announcer::Announcer;
 use crate::app::commands::list::{CommandAction, commands, completion_rows, matching_commands};
+use crate::app::runtime::announcer::Announcer;
 use crate::cluster::animation::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::cluster::animation::ticker::Pacer;
 use crate::features::details::console::complete;

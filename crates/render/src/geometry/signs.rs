@@ -178,8 +178,7 @@ pub const HEARTBEAT_REPLY: Sign = &[Line(DOT, Ground, 8.0), Line(DOT, Faint, 5.0
 pub const GRANTED_PRE_VOTE: Sign = &[Area(DIAMOND, Surface, Faint), Line(CHECK, Faint, 2.0)];
 
 /// It isn't a fault if a message is rejected only because it overtook another.
-pub const HARMLESS_REJECTION: Sign =
-    &[Area(DISC, Faint, Surface), Line("m-3.5 0h7", Surface, 2.0)];
+pub const HARMLESS_REJECTION: Sign = &[Area(DISC, Faint, Surface), Line("m-3.5 0h7", Surface, 2.0)];
 
 /// The sign of a labeled message.
 const fn pill(shape: Shape, is_routine: bool) -> Sign {

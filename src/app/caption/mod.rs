@@ -1,6 +1,8 @@
 //! The line below the cluster view. It has a caption that describes what just happened, a *Why?*
 //! button that explains the caption, and a suggestion for what to try next.
 
+pub(super) mod try_next;
+
 use kvorum_playground::demonstrations;
 use kvorum_playground::director::{Demonstration, Guidance, Suggestion};
 use kvorum_playground::view::Subject;
@@ -11,8 +13,8 @@ use kvorum_trace::format::System;
 use web_sys::MouseEvent;
 use yew::{Callback, Html, html};
 
-use crate::app::try_next::{TryNext, demonstration_button, is_untouched};
-use crate::app::view_cache::ViewCache;
+use self::try_next::{TryNext, demonstration_button, is_untouched};
+use crate::app::views::cache::ViewCache;
 use crate::model::guide::activity::Activity;
 use crate::model::layout::main_view::Popup;
 use crate::model::{AppState, Event};

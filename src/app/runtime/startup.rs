@@ -7,7 +7,7 @@ use crate::features::class::{FOLLOW_PARAMETER, TOKEN_KEY, lost_tab};
 use crate::model::startup::{Role, StartupContext, StorageKey};
 
 /// Gathers everything that the app's initial state depends on, and records the user's visit.
-pub(super) fn read_context(saves_runs: bool) -> StartupContext {
+pub(crate) fn read_context(saves_runs: bool) -> StartupContext {
     let role = match page::parameter(FOLLOW_PARAMETER) {
         // This is a second window, which mirrors the one that opened it.
         Some(window) => Role::Participant { window: Some(window) },

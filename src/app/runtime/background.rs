@@ -12,8 +12,10 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::EventTarget;
 use yew::html::Scope;
 
-use crate::app::painter::Painter;
-use crate::app::{App, Message, keyboard, projector, warm_up};
+use crate::app::overlays::projector;
+use crate::app::runtime::painter::Painter;
+use crate::app::runtime::{keyboard, warm_up};
+use crate::app::{App, Message};
 use crate::browser::focus_guard::FocusGuard;
 use crate::browser::idle_loop::{self, IdleLoop, Schedule};
 use crate::browser::style_changes::StyleChanges;
@@ -54,7 +56,7 @@ const WAKING_EVENTS: [&str; 12] = [
 ];
 
 /// Owns the background tasks, which stop when this is dropped.
-pub(super) struct Background {
+pub(crate) struct Background {
     _listeners: Vec<EventListener>,
     _focus_guard: Option<FocusGuard>,
     /// `None` until after the first render.
@@ -64,7 +66,7 @@ pub(super) struct Background {
 impl Background {
     /// Installs the global event listeners. Call this before the first render, because the browser
     /// may deliver a key press in the middle of it.
-    pub(super) fn listen(handles: &Handles) -> Self {
+    pub(crate) fn listen(handles: &Handles) -> Self {
         let mut listeners = files::listen(&handles.session);
         listeners.extend(projector::move_spotlight_with_pointer());
         listeners.extend(keyboard::listen(handles));
@@ -77,7 +79,7 @@ impl Background {
     }
 
     /// Starts the upkeep timer, the ticker, and the frame loop. Call this after the first render.
-    pub(super) fn start_loops(
+    pub(crate) fn start_loops(
         &mut self,
         app: &Scope<App>,
         handles: &Handles,
@@ -185,7 +187,7 @@ fn is_restored_from_cache(pageshow: &web_sys::Event) -> bool {
 }
 
 /// Notifies the app when the deferred WebAssembly module has loaded or failed to load.
-pub(super) fn watch_deferred_module(session: &Session, app: &Scope<App>) {
+pub(crate) fn watch_deferred_module(session: &Session, app: &Scope<App>) {
     deferred::on_failure({
         let session = session.clone();
         move || session.send(Event::Deferred { is_loaded: false })

@@ -4,6 +4,9 @@
 //! The methods marked `#[inline(never)]` are listed in `later.txt`, which keeps their code out of
 //! the first download.
 
+mod bars;
+mod side;
+
 use kvorum_determinism::time::Duration;
 use kvorum_playground::Playground;
 use kvorum_playground::view::{Subject, is_unasked};
@@ -11,16 +14,19 @@ use kvorum_raft::NodeId;
 use kvorum_trace::Source;
 use yew::{Html, html};
 
+use crate::app::App;
 use crate::app::caption::CaptionLine;
-use crate::app::cluster_view::ClusterView;
 use crate::app::header::bar::Header;
 use crate::app::header::menu::Menu;
-use crate::app::main_view::selected_view;
-use crate::app::notices::Notices;
-use crate::app::placeholders::{controls_placeholder, dialog_placeholder, side_placeholder};
-use crate::app::view_cache::ViewCache;
-use crate::app::view_switcher::{self, ViewSwitcher};
-use crate::app::{App, projector, side};
+use crate::app::overlays::notices::Notices;
+use crate::app::overlays::placeholders::{
+    controls_placeholder, dialog_placeholder, side_placeholder,
+};
+use crate::app::overlays::projector;
+use crate::app::views::cache::ViewCache;
+use crate::app::views::cluster::ClusterView;
+use crate::app::views::selected_view;
+use crate::app::views::switcher::{self, ViewSwitcher};
 use crate::browser::{deferred, load_failure, offline};
 use crate::cluster::area::{self, ClusterArea};
 use crate::cluster::faults::FaultsDrawer;
@@ -232,7 +238,7 @@ impl App {
 
         // The other views are in the deferred module.
         if !deferred::is_loaded() {
-            return view_switcher::view_container(view_mode, &self.handles, placeholder());
+            return switcher::view_container(view_mode, &self.handles, placeholder());
         }
 
         let render_cluster = || html! { <ClusterArea ..self.cluster_area_props(state) /> };

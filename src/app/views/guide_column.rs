@@ -8,7 +8,7 @@ use kvorum_render::geometry::log_panel::{LogPanel, is_too_small_for_frame};
 use yew::{Html, Properties, component, html, use_node_ref, use_state_eq};
 
 use crate::app::App;
-use crate::app::cluster_view::{LogTablePanel, has_table_below_guide};
+use crate::app::views::cluster::{LogTablePanel, has_table_below_guide};
 use crate::browser::deferred;
 use crate::cluster::area;
 use crate::features::course::guide::{self, TableNeeds};
@@ -22,7 +22,7 @@ const WRAPPED_HEADING_HEIGHT: usize = 16;
 
 impl App {
     /// Whether there's a guide that belongs beside the main view, if the window is wide enough.
-    pub(super) fn has_guide_beside(&self, state: &AppState) -> bool {
+    pub(crate) fn has_guide_beside(&self, state: &AppState) -> bool {
         let is_in_class = state.participant().is_some_and(|it| it.status != Connection::Dismissed);
         let is_asking_class = state.server.class().is_some_and(|it| it.class.question.is_some());
         let has_guide = self.guide.shown().is_some() || is_in_class || is_asking_class;
@@ -35,7 +35,7 @@ impl App {
         has_guide && !is_width_taken && state.observation().is_none()
     }
 
-    pub(super) fn guide_column(&self, state: &AppState) -> Html {
+    pub(crate) fn guide_column(&self, state: &AppState) -> Html {
         let shows_cards = state.main_view.view_mode == ViewMode::Cluster;
         let has_table = shows_cards && self.has_guide_beside(state) && deferred::is_loaded();
 

@@ -18,7 +18,7 @@ use crate::model::AppState;
 
 impl App {
     /// Renders the bar for sending requests, which also shows the result of the latest one.
-    pub(super) fn request_bar(&self, state: &AppState) -> Html {
+    pub(crate) fn request_bar(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
         let latest = self.own_request_traces(state).into_iter().next();
         let latest_node =
@@ -43,7 +43,7 @@ impl App {
     }
 
     /// Renders the play button, the speed control, and the timeline.
-    pub(super) fn playback_bar(&self, state: &AppState) -> Html {
+    pub(crate) fn playback_bar(&self, state: &AppState) -> Html {
         let view = &self.view_cache.view;
         let has_tools = state.appearance.screen.shows_details() && deferred::is_loaded();
 
@@ -64,7 +64,7 @@ impl App {
 
     /// Renders the buttons that jump along the timeline and zoom it.
     #[inline(never)]
-    pub(super) fn timeline_tools(&self, state: &AppState) -> Html {
+    pub(crate) fn timeline_tools(&self, state: &AppState) -> Html {
         html! {
             <Navigation
                 session={self.session().clone()}
@@ -75,7 +75,7 @@ impl App {
     }
 
     /// The user's latest requests, newest first.
-    pub(super) fn own_request_traces(&self, state: &AppState) -> Vec<RequestTraceView> {
+    pub(crate) fn own_request_traces(&self, state: &AppState) -> Vec<RequestTraceView> {
         let mut traces = self.view_cache.view.request_traces.clone();
         let Some(own_client) = state.own_client() else { return traces };
 

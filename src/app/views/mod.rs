@@ -1,10 +1,14 @@
 //! Renders the view that the user has selected for the middle of the app.
 
+pub(super) mod cache;
+pub(super) mod cluster;
+pub(super) mod guide_column;
+pub(super) mod switcher;
+
 use kvorum_playground::view::Subject;
 use yew::{Html, html};
 
-use crate::app::view_cache::ViewCache;
-use crate::app::view_switcher;
+use self::cache::ViewCache;
 use crate::cluster::log_table::LogsView;
 use crate::cluster::split_view::split_view;
 use crate::features::blackboard::{self, BlackboardView, FollowedBoard, played};
@@ -79,7 +83,7 @@ pub(super) fn selected_view(
         ViewMode::Rules => html! { <Laboratory {session} pool={pool.clone()} {feed} /> },
     };
 
-    view_switcher::view_container(view_mode, handles, content)
+    switcher::view_container(view_mode, handles, content)
 }
 
 /// Renders the *Data* view, a table of every key's value on every node.

@@ -13,7 +13,7 @@ use std::rc::Rc;
 use kvorum_playground::{Input, Playground, ViewSource};
 use kvorum_sim::cluster::{Cluster, ClusterConfig};
 
-use crate::app::painter::Painter;
+use crate::app::runtime::painter::Painter;
 use crate::browser::page;
 
 /// This cluster's first event is a timeout that makes a node send messages, which we can then draw.
@@ -24,7 +24,7 @@ const WARM_UP_CLUSTER: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
 ///
 /// The two small clusters are leaked on purpose, because the code that drops them is in the
 /// deferred module.
-pub(super) async fn warm_up(painter: Rc<RefCell<Painter>>) {
+pub(crate) async fn warm_up(painter: Rc<RefCell<Painter>>) {
     // The simulator and the Raft nodes.
     page::next_task().await;
     black_box(ManuallyDrop::new(Cluster::new(WARM_UP_CLUSTER)).step());

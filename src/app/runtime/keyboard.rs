@@ -21,7 +21,7 @@ const KEYBOARD_GUIDE_SELECTOR: &str =
     ".guide:not([hidden], [data-kind=challenge], [data-kind=recording])";
 
 /// Handles the global keyboard shortcuts until the returned listeners are dropped.
-pub(super) fn listen(handles: &Handles) -> Vec<EventListener> {
+pub(crate) fn listen(handles: &Handles) -> Vec<EventListener> {
     let listeners = [
         guard_composition(),
         listen_for_keys("keydown", handles.clone(), on_keydown),

@@ -17,21 +17,21 @@ const FONT_SIZE: usize = 14;
 const PROJECTOR_FONT_SIZE: usize = 16;
 
 #[derive(Properties, PartialEq)]
-pub(super) struct Props {
+pub(crate) struct Props {
     /// The properties of the area that holds the cards.
-    pub(super) area: area::Props,
-    pub(super) is_table_collapsed: bool,
+    pub(crate) area: area::Props,
+    pub(crate) is_table_collapsed: bool,
     /// Whether the table may go below the cards. When a drawer is open, the cards need that room.
-    pub(super) allows_table_below: bool,
+    pub(crate) allows_table_below: bool,
     /// What the current lesson needs from the table.
-    pub(super) table_needs: TableNeeds,
+    pub(crate) table_needs: TableNeeds,
     /// Whether a guide is to the right of this view in a wide window.
-    pub(super) has_guide_beside: bool,
+    pub(crate) has_guide_beside: bool,
 }
 
 /// Shows the node cards, with the log table beside or below them if it fits.
 #[component]
-pub(super) fn ClusterView(props: &Props) -> Html {
+pub(crate) fn ClusterView(props: &Props) -> Html {
     let container = use_node_ref();
     let size = use_state_eq(|| props.area.initial_size);
     use_size(&container, size.setter());
@@ -76,7 +76,7 @@ pub(super) fn ClusterView(props: &Props) -> Html {
 }
 
 /// Whether the logs go in a table below the guide, rather than on the cards.
-pub(super) fn has_table_below_guide(area: &area::Props, needs: TableNeeds) -> bool {
+pub(crate) fn has_table_below_guide(area: &area::Props, needs: TableNeeds) -> bool {
     // A short window can't always fit the table, so the cards have to show the logs.
     if needs.is_hands_on && page::media_matches("(height < 800px)") {
         return false;
@@ -110,17 +110,17 @@ fn table_data(area::Props { view, session, .. }: &area::Props) -> Logs {
 }
 
 #[derive(Properties, PartialEq)]
-pub(super) struct PanelProps {
-    pub(super) area: area::Props,
-    pub(super) is_collapsed: bool,
-    pub(super) row_height: usize,
+pub(crate) struct PanelProps {
+    pub(crate) area: area::Props,
+    pub(crate) is_collapsed: bool,
+    pub(crate) row_height: usize,
     /// How many rows to leave room for.
-    pub(super) rows: usize,
+    pub(crate) rows: usize,
 }
 
 /// The log table with its legend and the button that shows or hides it.
 #[component]
-pub(super) fn LogTablePanel(props: &PanelProps) -> Html {
+pub(crate) fn LogTablePanel(props: &PanelProps) -> Html {
     let &PanelProps { ref area, is_collapsed, row_height, rows } = props;
     let view = &area.view;
     let font_size = if area.is_projector { PROJECTOR_FONT_SIZE } else { FONT_SIZE };

@@ -3,6 +3,14 @@
 //! The model does no I/O, so it relies on this module for work that needs the browser, such as
 //! triggering a render, saving a run, or sending a message to the server.
 
+pub(crate) mod announcer;
+pub(super) mod background;
+pub(super) mod keyboard;
+pub(super) mod painter;
+pub(super) mod sounds;
+pub(crate) mod startup;
+pub(super) mod warm_up;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 

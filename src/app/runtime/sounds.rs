@@ -8,20 +8,20 @@ use kvorum_raft::NodeId;
 use crate::browser::preferences::SOUNDS;
 use crate::browser::tone;
 
-pub(super) const NEW_LEADER_SOUND: Sound = Sound { pitch_hz: 660.0, seconds: 0.5, gain: 0.2 };
+pub(crate) const NEW_LEADER_SOUND: Sound = Sound { pitch_hz: 660.0, seconds: 0.5, gain: 0.2 };
 const LOST_LEADER_SOUND: Sound = Sound { pitch_hz: 180.0, seconds: 0.5, gain: 0.25 };
 const HEARTBEAT_SOUND: Sound = Sound { pitch_hz: 1_200.0, seconds: 0.03, gain: 0.04 };
 
 /// A tone that fades away.
 #[derive(Clone, Copy)]
-pub(super) struct Sound {
+pub(crate) struct Sound {
     pitch_hz: f32,
     seconds: f64,
     gain: f32,
 }
 
 impl Sound {
-    pub(super) fn play(self) {
+    pub(crate) fn play(self) {
         tone::play(self.pitch_hz, self.seconds, self.gain);
     }
 }

@@ -20,7 +20,7 @@ use crate::model::layout::screen::Drawer;
 impl App {
     /// Renders *Details*, the *Requests* panel if the mode has one, and a narrow screen's toolbar.
     #[inline(never)]
-    pub(super) fn side_panels(&self, state: &AppState) -> Html {
+    pub(crate) fn side_panels(&self, state: &AppState) -> Html {
         html! {
             <div class="side">
                 if state.appearance.screen.has_request_panel() {
@@ -94,7 +94,7 @@ fn available_tabs(state: &AppState) -> Vec<Tab> {
 
 /// The value of the `data-sheet` attribute, or `None` if a narrow screen would show no sheet. A
 /// "tall" sheet also takes the place of the caption and the request bar.
-pub(super) fn sheet_attribute(state: &AppState, has_notice: bool) -> Option<&'static str> {
+pub(crate) fn sheet_attribute(state: &AppState, has_notice: bool) -> Option<&'static str> {
     let screen = &state.appearance.screen;
     let sheet = state.panels.sheet?;
     let is_shown = match sheet {

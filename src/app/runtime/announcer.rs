@@ -23,7 +23,7 @@ pub(crate) struct Announcer {
     queue: Vec<String>,
     announced_at_ms: f64,
     /// The text of the live region.
-    pub(super) announcement: String,
+    pub(crate) announcement: String,
 }
 
 impl Announcer {
@@ -34,7 +34,7 @@ impl Announcer {
 
     /// Announces what has happened since the last call. After a jump in time, it announces the new
     /// position instead of the events that were skipped.
-    pub(super) fn update(&mut self, cluster: &dyn ViewSource, view: &View, now_ms: f64) {
+    pub(crate) fn update(&mut self, cluster: &dyn ViewSource, view: &View, now_ms: f64) {
         let mut new_lines = cluster.lines(self.next_sentence_id);
 
         if self.jump_count == cluster.jumps() {

@@ -10,7 +10,7 @@ use crate::ui::widgets::dialog::{Dialog, closer};
 use crate::ui::widgets::placeholder::placeholder;
 
 /// Renders a placeholder for the *Faults* panel.
-pub(super) fn controls_placeholder(panels: &Panels) -> Html {
+pub(crate) fn controls_placeholder(panels: &Panels) -> Html {
     let is_open = panels.sheet == Some(Sheet::Controls);
 
     html! {
@@ -21,7 +21,7 @@ pub(super) fn controls_placeholder(panels: &Panels) -> Html {
 }
 
 /// Renders a placeholder for the *Details* panel.
-pub(super) fn side_placeholder(panels: &Panels) -> Html {
+pub(crate) fn side_placeholder(panels: &Panels) -> Html {
     let is_open = panels.sheet == Some(Sheet::Log);
 
     html! {
@@ -34,7 +34,7 @@ pub(super) fn side_placeholder(panels: &Panels) -> Html {
 }
 
 /// Renders a *Loading* dialog, which appears if the user opens a dialog before its code has loaded.
-pub(super) fn dialog_placeholder(session: &Session, panels: &Panels) -> Html {
+pub(crate) fn dialog_placeholder(session: &Session, panels: &Panels) -> Html {
     let opening = panels.dialog.is_some().then_some(panels.dialog_generation);
     let is_search = panels.dialog == Some(panels::Dialog::Commands);
 
