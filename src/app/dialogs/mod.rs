@@ -96,7 +96,7 @@ impl App {
         let handles = self.handles.clone();
         let keys = self.handles.keys.clone();
         let term = self.view_cache.view.summary.term;
-        let student = homework::StudentProps {
+        let student = homework::student::StudentProps {
             session: session.clone(),
             progress: self.guide.progress.clone(),
             solutions: self.guide.solutions.clone(),

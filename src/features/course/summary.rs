@@ -10,7 +10,7 @@ use crate::features::course::buttons::{
     SMALL, back_button, exit_button, glossary_button, onward_button,
 };
 use crate::features::course::guide::NextLinks;
-use crate::features::course::homework::assignment::NextPart;
+use crate::features::course::homework::student::assignment::NextPart;
 use crate::features::course::homework::terms_of;
 use crate::features::course::lesson::{EXIT_TITLE, unexplained_terms};
 use crate::features::course::plans::next_part_button;

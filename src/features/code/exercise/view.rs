@@ -8,7 +8,7 @@ use yew::{Callback, Event, Html, html};
 use crate::browser::download::download;
 use crate::features::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::features::code::report::{ExerciseVerdictView, line_button};
-use crate::features::course::homework::assignment::NextPart;
+use crate::features::course::homework::student::assignment::NextPart;
 use crate::features::course::homework::terms_of;
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;

@@ -3,48 +3,30 @@
 //! Each has a dialog. Assignments and answers are links, which open like any other link in the
 //! address.
 
-pub(crate) mod answer;
-pub(crate) mod assignment;
-mod assignment_picker;
-pub(crate) mod builder;
-mod goals;
-pub(crate) mod grade;
-mod gradebook;
-mod hand_in;
+mod form;
+mod grading;
 mod menu;
-pub(crate) mod new_assignment;
-mod part_row;
-mod parts;
-mod practice_offer;
-pub(crate) mod progress_file;
 mod review;
 pub(crate) mod state;
-pub(crate) mod stored;
-mod student_name;
-mod student_work;
+pub(crate) mod student;
+mod teacher;
 #[cfg(test)]
 #[cfg(not(target_arch = "wasm32"))]
 mod tests;
-mod worksheets;
 
 use std::cell::RefCell;
 
 use kvorum_course::{Assignment, Slug};
-use yew::Properties;
 
-use crate::features::course::homework::stored::assignment_links;
+use self::student::stored::assignment_links;
 
-pub(crate) use crate::features::course::homework::assignment::AssignmentDialog;
-pub(crate) use crate::features::course::homework::builder::ChallengeBuilder;
-pub(crate) use crate::features::course::homework::grade::GradingDialog;
-pub(crate) use crate::features::course::homework::hand_in::HandInDialog;
-pub(crate) use crate::features::course::homework::new_assignment::NewAssignmentDialog;
-pub(crate) use crate::features::course::homework::progress_file::ProgressFile;
-use crate::features::course::homework::student_work::StudentWork;
-pub(crate) use crate::features::course::homework::worksheets::WorksheetDialog;
-use crate::features::course::storage::{StoredProgress, StoredSolutions};
-use crate::ui::practice_responses::StoredResponses;
-use crate::ui::session::Session;
+pub(crate) use self::grading::dialog::GradingDialog;
+pub(crate) use self::student::assignment::AssignmentDialog;
+pub(crate) use self::student::hand_in::HandInDialog;
+pub(crate) use self::student::progress_file::ProgressFile;
+pub(crate) use self::teacher::challenge_builder::ChallengeBuilder;
+pub(crate) use self::teacher::new_assignment::NewAssignmentDialog;
+pub(crate) use self::teacher::worksheets::WorksheetDialog;
 
 pub(crate) use crate::features::course::homework::menu::HomeworkMenu;
 
@@ -81,23 +63,4 @@ pub(crate) fn terms_of(task: &Slug) -> Terms {
 /// solved.
 pub(crate) fn is_locked(task: &Slug, is_solved: bool) -> bool {
     terms_of(task).locks_solution && !is_solved
-}
-
-/// The properties of the dialogs that show a student's work.
-#[derive(Properties, Clone, PartialEq)]
-pub(crate) struct StudentProps {
-    pub(crate) session: Session,
-    pub(crate) progress: StoredProgress,
-    pub(crate) solutions: StoredSolutions,
-    pub(crate) responses: StoredResponses,
-}
-
-impl StudentProps {
-    fn work(&self) -> StudentWork {
-        StudentWork {
-            progress: self.progress.get(),
-            solutions: self.solutions.get(),
-            responses: self.responses.get(),
-        }
-    }
 }

@@ -6,9 +6,9 @@ use kvorum_course::{
 use kvorum_practice::{Kind, Problem, Response};
 use yew::{Callback, Html, LocalServerRenderer, Properties, component};
 
-use super::answer::answer_status;
-use super::part_row::PartRow;
-use super::student_work::StudentWork;
+use super::student::answer::answer_status;
+use super::student::part_row::PartRow;
+use super::student::work::StudentWork;
 use crate::ui::practice_responses::PracticeResponses;
 
 fn set() -> AssignedSet {

@@ -10,7 +10,7 @@ use kvorum_course::{
 use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
-use crate::features::course::homework::stored::assignment_links;
+use crate::features::course::homework::student::stored::assignment_links;
 use crate::model::guide::activity::GuidePosition;
 use crate::model::guide::request::{GuideRequest, WalkthroughRequest};
 use crate::model::notice::{Notice, Offer};

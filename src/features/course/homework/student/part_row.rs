@@ -9,32 +9,32 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_practice::{Kind, Kinds};
 use yew::{Callback, Html, html};
 
-use crate::features::course::homework::student_work::{SetAttempt, StudentWork, best_attempt};
+use crate::features::course::homework::student::work::{SetAttempt, StudentWork, best_attempt};
 use crate::model::guide::request::GuideRequest;
 
 /// What a button in a part's row does.
 #[derive(Clone)]
-pub(super) enum PartAction {
+pub(crate) enum PartAction {
     Guide(GuideRequest),
     StartAttempt(AssignedSet),
     ContinueAttempt(PracticeSubmission),
     Review(PracticeSubmission),
 }
 
-pub(super) struct PartRow {
-    pub(super) id: Slug,
-    pub(super) title: String,
-    pub(super) effort: Effort,
-    pub(super) status: Status,
-    pub(super) action: PartAction,
-    pub(super) kind: PartKind,
+pub(crate) struct PartRow {
+    pub(crate) id: Slug,
+    pub(crate) title: String,
+    pub(crate) effort: Effort,
+    pub(crate) status: Status,
+    pub(crate) action: PartAction,
+    pub(crate) kind: PartKind,
     description: String,
     /// The attempts at a practice set, oldest first.
     attempts: Vec<SetAttempt>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum PartKind {
+pub(crate) enum PartKind {
     Lesson,
     Challenge,
     Exercise,
@@ -53,14 +53,14 @@ impl PartKind {
 }
 
 /// How far the student has come, with a description for them.
-pub(super) enum Status {
+pub(crate) enum Status {
     NotStarted,
     Started(String),
     Done(String),
 }
 
 impl PartRow {
-    pub(super) fn of(part: &Part, work: &StudentWork) -> Option<Self> {
+    pub(crate) fn of(part: &Part, work: &StudentWork) -> Option<Self> {
         let effort = part.effort()?;
         if let Some(set) = AssignedSet::of(part) {
             return Some(Self::of_set(&set, effort, work));
@@ -131,7 +131,7 @@ impl PartRow {
         }
     }
 
-    pub(super) fn is_done(&self) -> bool {
+    pub(crate) fn is_done(&self) -> bool {
         matches!(self.status, Status::Done(_))
     }
 
@@ -144,7 +144,7 @@ impl PartRow {
         }
     }
 
-    pub(super) fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         self.is_done() && !self.has_passed()
     }
 
@@ -170,7 +170,7 @@ impl PartRow {
     }
 
     /// `is_next` marks the first part that's left to do, which gets the primary button.
-    pub(super) fn view(&self, is_next: bool, on_action: &Callback<PartAction>) -> Html {
+    pub(crate) fn view(&self, is_next: bool, on_action: &Callback<PartAction>) -> Html {
         let Self { kind, title, effort, description, .. } = self;
         let status = match &self.status {
             Status::NotStarted => "To do",

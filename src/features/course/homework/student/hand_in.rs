@@ -7,13 +7,13 @@ use yew::{
 
 use crate::browser::download::{download, is_sandboxed, saved_status};
 use crate::browser::public_address;
-use crate::features::course::homework::StudentProps;
-use crate::features::course::homework::answer::{answer_status, task_title};
-use crate::features::course::homework::part_row::{PartKind, PartRow};
-use crate::features::course::homework::parts::{choice, file_name};
+use crate::features::course::homework::form::{choice, file_name};
 use crate::features::course::homework::state::HomeworkDialog;
-use crate::features::course::homework::student_name::use_name_field;
-use crate::features::course::homework::student_work::{StudentWork, practice_in};
+use crate::features::course::homework::student::StudentProps;
+use crate::features::course::homework::student::answer::{answer_status, task_title};
+use crate::features::course::homework::student::name::use_name_field;
+use crate::features::course::homework::student::part_row::{PartKind, PartRow};
+use crate::features::course::homework::student::work::{StudentWork, practice_in};
 use crate::model::AppState;
 use crate::model::guide::activity::Activity;
 use crate::model::keys::Shortcut;

@@ -4,9 +4,9 @@ use kvorum_course::Solutions;
 use yew::{Callback, Html, UseStateHandle, hook, html, use_state};
 
 use crate::browser::{focus, page};
-use crate::features::course::homework::StudentProps;
-use crate::features::course::homework::parts::field;
-use crate::features::course::homework::student_work::{StudentWork, practice_in};
+use crate::features::course::homework::form::field;
+use crate::features::course::homework::student::StudentProps;
+use crate::features::course::homework::student::work::{StudentWork, practice_in};
 use crate::model::Event;
 use crate::model::guide::activity::Activity;
 use crate::model::guide::request::GuideRequest;
@@ -14,14 +14,14 @@ use crate::model::startup::StorageKey;
 use crate::ui::widgets::events::callback;
 
 #[derive(Clone)]
-pub(super) struct NameField {
+pub(crate) struct NameField {
     student: StudentProps,
     /// A copy of the saved name, so that typing still works when the storage is full.
     typed: UseStateHandle<String>,
 }
 
 #[hook]
-pub(super) fn use_name_field(student: &StudentProps) -> NameField {
+pub(crate) fn use_name_field(student: &StudentProps) -> NameField {
     let typed = use_state(|| {
         let name = saved_name(&student.solutions.get());
         student.solutions.change(|solutions| {
@@ -45,19 +45,19 @@ fn saved_name(solutions: &Solutions) -> String {
     }
 }
 
-pub(super) fn focus_name_field() {
+pub(crate) fn focus_name_field() {
     focus::set(".homework-name input");
 }
 
 impl NameField {
     /// The work that belongs to the name in the field.
-    pub(super) fn work(&self) -> StudentWork {
+    pub(crate) fn work(&self) -> StudentWork {
         let mut work = self.student.work();
         work.solutions.set_student(&self.typed);
         work
     }
 
-    pub(super) fn view(&self, work: &StudentWork) -> Html {
+    pub(crate) fn view(&self, work: &StudentWork) -> Html {
         let on_typed = callback(self.clone(), Self::set_name);
         // Claiming on every keystroke would give the work to the first letter of the name.
         let onchange = callback(self.student.solutions.clone(), |solutions, _| {

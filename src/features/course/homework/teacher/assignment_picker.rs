@@ -9,14 +9,14 @@ use crate::ui::widgets::fields::{area, open_file};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 #[derive(Properties, PartialEq)]
-pub(super) struct Props {
-    pub(super) label: &'static str,
-    pub(super) link: String,
-    pub(super) on_link: Callback<String>,
+pub(crate) struct Props {
+    pub(crate) label: &'static str,
+    pub(crate) link: String,
+    pub(crate) on_link: Callback<String>,
 }
 
 #[component]
-pub(super) fn AssignmentPicker(Props { label, link, on_link }: &Props) -> Html {
+pub(crate) fn AssignmentPicker(Props { label, link, on_link }: &Props) -> Html {
     let link_error = use_memo(link.clone(), |link| link_error(link));
     let file_error = use_state_eq(|| None);
 

@@ -6,14 +6,14 @@ use yew::{Html, UseStateHandle, html};
 
 use crate::browser::download::download;
 use crate::browser::{focus, page};
-use crate::features::course::homework::parts::{file_name, group};
+use crate::features::course::homework::form::{file_name, group};
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::text::marked_text::problem_alert;
 
 /// What the teacher has entered. The kinds and the count survive while the set is switched off.
 #[derive(Clone, PartialEq)]
-pub(super) struct PracticeOffer {
+pub(crate) struct PracticeOffer {
     is_included: bool,
     kinds: Vec<Kind>,
     count: String,
@@ -36,7 +36,7 @@ impl Default for PracticeOffer {
 
 impl PracticeOffer {
     /// The set to assign, if the teacher wants one. The error tells the teacher what to fix.
-    pub(super) fn to_set(&self, assignment_title: &str) -> Result<Option<AssignedSet>, String> {
+    pub(crate) fn to_set(&self, assignment_title: &str) -> Result<Option<AssignedSet>, String> {
         if !self.is_included {
             return Ok(None);
         }
@@ -54,7 +54,7 @@ impl PracticeOffer {
 }
 
 /// Shows the sets that came with an assignment that is being edited, if there are any.
-pub(super) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
+pub(crate) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
     let sets: Vec<AssignedSet> = parts.iter().filter_map(AssignedSet::of).collect();
     if sets.is_empty() {
         return None;
@@ -81,7 +81,7 @@ pub(super) fn existing_sets(parts: &UseStateHandle<Vec<Part>>) -> Option<Html> {
     Some(group("Practice", contents))
 }
 
-pub(super) fn practice_choices(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
+pub(crate) fn practice_choices(offer: &UseStateHandle<PracticeOffer>, title: &str) -> Html {
     let on_included = callback(offer.clone(), |offer, is_included| {
         offer.set(PracticeOffer { is_included, ..PracticeOffer::clone(offer) });
     });

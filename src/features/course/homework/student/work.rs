@@ -9,19 +9,19 @@ use kvorum_course::{Answer, AssignedSet, PracticeSubmission, Progress, Score, So
 use crate::ui::practice_responses::PracticeResponses;
 
 /// A snapshot of the browser's storage.
-pub(super) struct StudentWork {
-    pub(super) progress: Progress,
-    pub(super) solutions: Solutions,
-    pub(super) responses: PracticeResponses,
+pub(crate) struct StudentWork {
+    pub(crate) progress: Progress,
+    pub(crate) solutions: Solutions,
+    pub(crate) responses: PracticeResponses,
 }
 
 impl StudentWork {
-    pub(super) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.solutions.student().unwrap_or_default().trim()
     }
 
     /// The student's attempts at a set, oldest first.
-    pub(super) fn attempts(&self, set: &AssignedSet) -> Vec<SetAttempt> {
+    pub(crate) fn attempts(&self, set: &AssignedSet) -> Vec<SetAttempt> {
         let started = self.solutions.attempts(set.id());
         started
             .iter()
@@ -30,13 +30,13 @@ impl StudentWork {
             .collect()
     }
 
-    pub(super) fn with_responses(&self, empty: PracticeSubmission) -> PracticeSubmission {
+    pub(crate) fn with_responses(&self, empty: PracticeSubmission) -> PracticeSubmission {
         let responses = self.responses.of(&empty.variant()).to_vec();
         PracticeSubmission { responses, ..empty }
     }
 
     /// One submission for each task that the student has worked on, most recent first.
-    pub(super) fn submissions(&self) -> Vec<Answer> {
+    pub(crate) fn submissions(&self) -> Vec<Answer> {
         let to_submission = |saved: Answer| {
             let Some(practice) = practice_in(&saved) else { return Some(saved) };
             let attempts = self.attempts(&practice.set);
@@ -46,7 +46,7 @@ impl StudentWork {
     }
 
     /// The most recent other name that has work on a task that this student hasn't started.
-    pub(super) fn other_student(&self) -> Option<String> {
+    pub(crate) fn other_student(&self) -> Option<String> {
         let own = self.solutions.answers();
         let is_new_task = |other: &Answer| own.iter().all(|own| own.challenge != other.challenge);
         let has_content = |other: &Answer| {
@@ -58,38 +58,38 @@ impl StudentWork {
     }
 }
 
-pub(super) fn practice_in(answer: &Answer) -> Option<PracticeSubmission> {
+pub(crate) fn practice_in(answer: &Answer) -> Option<PracticeSubmission> {
     PracticeSubmission::of(answer)?.ok()
 }
 
 /// One attempt at a practice set, with its score so far.
-pub(super) struct SetAttempt {
-    pub(super) submission: PracticeSubmission,
+pub(crate) struct SetAttempt {
+    pub(crate) submission: PracticeSubmission,
     correct: u32,
 }
 
 impl SetAttempt {
-    pub(super) fn grade(submission: PracticeSubmission) -> Self {
+    pub(crate) fn grade(submission: PracticeSubmission) -> Self {
         // Damaged responses earn nothing from the teacher's grader either.
         let grade = submission.variant().grade(&submission.responses);
         Self { correct: grade.map_or(0, |grade| grade.correct()), submission }
     }
 
-    pub(super) fn has_responses(&self) -> bool {
+    pub(crate) fn has_responses(&self) -> bool {
         self.submission.answered() > 0
     }
 
-    pub(super) fn is_finished(&self) -> bool {
+    pub(crate) fn is_finished(&self) -> bool {
         self.submission.answered() == self.submission.variant().count() as usize
     }
 
     /// The score that the teacher would see, for whom unanswered problems count as wrong.
-    pub(super) fn score(&self) -> Score {
+    pub(crate) fn score(&self) -> Score {
         Score { correct: self.correct, problems: self.submission.variant().count() }
     }
 
     /// For example, `3 of 8 answered, 2 correct`.
-    pub(super) fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         let answered = self.submission.answered();
         let total = self.submission.variant().count();
         format!("{answered} of {total} answered, {} correct", self.correct)
@@ -97,7 +97,7 @@ impl SetAttempt {
 }
 
 /// The attempt to hand in. Among equal scores, the more complete attempt wins.
-pub(super) fn best_attempt(attempts: &[SetAttempt]) -> Option<&SetAttempt> {
+pub(crate) fn best_attempt(attempts: &[SetAttempt]) -> Option<&SetAttempt> {
     attempts
         .iter()
         .filter(|attempt| attempt.has_responses())

@@ -9,7 +9,7 @@ use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, UseStateSetter, hook, use_effect_with, use_memo, use_state};
 
 use super::Props;
-use crate::features::course::homework::grade::EVENTS_PER_SLICE;
+use crate::features::course::homework::grading::dialog::EVENTS_PER_SLICE;
 use crate::features::programs::trials::{self, GradingError, VerdictCache};
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;

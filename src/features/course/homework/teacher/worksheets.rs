@@ -7,7 +7,7 @@ use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, Html, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::{download, saved_status};
-use crate::features::course::homework::parts::{MAX_FILE_BYTES, choice, file_name};
+use crate::features::course::homework::form::{MAX_FILE_BYTES, choice, file_name};
 use crate::features::course::walkthrough::stored;
 use crate::features::programs::program_loader::await_engine;
 use crate::ui::session::SessionProps;

@@ -3,6 +3,8 @@
 //!
 //! The teacher closes the dialog to play the solution. The draft survives that, and a reload.
 
+mod goals;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 
@@ -17,10 +19,10 @@ use yew::{
     Callback, Html, component, hook, html, use_effect_with, use_force_update, use_memo, use_mut_ref,
 };
 
+use self::goals::{goals, offered, typed_goal};
 use crate::browser::download::download;
 use crate::browser::page;
-use crate::features::course::homework::goals::{goals, offered, typed_goal};
-use crate::features::course::homework::parts::{choice, field, file_name, group};
+use crate::features::course::homework::form::{choice, field, file_name, group};
 use crate::features::course::storage::{DRAFT, StoredDraft};
 use crate::model::guide::request::GuideRequest;
 use crate::ui::session::Session;
@@ -33,13 +35,13 @@ use crate::ui::widgets::text::marked_text::{problem_alert, problem_text};
 
 /// The contents of the dialog.
 #[derive(Default)]
-pub(super) struct Form {
-    pub(super) draft: Draft,
+pub(crate) struct Form {
+    pub(crate) draft: Draft,
     /// The facts that held at the instant that was chosen as the goal.
-    pub(super) facts: Vec<Fact>,
+    pub(crate) facts: Vec<Fact>,
     /// An expectation that is being typed.
-    pub(super) claim: String,
-    pub(super) problem: Option<String>,
+    pub(crate) claim: String,
+    pub(crate) problem: Option<String>,
     /// The previous draft, so that “Begin another one” can be undone.
     emptied: Option<Draft>,
     outcome: CheckResult,
@@ -56,10 +58,10 @@ enum CheckResult {
 }
 
 /// Applies a change to the form, and renders it.
-pub(super) type Change = Callback<Box<dyn FnOnce(&mut Form)>>;
+pub(crate) type Change = Callback<Box<dyn FnOnce(&mut Form)>>;
 
 /// Makes a callback that changes the form according to its input.
-pub(super) fn edit<T: 'static>(
+pub(crate) fn edit<T: 'static>(
     change: &Change,
     apply: impl Fn(&mut Form, T) + Clone + 'static,
 ) -> Callback<T> {

@@ -18,7 +18,7 @@ use yew::{
 
 use crate::browser::focus;
 use crate::features::course::answer_files::collect;
-use crate::features::course::homework::gradebook::ClassGrades;
+use crate::features::course::homework::grading::gradebook::ClassGrades;
 use crate::features::course::homework::state::HomeworkEvent;
 use crate::model::Event;
 use crate::model::notice::{Notice, Offer};
@@ -31,7 +31,7 @@ use crate::ui::widgets::fields::{area, file_button};
 use crate::ui::widgets::text::marked_text::problem_text;
 
 /// The number of events to replay before yielding, so that the page stays responsive.
-pub(super) const EVENTS_PER_SLICE: u32 = 500;
+pub(crate) const EVENTS_PER_SLICE: u32 = 500;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -246,7 +246,7 @@ fn missed(challenge: &Challenge, grade: &Grade) -> String {
 }
 
 /// Opens the run, as a link to it does.
-pub(super) fn watch(session: &Session, run: Bookmark) -> Callback<yew::MouseEvent> {
+pub(crate) fn watch(session: &Session, run: Bookmark) -> Callback<yew::MouseEvent> {
     let session = session.clone();
     Callback::from(move |_| {
         close_now(&session);

@@ -10,9 +10,9 @@ use yew::{
     Callback, Html, Properties, UseStateHandle, component, html, use_memo, use_state, use_state_eq,
 };
 
-use crate::features::course::homework::assignment_picker::AssignmentPicker;
-use crate::features::course::homework::parts::{MAX_FILE_BYTES, field, file_name, group};
-use crate::features::course::homework::practice_offer::{
+use crate::features::course::homework::form::{MAX_FILE_BYTES, field, file_name, group};
+use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
+use crate::features::course::homework::teacher::practice_offer::{
     PracticeOffer, existing_sets, practice_choices,
 };
 use crate::features::course::walkthrough::stored;

@@ -5,8 +5,8 @@ use kvorum_render::format::sentences::sentence;
 use web_sys::KeyboardEvent;
 use yew::{Html, html};
 
-use crate::features::course::homework::builder::{Change, Form, edit};
-use crate::features::course::homework::parts::{choice, field};
+use crate::features::course::homework::form::{choice, field};
+use crate::features::course::homework::teacher::challenge_builder::{Change, Form, edit};
 use crate::ui::session::Session;
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
@@ -19,7 +19,7 @@ const WHEN: [(GoalTiming, &str); 3] = [
 ];
 
 /// A checkbox for each fact that holds at the chosen instant.
-pub(super) fn offered(form: &Form, change: &Change) -> Html {
+pub(crate) fn offered(form: &Form, change: &Change) -> Html {
     if form.facts.is_empty() {
         return Html::default();
     }
@@ -47,7 +47,7 @@ pub(super) fn offered(form: &Form, change: &Change) -> Html {
 }
 
 /// A field for an expectation, with the console's completion.
-pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Html {
+pub(crate) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Html {
     const EXPECT: &str = "expect ";
     let line = format!("{EXPECT}{}", form.claim);
     let head = form.claim.rfind(char::is_whitespace).map_or("", |at| &form.claim[..=at]);
@@ -106,7 +106,7 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
 }
 
 /// The parts of the goal, each with its description and when it must hold.
-pub(super) fn goals(form: &Form, change: &Change) -> Html {
+pub(crate) fn goals(form: &Form, change: &Change) -> Html {
     let row = |(place, goal): (usize, &DraftGoal)| {
         let number = place + 1;
         let when = WHEN.iter().position(|(when, _)| *when == goal.when).unwrap_or_default();

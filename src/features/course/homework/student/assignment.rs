@@ -6,13 +6,13 @@ use yew::{Callback, Html, Properties, component, html, use_memo, use_state_eq};
 
 use crate::browser::download::is_sandboxed;
 use crate::browser::page;
-use crate::features::course::homework::StudentProps;
-use crate::features::course::homework::part_row::{PartAction, PartKind, PartRow};
 use crate::features::course::homework::review::open_review;
 use crate::features::course::homework::state::HomeworkDialog;
-use crate::features::course::homework::stored::assignment_links;
-use crate::features::course::homework::student_name::{focus_name_field, use_name_field};
-use crate::features::course::homework::student_work::StudentWork;
+use crate::features::course::homework::student::StudentProps;
+use crate::features::course::homework::student::name::{focus_name_field, use_name_field};
+use crate::features::course::homework::student::part_row::{PartAction, PartKind, PartRow};
+use crate::features::course::homework::student::stored::assignment_links;
+use crate::features::course::homework::student::work::StudentWork;
 use crate::features::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
 use crate::features::practice::state::PracticeEvent;
 use crate::features::practice::state::review::Reviewer;

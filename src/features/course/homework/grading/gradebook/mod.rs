@@ -28,10 +28,10 @@ use self::choices::{Choices, PointFields};
 use self::decisions::{DECISIONS, Decisions, assignment_key};
 use self::grading::{GradingProgress, use_grading};
 use crate::browser::load_failure;
-use crate::features::course::homework::assignment_picker::AssignmentPicker;
-use crate::features::course::homework::grade::watch;
+use crate::features::course::homework::grading::dialog::watch;
 use crate::features::course::homework::review::open_review;
-use crate::features::course::homework::student_work::practice_in;
+use crate::features::course::homework::student::work::practice_in;
+use crate::features::course::homework::teacher::assignment_picker::AssignmentPicker;
 use crate::features::practice::state::review::Reviewer;
 use crate::rc_by_pointer::RcByPointer;
 use crate::ui::session::Session;
@@ -39,15 +39,15 @@ use crate::ui::stored_value::StoredValue;
 use crate::ui::widgets::events::{callback, set_state};
 
 #[derive(Properties, PartialEq)]
-pub(super) struct Props {
-    pub(super) session: Session,
-    pub(super) collected: RcByPointer<Submissions>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) collected: RcByPointer<Submissions>,
     /// The link to the assignment, if its file came with the submissions.
-    pub(super) assignment: Option<RcByPointer<String>>,
+    pub(crate) assignment: Option<RcByPointer<String>>,
 }
 
 #[component]
-pub(super) fn ClassGrades(props: &Props) -> Html {
+pub(crate) fn ClassGrades(props: &Props) -> Html {
     let link = use_state_eq(String::new);
     let set_link = link.setter();
     use_effect_with(props.assignment.clone(), move |dropped| {

@@ -4,7 +4,7 @@ use kvorum_course::{Answer, ExerciseProgram};
 use kvorum_determinism::text::counts::counted;
 
 use crate::browser::page;
-use crate::features::course::homework::student_work::{SetAttempt, practice_in};
+use crate::features::course::homework::student::work::{SetAttempt, practice_in};
 
 /// The local storage key for the digest of the last program that passed this exercise.
 fn pass_storage_key(trial: &ExerciseProgram) -> String {
@@ -18,7 +18,7 @@ pub(crate) fn note_pass(trial: &ExerciseProgram) {
     page::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());
 }
 
-pub(super) fn answer_status(answer: &Answer) -> String {
+pub(crate) fn answer_status(answer: &Answer) -> String {
     if let Some(submission) = practice_in(answer) {
         return practice_status(&SetAttempt::grade(submission));
     }
@@ -61,7 +61,7 @@ fn program_status(program: &ExerciseProgram) -> String {
     format!("Your program for “{}” is included.{result}", program.stage.heading())
 }
 
-pub(super) fn task_title(answer: &Answer) -> String {
+pub(crate) fn task_title(answer: &Answer) -> String {
     if let Some(exercise) = answer.stage() {
         return exercise.heading();
     }

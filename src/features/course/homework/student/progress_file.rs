@@ -7,7 +7,7 @@ use yew::{Callback, Html, MouseEvent, component, html, use_state, use_state_eq};
 use crate::browser::download::{download, saved_status};
 use crate::browser::page;
 use crate::features::course::contents::finished_lessons;
-use crate::features::course::homework::StudentProps;
+use crate::features::course::homework::student::StudentProps;
 use crate::features::course::storage::StoredProgress;
 use crate::features::practice::state::PracticeEvent;
 use crate::model::startup::StorageKey;

@@ -13,7 +13,7 @@ use super::choices::OpenedSheet;
 use super::{Class, warning_box};
 use crate::browser::download::download;
 use crate::browser::files::{UNREADABLE, read_bytes};
-use crate::features::course::homework::parts::{choice, file_name};
+use crate::features::course::homework::form::{choice, file_name};
 use crate::ui::widgets::choices::checkbox;
 use crate::ui::widgets::events::{callback, field_value};
 use crate::ui::widgets::fields::file_button;
