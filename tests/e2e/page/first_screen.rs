@@ -84,6 +84,7 @@ async fn the_sides_of_a_partition_disagree_and_the_losing_value_goes() -> Outcom
             page.answered("set city Rome", "success").await?;
             // Otherwise its client would send the lost write again.
             page.click("button", "Details").await?;
+            page.click("tab", "Requests").await?;
             page.answered("set city Lima", "no answer: it may or may not have happened").await?;
             page.click("button", "Heal").await?;
             page.shows_value(old, "city = Rome Lima (overwritten by a new leader)").await?;
@@ -207,11 +208,16 @@ async fn the_keyboard_reaches_the_bar_also_in_a_lesson() -> Outcome {
             page.go("?lesson=split-vote&mode=watch&speed=1000").await?;
             page.find("region", "Guide").await?;
             page.wait_until_gone("textbox", "Key").await?;
-            page.click("button", "You").await?;
+            page.press("k").await?;
             page.wait_for_focus("textbox", "Key").await?;
             page.press(Key::Escape + "").await?;
             page.wait_until_gone("textbox", "Key").await?;
             page.find("region", "Guide").await?;
+
+            // This lesson sends no requests, so it shows *You* only while a drawer is open.
+            page.click("button", "Faults").await?;
+            page.click("button", "You").await?;
+            page.wait_for_focus("textbox", "Key").await?;
             Ok(())
         })
         .await

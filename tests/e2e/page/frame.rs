@@ -19,12 +19,12 @@ const SIZES: [(u32, u32); 9] = [
 ];
 
 /// The name and the box of each part of the frame and of each of its buttons, and whether the
-/// screen has room for all.
+/// screen has room for all. The buttons for jumping along the timeline come with *Details*.
 async fn frame(page: &Page) -> WebDriverResult<Value> {
     page.script(
         "return [...document.querySelectorAll(`.top, .top-buttons > *, .caption, .caption > *,
             .guide, .guide button, .request-bar, .request-bar > .field, .request-bar > .button,
-            .transport, .transport .button, .timeline, .speed-list`)]
+            .transport, .transport .button:not(.landmarks *), .timeline, .speed-list`)]
         .filter(it => it.checkVisibility()).map(it => {
             const { x, y, width, height, right, bottom } = it.getBoundingClientRect();
             const isOff = x < 0 || y < 0 || right > innerWidth + 1 || bottom > innerHeight + 1;
