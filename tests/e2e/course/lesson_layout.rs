@@ -66,6 +66,7 @@ async fn a_short_window_keeps_the_table_only_for_steps_about_the_logs() -> Outco
         page.find("table", "Logs of all nodes").await?;
         wait_until_guide_fits(page).await?;
 
+        page.resize(1280, 640).await?;
         page.go("?lesson=first-election&step=8&projector&speed=2000&mode=watch").await?;
         page.find("group", "Answers").await?;
         page.wait_until_gone("table", "Logs of all nodes").await?;
