@@ -47,7 +47,7 @@ fn Fragment(props: &FragmentProps) -> Html {
 }
 
 async fn row_markup(work: &StudentWork) -> String {
-    let html = PartRow::of(&set().to_part(), work).unwrap().view(&Callback::noop());
+    let html = PartRow::of(&set().to_part(), work).unwrap().view(false, &Callback::noop());
     let renderer = LocalServerRenderer::<Fragment>::with_props(FragmentProps { html });
     renderer.hydratable(false).render().await
 }
