@@ -6,7 +6,7 @@ use kvorum_playground::view::{DiskState, Membership, NodeView, Part, RoleView, S
 use super::card_header::draw_header;
 use super::entry::draw_entry;
 use super::store::{ROW_HEIGHT, draw_row};
-use super::svg::{Svg, TextStyle, cut};
+use super::svg::{Svg, TextStyle, truncate};
 use crate::content::{CardNote, StoreRows, empty_store_words, term_digits};
 use crate::display_list::partition::side_token;
 use crate::format::words::{blocked_words, empty_log_words, side_letter};
@@ -24,7 +24,7 @@ const TAG_GAP: f64 = 3.0;
 
 const SMALL_TEXT: TextStyle = TextStyle::sans(12.0);
 
-/// The card of a node.
+/// Everything that's needed to draw one node's card.
 pub(super) struct Card<'a> {
     pub(super) node: &'a NodeView,
     pub(super) membership: Membership,
@@ -38,6 +38,7 @@ pub(super) struct Card<'a> {
     /// The fraction of the election timeout that's left.
     pub(super) timer: f64,
     pub(super) density: Density,
+    /// Whether the cards are arranged in rows.
     pub(super) in_rows: bool,
 }
 
@@ -119,7 +120,7 @@ impl Card<'_> {
         svg.rect(self.place, CORNER_RADIUS, &paint);
     }
 
-    /// A small card has room for one value, and perhaps for its key.
+    /// Draws the one value that a small card has room for, with its key if the card is wide enough.
     fn draw_single_value(&self, svg: &mut Svg) {
         const MIN_WIDTH_FOR_KEY: f64 = 100.0;
 
@@ -150,7 +151,7 @@ impl Card<'_> {
             return Some(notes);
         }
 
-        let notes = cut(&notes, SMALL_TEXT, self.content_width());
+        let notes = truncate(&notes, SMALL_TEXT, self.content_width());
         let start = (self.content_left(), body_bottom - 5.0);
         svg.text(start, SMALL_TEXT.bold(), svg.colors.get("accent"), &notes);
         None
@@ -175,10 +176,16 @@ impl Card<'_> {
         let mut width = self.content_width();
         if store.more > 0 {
             let hidden_count = format!("+{}", store.more);
-            svg.text((left + width, top + text_size), SMALL_TEXT.at("end"), faint, &hidden_count);
-            width -= hidden_count.len() as f64 * SMALL_TEXT.letter();
+            svg.text(
+                (left + width, top + text_size),
+                SMALL_TEXT.anchored("end"),
+                faint,
+                &hidden_count,
+            );
+            width -= hidden_count.len() as f64 * SMALL_TEXT.char_width();
         }
 
+        // Keep one row free for the program's fields.
         let max_rows = if has_fields { self.rows - 1 } else { self.rows };
         for row in store.rows.iter().take(max_rows) {
             draw_row(svg, row, (left, top), (width, text_size), true);
@@ -203,7 +210,7 @@ impl Card<'_> {
             if baseline > bottom {
                 break;
             }
-            let line = cut(&line, SMALL_TEXT, width);
+            let line = truncate(&line, SMALL_TEXT, width);
             svg.text((self.content_left(), baseline), SMALL_TEXT, svg.colors.get(color), &line);
             baseline += LINE_HEIGHT;
         }
@@ -223,6 +230,7 @@ impl Card<'_> {
             return svg.text((left, baseline), SMALL_TEXT, faint, empty_log_words(node));
         }
 
+        // Every entry is wide enough for the term with the most digits.
         let entry_width = (11.0 + 6.8 * f64::from(term_digits(node))).max(19.0);
         let capacity = (self.content_width() - ELLIPSIS_WIDTH) / (entry_width + GAP);
         let capacity = capacity.clamp(1.0, MAX_ENTRIES) as usize;
@@ -259,7 +267,7 @@ impl Card<'_> {
         let right = left + self.content_width();
         let middle = self.bottom() + TAG_HEIGHT / 4.0;
         for (text, background, ink) in tags {
-            let text = cut(&text, SMALL_TEXT, right - left - 2.0 * TAG_PADDING);
+            let text = truncate(&text, SMALL_TEXT, right - left - 2.0 * TAG_PADDING);
             let colors = (svg.colors.get(background), svg.colors.get(ink));
             draw_tag(svg, (left, middle), &text, colors);
             left += tag_width(&text) + TAG_GAP;
@@ -272,16 +280,16 @@ pub(super) fn draw_tag(svg: &mut Svg, (x, y): Point, text: &str, (background, in
     let width = tag_width(text);
     let place = Rect::around(x + width / 2.0, y, (width, TAG_HEIGHT));
     svg.rect(&place, TAG_HEIGHT / 2.0, &format!("fill=\"{background}\" stroke=\"{ink}\""));
-    svg.text((place.x, y + 4.0), SMALL_TEXT.bold().at("middle"), ink, text);
+    svg.text((place.x, y + 4.0), SMALL_TEXT.bold().anchored("middle"), ink, text);
 }
 
 fn tag_width(text: &str) -> f64 {
-    text.chars().count() as f64 * SMALL_TEXT.letter() + 2.0 * TAG_PADDING
+    text.chars().count() as f64 * SMALL_TEXT.char_width() + 2.0 * TAG_PADDING
 }
 
 /// Joins words into lines of small text that fit into `width`.
 fn wrap(words: Vec<String>, separator: &str, width: f64) -> Vec<String> {
-    let max_len = (width / SMALL_TEXT.letter()) as usize;
+    let max_len = (width / SMALL_TEXT.char_width()) as usize;
     let mut lines: Vec<String> = Vec::new();
     for word in words {
         match lines.last_mut() {

@@ -6,7 +6,7 @@ use kvorum_playground::director::Tally;
 use kvorum_playground::view::{Part, RoleView, Status};
 
 use super::card::Card;
-use super::svg::{Svg, TextStyle, cut};
+use super::svg::{Svg, TextStyle, truncate};
 use crate::content::{CardTally, TallyDot, candidate_tally};
 use crate::format::words::{outsider_words, role_words, shown_vote};
 use crate::geometry::layout::Density;
@@ -29,12 +29,12 @@ struct Line {
 impl Line {
     /// Appends as much of `text` as fits.
     fn write(&mut self, svg: &mut Svg, style: TextStyle, color: &str, text: &str) {
-        // `letter` allows for wide capitals and digits, but these are mostly lowercase words.
-        const AVERAGE_LETTER_SHARE: f64 = 0.9;
+        // `char_width` allows for wide capitals and digits, but these are mostly lowercase words.
+        const AVERAGE_CHAR_SHARE: f64 = 0.9;
 
-        let text = cut(text, style, (self.right - self.left) / AVERAGE_LETTER_SHARE);
+        let text = truncate(text, style, (self.right - self.left) / AVERAGE_CHAR_SHARE);
         svg.text((self.left, self.baseline), style, color, &text);
-        self.left += text.chars().count() as f64 * style.letter() + WORD_GAP;
+        self.left += text.chars().count() as f64 * style.char_width() + WORD_GAP;
     }
 }
 
@@ -46,49 +46,49 @@ pub(super) fn draw_header(svg: &mut Svg, card: &Card) {
     }
 }
 
-/// The name and the role, above the term and the vote or tally.
+/// Draws the name and the role, above the term and the vote or tally.
 fn draw_full_header(svg: &mut Svg, card: &Card) {
     const TIMER_WIDTH: f64 = 40.0;
     let details = TextStyle::sans(14.0);
 
     draw_timer(svg, card, 8.0, TIMER_WIDTH);
 
-    let mut first = line(card, TIMER_WIDTH + 8.0, 26.0);
+    let mut first = start_line(card, TIMER_WIDTH + 8.0, 26.0);
     write_name(svg, card, &mut first, 20.0);
     write_role(svg, card, &mut first, 16.0);
 
-    let mut second = line(card, TIMER_WIDTH + 8.0, 45.0);
+    let mut second = start_line(card, TIMER_WIDTH + 8.0, 45.0);
     write_term(svg, card, &mut second, details, "term ");
     if let Some(tally) = candidate_tally(card.node) {
         write_tally(svg, card, &mut second, details, tally);
     } else if let Some(candidate) = shown_vote(card.node) {
         // Shortening the vote would cut off the name, so a tight line gets smaller text instead.
         let vote = format!("voted for {candidate}");
-        let fits = vote.len() as f64 * details.letter() <= second.right - second.left;
+        let fits = vote.len() as f64 * details.char_width() <= second.right - second.left;
         let style = if fits { details } else { TextStyle::sans(12.0) };
         svg.text((second.left, second.baseline), style, svg.colors.get("ink-faint"), &vote);
     }
 }
 
-/// The timer, the name, and the term, above the role and the tally.
+/// Draws the timer, the name, and the term, above the role and the tally.
 fn draw_narrow_header(svg: &mut Svg, card: &Card) {
     const TIMER_WIDTH: f64 = 28.0;
     let details = TextStyle::sans(12.0);
 
     draw_timer(svg, card, 4.0, TIMER_WIDTH);
 
-    let mut first = line(card, TIMER_WIDTH + 4.0, 24.0);
+    let mut first = start_line(card, TIMER_WIDTH + 4.0, 24.0);
     write_name(svg, card, &mut first, 16.0);
     write_term(svg, card, &mut first, details, "term ");
 
-    let mut second = line(card, 0.0, 44.0);
+    let mut second = start_line(card, 0.0, 44.0);
     write_role(svg, card, &mut second, details.size);
     if let Some(tally) = candidate_tally(card.node) {
         write_tally(svg, card, &mut second, details, tally);
     }
 }
 
-/// The name, followed by as much of the term and the role or tally as fits.
+/// Draws the name, followed by as much of the term and the role or tally as fits.
 fn draw_small_header(svg: &mut Svg, card: &Card) {
     const TIMER_WIDTH: f64 = 24.0;
     const MIN_WIDTH_FOR_TERM: f64 = 100.0;
@@ -104,7 +104,7 @@ fn draw_small_header(svg: &mut Svg, card: &Card) {
     let is_wide = width >= MIN_WIDTH_FOR_TERM;
     let details = TextStyle::sans(if is_wide { 12.0 } else { 10.0 });
 
-    let mut first = line(card, indent, 16.0);
+    let mut first = start_line(card, indent, 16.0);
     write_name(svg, card, &mut first, details.size + 2.0);
     if is_wide || (!has_timer && width > 60.0) {
         write_term(svg, card, &mut first, details, "T");
@@ -115,15 +115,15 @@ fn draw_small_header(svg: &mut Svg, card: &Card) {
     if card.place.height < min_height {
         return;
     }
-    let mut second = line(card, indent, 30.0);
+    let mut second = start_line(card, indent, 30.0);
     match candidate_tally(card.node) {
         Some(tally) => write_tally(svg, card, &mut second, details, tally),
         None => write_role(svg, card, &mut second, details.size),
     }
 }
 
-/// An empty line. `indent` is measured from the card's padding, and `baseline` from its top.
-fn line(card: &Card, indent: f64, baseline: f64) -> Line {
+/// Starts a line. `indent` is measured from the card's padding, and `baseline` from its top.
+fn start_line(card: &Card, indent: f64, baseline: f64) -> Line {
     Line {
         left: card.content_left() + indent,
         right: card.content_left() + card.content_width(),
@@ -136,6 +136,7 @@ fn write_name(svg: &mut Svg, card: &Card, line: &mut Line, size: f64) {
     line.write(svg, TextStyle::sans(size).bold(), ink, &card.node.id.to_string());
 }
 
+/// Writes the node's role, or its status if it's paused, down, or not a member.
 fn write_role(svg: &mut Svg, card: &Card, line: &mut Line, size: f64) {
     let text = match (outsider_words(card.node, card.membership), card.active_role()) {
         (Some(words), _) => words.to_string(),
@@ -151,6 +152,7 @@ fn write_role(svg: &mut Svg, card: &Card, line: &mut Line, size: f64) {
     line.write(svg, TextStyle::sans(size), color, &text);
 }
 
+/// Writes the term in its own color, unless the node doesn't expose one.
 fn write_term(svg: &mut Svg, card: &Card, line: &mut Line, style: TextStyle, prefix: &str) {
     if card.node.has(Part::Term) {
         let term = card.node.term;
@@ -159,12 +161,14 @@ fn write_term(svg: &mut Svg, card: &Card, line: &mut Line, style: TextStyle, pre
     }
 }
 
+/// Writes a candidate's tally as a row of dots, filled for the votes it has, and then a label.
 fn write_tally(svg: &mut Svg, card: &Card, line: &mut Line, style: TextStyle, tally: Tally) {
     const MAX_DOT_PITCH: f64 = 12.0;
 
     let CardTally { dots, label } = CardTally::new(tally, card.density, card.place.width);
     let color = svg.colors.term(card.node.term);
 
+    // The dots move closer together if they need to make room for the label.
     let label_width = label.len() as f64 * style.size / 2.0;
     let dots_width = line.right - line.left - label_width;
     let pitch = (dots_width / tally.of as f64).clamp(1.0, MAX_DOT_PITCH).floor();
@@ -212,6 +216,7 @@ fn draw_ring(svg: &mut Svg, (x, y): Point, scale: f64, fraction: f64, color: &st
         return;
     }
 
+    // The arc is a dashed circle with a single dash.
     let length = radius * TAU;
     let dashes = format!("stroke-dasharray=\"{:.1} {length:.1}\"", length * fraction.min(1.0));
     let rotation = format!("transform=\"rotate(-90 {x:.1} {y:.1})\"");

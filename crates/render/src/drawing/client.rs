@@ -11,7 +11,7 @@ use crate::geometry::layout::Rect;
 /// The font is monospaced, so that the parts of a line can be placed without measuring them.
 const STYLE: TextStyle = TextStyle::mono(13.0);
 
-/// In pixels.
+// Sizes in pixels.
 const LINE_HEIGHT: f64 = 16.0;
 const PADDING: f64 = 8.0;
 const BASELINE_OFFSET: f64 = 4.5;
@@ -35,11 +35,14 @@ impl Span {
     }
 }
 
+/// Draws a client's box with its `latest` request, or with just its `name` if there's no request
+/// or no room for one. `earlier` is a second client's request, which is shown too if it fits.
 pub(super) fn draw_client(
     svg: &mut Svg,
     name: &str,
     place: &Rect,
-    [latest, earlier]: [Option<LastRequest>; 2],
+    latest: Option<LastRequest>,
+    earlier: Option<LastRequest>,
 ) {
     let lines = match latest {
         Some(latest) if place.width >= MIN_WIDTH_FOR_TEXT => {
@@ -71,24 +74,31 @@ fn request_lines(
         && place.width >= MIN_WIDTH_FOR_TWO
         && !is_stale
     {
-        let line = |it| [operation(it), response(it)].into_iter().chain(warning(it)).collect();
+        let line = |request| {
+            [operation(request), response(request)]
+                .into_iter()
+                .chain(stale_warning(request))
+                .collect()
+        };
         return vec![line(earlier), line(latest)];
     }
 
     let request = operation(latest);
     let answer = response(latest);
     let source = Span::plain(&latest.source);
-    let missed_write = latest.missed.iter().map(|it| Span::bold(format!("stale: {it}"), "fault"));
+    let missed_write =
+        latest.missed.iter().map(|write| Span::bold(format!("stale: {write}"), "fault"));
     match Lines::of(place, is_stale) {
         Lines::One => vec![[request, answer, source].into_iter().chain(missed_write).collect()],
         Lines::MissedWriteBelow => vec![vec![request, answer, source], missed_write.collect()],
         Lines::ResponseBelow => {
-            vec![vec![request], vec![answer, warning(latest).unwrap_or(source)]]
+            vec![vec![request], vec![answer, stale_warning(latest).unwrap_or(source)]]
         }
         Lines::Three => vec![vec![request], vec![answer, source], missed_write.collect()],
     }
 }
 
+/// Says who asked for what, as in `You: get city`.
 fn operation(LastRequest { client, operation, .. }: &LastRequest) -> Span {
     match client {
         MessageEnd::You => Span::plain(&format!("You: {operation}")),
@@ -96,6 +106,7 @@ fn operation(LastRequest { client, operation, .. }: &LastRequest) -> Span {
     }
 }
 
+/// The response in the color of its outcome, with a check mark if it acknowledges a write.
 fn response(request: &LastRequest) -> Span {
     let color = match request.kind {
         _ if request.missed.is_some() || request.breaks_linearizability => "fault",
@@ -107,7 +118,7 @@ fn response(request: &LastRequest) -> Span {
     Span::bold(format!("{mark}{}", request.answer), color)
 }
 
-fn warning(request: &LastRequest) -> Option<Span> {
+fn stale_warning(request: &LastRequest) -> Option<Span> {
     request.missed.is_some().then(|| Span::bold("(stale)".to_string(), "fault"))
 }
 
@@ -115,17 +126,18 @@ fn warning(request: &LastRequest) -> Option<Span> {
 fn draw_line(svg: &mut Svg, mut spans: Vec<Span>, place: &Rect, baseline: f64) {
     spans.retain(|span| !span.text.is_empty());
     let spaces = spans.len().saturating_sub(1);
-    let length = |max_per_span: usize| {
+    let line_columns = |max_per_span: usize| {
         spaces + spans.iter().map(|span| columns(&span.text).min(max_per_span)).sum::<usize>()
     };
-    let room = ((place.width - 2.0 * PADDING) / STYLE.letter()) as usize;
-    let max_per_span = (1..=room).rfind(|max| length(*max) <= room).unwrap_or(1);
+    let max_columns = ((place.width - 2.0 * PADDING) / STYLE.char_width()) as usize;
+    let max_per_span =
+        (1..=max_columns).rfind(|max| line_columns(*max) <= max_columns).unwrap_or(1);
 
-    let mut x = place.x - length(max_per_span) as f64 * STYLE.letter() / 2.0;
+    let mut x = place.x - line_columns(max_per_span) as f64 * STYLE.char_width() / 2.0;
     for span in &spans {
         let text = fitted(&span.text, max_per_span);
         let style = if span.is_bold { STYLE.bold() } else { STYLE };
         svg.text((x, baseline), style, svg.colors.get(span.color), &text);
-        x += (columns(&text) + 1) as f64 * STYLE.letter();
+        x += (columns(&text) + 1) as f64 * STYLE.char_width();
     }
 }

@@ -9,18 +9,19 @@ use crate::geometry::signs::Color;
 /// The number of colors that terms cycle through.
 pub const TERM_HUES: u64 = 8;
 
-/// The index of a term's color in the style sheets; term 0 has none.
+/// The suffix that the style sheets use for a term's color: `0` to `7`, or `none` for term 0.
 pub fn hue(term: u64) -> String {
     if term == 0 { "none".to_string() } else { ((term - 1) % TERM_HUES).to_string() }
 }
 
 const TOKENS: &str = include_str!("../../../../styles/tokens.css");
 
-/// The values of the styles' tokens in the light theme.
+/// The CSS variables in `styles/tokens.css`, resolved for the light theme.
 #[derive(Clone, Debug)]
 pub struct Colors(BTreeMap<&'static str, &'static str>);
 
 impl Colors {
+    /// Reads every line of the form `--name: value;` from the style sheet.
     pub fn light() -> Self {
         let declared = TOKENS.lines().filter_map(|line| {
             let (name, value) = line.trim().strip_prefix("--")?.split_once(": ")?;
@@ -29,29 +30,33 @@ impl Colors {
         Self(declared.collect())
     }
 
-    /// The value of a token: `#1a2130` for `ink`.
+    /// Looks up a variable by its name without the dashes, such as `ink`. An unknown name gives
+    /// black.
     pub fn get(&self, name: &str) -> &'static str {
         let Some(value) = self.0.get(name) else { return "#000000" };
-        let light = value.strip_prefix("light-dark(").and_then(|pair| pair.split_once(", "));
-        let value = light.map_or(*value, |(light, _)| light);
-        self.variable(value).unwrap_or(value)
+
+        // A value that depends on the theme is written as `light-dark(light, dark)`.
+        let themes = value.strip_prefix("light-dark(").and_then(|pair| pair.split_once(", "));
+        let value = themes.map_or(*value, |(light, _dark)| light);
+        self.resolve_var(value).unwrap_or(value)
     }
 
-    /// Resolves a sign's color. `own` is the color of the sign's owner.
-    pub(super) fn of<'a>(&self, color: Color, own: &'a str) -> &'a str {
-        self.variable(color.css()).unwrap_or(own)
+    /// Resolves a color that names a CSS variable. Any other color becomes `owner_color`.
+    pub(super) fn resolve<'a>(&self, color: Color, owner_color: &'a str) -> &'a str {
+        self.resolve_var(color.css()).unwrap_or(owner_color)
     }
 
+    /// Resolves the paint of an item in a display list.
     pub(super) fn paint(&self, paint: Paint) -> &'static str {
         match paint {
-            Paint::Color(color) => self.of(color, ""),
+            Paint::Color(color) => self.resolve(color, ""),
             Paint::Term(term) => self.term(term),
             Paint::Token(name) => self.get(name),
         }
     }
 
-    /// The value of `var(--ink)`.
-    fn variable(&self, value: &str) -> Option<&'static str> {
+    /// Follows a reference such as `var(--ink)`. Returns `None` if `value` isn't a reference.
+    fn resolve_var(&self, value: &str) -> Option<&'static str> {
         let name = value.strip_prefix("var(--")?.strip_suffix(')')?;
         Some(self.get(name))
     }

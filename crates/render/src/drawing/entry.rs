@@ -1,5 +1,4 @@
-//! Draws a log entry with its term: filled if committed, hollow if on disk, dashed if only in
-//! memory.
+//! Draws a log entry as a square that shows its term.
 
 use kvorum_playground::view::{EntryView, Safety};
 
@@ -7,33 +6,40 @@ use super::svg::{Svg, TextStyle};
 use crate::geometry::Point;
 use crate::geometry::layout::Rect;
 
-/// Draws an entry from its upper left corner, underlined if it is committed. `gap` is the distance
-/// to the next entry.
+// Sizes in pixels.
+const HEIGHT: f64 = 19.0;
+const CORNER_RADIUS: f64 = 5.0;
+
+// Distances from the top of the entry, in pixels.
+const BASELINE: f64 = 13.5;
+const UNDERLINE: f64 = 23.5;
+
+/// Draws an entry from its upper left corner. It's filled and underlined if it's committed, dashed
+/// if it's only in memory, and otherwise hollow. `gap` is the distance to the next entry.
 pub(super) fn draw_entry(
     svg: &mut Svg,
-    (x, top): Point,
+    (left, top): Point,
     (width, gap): (f64, f64),
     entry: &EntryView,
 ) {
-    let (on_term, commit) = (svg.colors.get("on-term"), svg.colors.get("commit"));
     let color = svg.colors.term(entry.term);
     let (fill, ink, dashes) = match entry.safety {
-        Safety::Committed => (color, on_term, ""),
+        Safety::Committed => (color, svg.colors.get("on-term"), ""),
         Safety::OnDisk | Safety::Seen => ("none", color, ""),
         Safety::InMemory => ("none", color, " stroke-dasharray=\"3 2\""),
     };
-    let block = Rect::around(x + width / 2.0, top + 9.5, (width, 19.0));
+
+    let square = Rect::around(left + width / 2.0, top + HEIGHT / 2.0, (width, HEIGHT));
     let paint = format!("fill=\"{fill}\" stroke=\"{color}\" stroke-width=\"1.5\"{dashes}");
-    svg.rect(&block, 5.0, &paint);
-    svg.text(
-        (block.x, top + 13.5),
-        TextStyle::mono(11.0).bold().at("middle"),
-        ink,
-        &entry.term.to_string(),
-    );
+    svg.rect(&square, CORNER_RADIUS, &paint);
+    let style = TextStyle::mono(11.0).bold().anchored("middle");
+    svg.text((square.x, top + BASELINE), style, ink, &entry.term.to_string());
+
     if entry.safety == Safety::Committed {
-        let line = format!("stroke=\"{commit}\" stroke-width=\"3\"");
-        let (from, to) = (x - gap / 2.0, x + width + gap / 2.0);
-        svg.line((from, top + 23.5), (to, top + 23.5), &line);
+        // The underline reaches halfway across each gap, so that it joins those of its neighbors.
+        let from = (left - gap / 2.0, top + UNDERLINE);
+        let to = (left + width + gap / 2.0, top + UNDERLINE);
+        let stroke = format!("stroke=\"{}\" stroke-width=\"3\"", svg.colors.get("commit"));
+        svg.line(from, to, &stroke);
     }
 }

@@ -1,58 +1,73 @@
-//! Films: the frames as SVG, and an animated picture of their pixels.
+//! Exports a film. Each frame is drawn as SVG, and once the caller has turned the frames into
+//! pixels, [`Animation`] combines them into a GIF.
 
 use gif::{DisposalMethod, Encoder, EncodingError, Repeat};
 use kvorum_playground::view::{Frame, StageFacts};
 
 use super::stage::stage_of_facts;
-use super::svg::{Svg, TextStyle, cut};
+use super::svg::{Svg, TextStyle, truncate};
 use crate::content::facts_of_released;
 use crate::format::clock::clock_text;
 
-/// The size of a frame in pixels, and how much of its height is below the stage.
+/// The width and height of a frame, in pixels.
 pub const SIZE: (u16, u16) = (800, 600);
-const CAPTION: f64 = 52.0;
 
-/// Draws a frame: the stage, and below it the time and the latest event.
+/// Pixels are stored as RGBA.
+const BYTES_PER_PIXEL: usize = 4;
+
+/// Draws a frame as SVG: the cluster, with the time and the latest event below it.
 pub fn frame(frame: &Frame) -> String {
     frame_of_facts(frame, &facts_of_released(&frame.view, &frame.motion))
 }
 
 /// Like [`frame`], but from the same typed messages and requests that the app draws.
 pub fn frame_of_facts(Frame { at, sentence, view, .. }: &Frame, facts: &StageFacts) -> String {
+    // Sizes and positions in pixels.
+    const CAPTION_HEIGHT: f64 = 52.0;
+    const MARGIN: f64 = 16.0;
+    const SENTENCE_LEFT: f64 = 130.0;
+
     let (width, height) = (f64::from(SIZE.0), f64::from(SIZE.1));
     let mut svg = Svg::new((width, height), "");
-    svg.picture(&stage_of_facts(view, facts, (width, height - CAPTION), ""), (0.0, 0.0));
-    let (ink, soft) = (svg.colors.get("ink"), svg.colors.get("ink-soft"));
-    let (clock, words) = (TextStyle::mono(15.0).bold(), TextStyle::sans(14.0));
-    svg.text((16.0, height - 30.0), clock, ink, &clock_text(*at));
-    let [first, second] = two_lines(sentence, ((width - 146.0) / words.letter()) as usize);
-    svg.text((130.0, height - 30.0), words, soft, first);
-    svg.text((130.0, height - 11.0), words, soft, &cut(second, words, width - 146.0));
+    svg.embed(&stage_of_facts(view, facts, (width, height - CAPTION_HEIGHT), ""), (0.0, 0.0));
+
+    let first_baseline = height - 30.0;
+    let second_baseline = height - 11.0;
+    let ink = svg.colors.get("ink");
+    svg.text((MARGIN, first_baseline), TextStyle::mono(15.0).bold(), ink, &clock_text(*at));
+
+    let style = TextStyle::sans(14.0);
+    let soft = svg.colors.get("ink-soft");
+    let max_width = width - SENTENCE_LEFT - MARGIN;
+    let (first_line, rest) = split_first_line(sentence, (max_width / style.char_width()) as usize);
+    svg.text((SENTENCE_LEFT, first_baseline), style, soft, first_line);
+    svg.text((SENTENCE_LEFT, second_baseline), style, soft, &truncate(rest, style, max_width));
     svg.finish()
 }
 
-/// A sentence in two lines, of which the first has at most so many letters.
-fn two_lines(sentence: &str, max: usize) -> [&str; 2] {
-    let Some((end, _)) = sentence.char_indices().nth(max) else { return [sentence, ""] };
-    let space = sentence[..end].rfind(' ').unwrap_or(end);
-    [&sentence[..space], sentence[space..].trim_start()]
+/// Splits `text` into a first line of at most `max_chars` and the rest, at a space if possible.
+fn split_first_line(text: &str, max_chars: usize) -> (&str, &str) {
+    let Some((limit, _)) = text.char_indices().nth(max_chars) else { return (text, "") };
+    let end = text[..limit].rfind(' ').unwrap_or(limit);
+    (&text[..end], text[end..].trim_start())
 }
 
 /// An animated GIF. Each frame holds only the pixels that changed.
 pub struct Animation {
     encoder: Encoder<Vec<u8>>,
-    /// The pixels of the last frame.
-    before: Vec<u8>,
+    /// The pixels of the previous frame. This is empty until a frame has been added.
+    previous: Vec<u8>,
     /// How long a frame is shown, in hundredths of a second.
     delay: u16,
 }
 
 impl Animation {
-    /// A looping animation of size [`SIZE`].
+    /// Starts a looping animation of size [`SIZE`] that shows each frame for `delay` hundredths of
+    /// a second.
     pub fn new(delay: u16) -> Result<Self, EncodingError> {
         let mut encoder = Encoder::new(Vec::new(), SIZE.0, SIZE.1, &[])?;
         encoder.set_repeat(Repeat::Infinite)?;
-        Ok(Self { encoder, before: Vec::new(), delay })
+        Ok(Self { encoder, previous: Vec::new(), delay })
     }
 
     /// Adds a frame of RGBA pixels, row by row. The last frame is shown longer.
@@ -63,29 +78,45 @@ impl Animation {
     pub fn add(&mut self, pixels: Vec<u8>, is_last: bool) -> Result<(), EncodingError> {
         /// The speed of color quantization, from 1 (best) to 30 (fastest).
         const QUANTIZER_SPEED: i32 = 30;
+        /// In hundredths of a second.
+        const LAST_FRAME_PAUSE: u16 = 200;
 
-        let width = usize::from(SIZE.0);
-        assert_eq!(pixels.len(), width * usize::from(SIZE.1) * 4, "a frame is whole");
-        let area = Area::of_change(&pixels, &self.before);
-        let mut changed = Vec::with_capacity(area.width * area.height * 4);
+        let frame_len = usize::from(SIZE.0) * usize::from(SIZE.1) * BYTES_PER_PIXEL;
+        assert_eq!(pixels.len(), frame_len, "a frame is whole");
+
+        let area = Area::of_change(&pixels, &self.previous);
+        let mut changes = self.changes_in(&area, &pixels);
+
+        // The area lies within the frame, so these conversions can't fail.
+        let to_u16 = |length: usize| u16::try_from(length).unwrap_or(u16::MAX);
+        let (width, height) = (to_u16(area.width), to_u16(area.height));
+        let mut frame = gif::Frame::from_rgba_speed(width, height, &mut changes, QUANTIZER_SPEED);
+        frame.left = to_u16(area.left);
+        frame.top = to_u16(area.top);
+        frame.delay =
+            if is_last { self.delay.saturating_add(LAST_FRAME_PAUSE) } else { self.delay };
+        frame.dispose = DisposalMethod::Keep;
+
+        self.previous = pixels;
+        self.encoder.write_frame(&frame)
+    }
+
+    /// Copies `area` out of a frame's `pixels`. Those that haven't changed become transparent, so
+    /// that the previous frame shows through.
+    fn changes_in(&self, area: &Area, pixels: &[u8]) -> Vec<u8> {
+        const TRANSPARENT: &[u8] = &[0; BYTES_PER_PIXEL];
+
+        let mut changes = Vec::with_capacity(area.width * area.height * BYTES_PER_PIXEL);
         for y in area.top..area.top + area.height {
             for x in area.left..area.left + area.width {
-                let place = (y * width + x) * 4;
-                let pixel = &pixels[place..place + 4];
-                let is_same = self.before.get(place..place + 4) == Some(pixel);
-                // A transparent pixel shows the previous frame.
-                changed.extend_from_slice(if is_same { &[0; 4] } else { pixel });
+                let start = (y * usize::from(SIZE.0) + x) * BYTES_PER_PIXEL;
+                let end = start + BYTES_PER_PIXEL;
+                let pixel = &pixels[start..end];
+                let is_unchanged = self.previous.get(start..end) == Some(pixel);
+                changes.extend_from_slice(if is_unchanged { TRANSPARENT } else { pixel });
             }
         }
-        // All of them are within the size of a frame.
-        let side = |side: usize| u16::try_from(side).unwrap_or(u16::MAX);
-        let (width, height) = (side(area.width), side(area.height));
-        let mut frame = gif::Frame::from_rgba_speed(width, height, &mut changed, QUANTIZER_SPEED);
-        (frame.left, frame.top) = (side(area.left), side(area.top));
-        frame.delay = if is_last { self.delay.saturating_add(200) } else { self.delay };
-        frame.dispose = DisposalMethod::Keep;
-        self.before = pixels;
-        self.encoder.write_frame(&frame)
+        changes
     }
 
     /// Returns the GIF file.
@@ -94,7 +125,7 @@ impl Animation {
     }
 }
 
-/// A part of a frame, in pixels.
+/// A rectangle within a frame, in pixels.
 struct Area {
     left: usize,
     top: usize,
@@ -105,24 +136,30 @@ struct Area {
 impl Area {
     /// The bounding box of the changed pixels: everything for the first frame, and one pixel if
     /// nothing changed.
-    fn of_change(pixels: &[u8], before: &[u8]) -> Self {
-        if before.is_empty() {
+    fn of_change(pixels: &[u8], previous: &[u8]) -> Self {
+        if previous.is_empty() {
             return Self { left: 0, top: 0, width: SIZE.0.into(), height: SIZE.1.into() };
         }
-        let row = usize::from(SIZE.0) * 4;
-        let rows = pixels.chunks(row).zip(before.chunks(row));
-        let changed = |(y, (new, old)): (usize, (&[u8], &[u8]))| {
-            let differs = |(new, old): (&[u8], &[u8])| new != old;
-            let pixels = || new.chunks(4).zip(old.chunks(4));
-            let first = pixels().position(differs)?;
-            let last = pixels().rposition(differs)?;
-            Some((y, first, last))
-        };
-        let changed: Vec<_> = rows.enumerate().filter_map(changed).collect();
-        let top = changed.first().map_or(0, |(y, ..)| *y);
-        let bottom = changed.last().map_or(0, |(y, ..)| *y);
-        let left = changed.iter().map(|(_, first, _)| *first).min().unwrap_or(0);
-        let right = changed.iter().map(|(.., last)| *last).max().unwrap_or(0);
+
+        let row_len = usize::from(SIZE.0) * BYTES_PER_PIXEL;
+        let rows = pixels.chunks(row_len).zip(previous.chunks(row_len));
+        let changed_rows: Vec<(usize, (usize, usize))> = rows
+            .enumerate()
+            .filter_map(|(y, (new, old))| Some((y, changed_columns(new, old)?)))
+            .collect();
+
+        let top = changed_rows.first().map_or(0, |(y, _)| *y);
+        let bottom = changed_rows.last().map_or(0, |(y, _)| *y);
+        let left = changed_rows.iter().map(|(_, (first, _))| *first).min().unwrap_or(0);
+        let right = changed_rows.iter().map(|(_, (_, last))| *last).max().unwrap_or(0);
         Self { left, top, width: right - left + 1, height: bottom - top + 1 }
     }
+}
+
+/// The first and last columns in which two rows of pixels differ, or `None` if they're identical.
+fn changed_columns(new_row: &[u8], old_row: &[u8]) -> Option<(usize, usize)> {
+    let pixels = || new_row.chunks(BYTES_PER_PIXEL).zip(old_row.chunks(BYTES_PER_PIXEL));
+    let first = pixels().position(|(new, old)| new != old)?;
+    let last = pixels().rposition(|(new, old)| new != old)?;
+    Some((first, last))
 }

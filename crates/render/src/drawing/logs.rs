@@ -1,51 +1,64 @@
-//! All logs below each other, index by index: the last entries, as many as a picture has room for.
+//! Draws the *Logs* view, which has a row for each node and a column for each log index.
 
 use kvorum_playground::view::{NodeView, RoleView, View};
 
 use super::WIDTH;
 use super::entry::draw_entry;
-use super::svg::{Svg, TextStyle, cut};
+use super::svg::{Svg, TextStyle, truncate};
 use crate::format::words::log_words;
 
-const LEFT: f64 = 190.0;
-const TOP: f64 = 44.0;
-const ROW: f64 = 40.0;
-const COLUMN: f64 = 36.0;
+// Sizes and positions in pixels.
+const MARGIN: f64 = 20.0;
+const ENTRIES_LEFT: f64 = 190.0;
+const HEADER_HEIGHT: f64 = 44.0;
+const HEADER_BASELINE: f64 = 28.0;
+const ROW_HEIGHT: f64 = 40.0;
+const LEGEND_HEIGHT: f64 = 40.0;
+const COLUMN_WIDTH: f64 = 36.0;
+const ENTRY_GAP: f64 = 6.0;
 
+const SMALL_TEXT: TextStyle = TextStyle::sans(12.0);
+
+/// Draws the nodes' logs, showing as many of the highest indexes as fit.
 pub(super) fn logs(view: &View, title: &str) -> String {
-    let mut svg = Svg::new((WIDTH, TOP + ROW * view.nodes.len() as f64 + 40.0), title);
-    let (ink, faint, line) =
-        (svg.colors.get("ink"), svg.colors.get("ink-faint"), svg.colors.get("line"));
-    let last = view.nodes.iter().map(|node| node.log_len).max().unwrap_or_default().max(1);
-    // About thirty columns.
-    let max = ((WIDTH - LEFT - 20.0) / COLUMN) as u64;
-    let first = (last + 1).saturating_sub(max).max(1);
-    let x = |index: u64| LEFT + COLUMN * (index - first) as f64;
-    let (small, name) = (TextStyle::sans(12.0), TextStyle::sans(16.0).bold());
-    svg.text((20.0, 28.0), small, faint, "Node");
-    for index in first..=last {
-        let at = (x(index) + COLUMN / 2.0, 28.0);
-        svg.text(at, TextStyle::mono(12.0).at("middle"), faint, &index.to_string());
+    let height = HEADER_HEIGHT + ROW_HEIGHT * view.nodes.len() as f64 + LEGEND_HEIGHT;
+    let mut svg = Svg::new((WIDTH, height), title);
+    let ink = svg.colors.get("ink");
+    let faint = svg.colors.get("ink-faint");
+    let rule = format!("stroke=\"{}\"", svg.colors.get("line"));
+
+    let max_columns = ((WIDTH - ENTRIES_LEFT - MARGIN) / COLUMN_WIDTH) as u64;
+    let last_index = view.nodes.iter().map(|node| node.log_len).max().unwrap_or_default().max(1);
+    let first_index = (last_index + 1).saturating_sub(max_columns).max(1);
+    let column_left = |index: u64| ENTRIES_LEFT + COLUMN_WIDTH * (index - first_index) as f64;
+
+    svg.text((MARGIN, HEADER_BASELINE), SMALL_TEXT, faint, "Node");
+    for index in first_index..=last_index {
+        let middle = (column_left(index) + COLUMN_WIDTH / 2.0, HEADER_BASELINE);
+        svg.text(middle, TextStyle::mono(12.0).anchored("middle"), faint, &index.to_string());
     }
+
     let leader = view.nodes.iter().find(|node| node.role == Some(RoleView::Leader));
-    let follower = |node: &NodeView| {
-        let known = leader?.followers.iter().find(|follower| follower.id == node.id)?;
-        Some((known.match_index, known.next_index))
+    let progress_of = |node: &NodeView| {
+        let follower = leader?.followers.iter().find(|follower| follower.id == node.id)?;
+        Some((follower.match_index, follower.next_index))
     };
-    let mut top = TOP;
+    let mut top = HEADER_HEIGHT;
     for node in &view.nodes {
-        svg.line((20.0, top - 4.0), (WIDTH - 20.0, top - 4.0), &format!("stroke=\"{line}\""));
-        svg.text((20.0, top + 17.0), name, ink, &node.id.to_string());
-        let words = cut(&log_words(node, follower(node)), small, LEFT - 70.0);
-        svg.text((60.0, top + 16.0), small, faint, &words);
-        for entry in node.log.iter().filter(|entry| entry.index >= first) {
-            let at = (x(entry.index) + 3.0, top + 2.0);
-            draw_entry(&mut svg, at, (COLUMN - 6.0, 6.0), entry);
+        svg.line((MARGIN, top - 4.0), (WIDTH - MARGIN, top - 4.0), &rule);
+        svg.text((MARGIN, top + 17.0), TextStyle::sans(16.0).bold(), ink, &node.id.to_string());
+        let status = truncate(&log_words(node, progress_of(node)), SMALL_TEXT, ENTRIES_LEFT - 70.0);
+        svg.text((60.0, top + 16.0), SMALL_TEXT, faint, &status);
+
+        for entry in node.log.iter().filter(|entry| entry.index >= first_index) {
+            let corner = (column_left(entry.index) + ENTRY_GAP / 2.0, top + 2.0);
+            draw_entry(&mut svg, corner, (COLUMN_WIDTH - ENTRY_GAP, ENTRY_GAP), entry);
         }
-        top += ROW;
+        top += ROW_HEIGHT;
     }
+
     let legend = "Each square shows its entry's term. Filled = committed, hollow = on disk, dashed \
         = only in memory.";
-    svg.text((20.0, top + 20.0), small, faint, legend);
+    svg.text((MARGIN, top + 20.0), SMALL_TEXT, faint, legend);
     svg.finish()
 }

@@ -6,13 +6,14 @@ use crate::display_list::pulse::Band;
 use crate::geometry::layout::Layout;
 use crate::geometry::message_path::sign_scale;
 
-pub(super) fn draw_all(svg: &mut Svg, messages: &[FlyingMessage], layout: &Layout) {
+/// Draws each message as a sign with its label, on top of its tail if it has one.
+pub(super) fn draw_messages(svg: &mut Svg, messages: &[FlyingMessage], layout: &Layout) {
     let scale = sign_scale(layout);
     for &FlyingMessage { at, sign, label, tail, paint, opacity, .. } in messages {
         let color = svg.colors.paint(paint);
-        let is_pale = opacity < 1.0;
-        if is_pale {
-            svg.open(&format!("opacity=\"{opacity:.2}\""));
+        let is_translucent = opacity < 1.0;
+        if is_translucent {
+            svg.open_group(&format!("opacity=\"{opacity:.2}\""));
         }
 
         if let Some(tail) = tail {
@@ -24,12 +25,13 @@ pub(super) fn draw_all(svg: &mut Svg, messages: &[FlyingMessage], layout: &Layou
         }
         svg.sign(sign, at, scale, (color, label));
 
-        if is_pale {
-            svg.close();
+        if is_translucent {
+            svg.close_group();
         }
     }
 }
 
+/// Draws the fading outlines around leaders that have just sent heartbeats.
 pub(super) fn draw_pulses(svg: &mut Svg, bands: &[Band]) {
     for Band { outline, radius, width, paint, opacity } in bands {
         let color = svg.colors.paint(*paint);

@@ -1,6 +1,7 @@
-//! Exported pictures, as self-contained SVG: each view, a storyboard of a run, the slides of a
-//! lesson, and the frames of a film. They use the same data and geometry as the page, and the
-//! colors of the light theme.
+//! Exports views as self-contained SVG images, and builds storyboards, slides, and animations from
+//! them. The images use the same data and geometry as the app, in the colors of the light theme.
+//!
+//! Start at `picture.rs`, which chooses the code for each view. `svg.rs` writes the markup.
 
 mod card;
 mod card_header;
@@ -25,14 +26,13 @@ pub mod thumbnail;
 
 pub use svg::escaped;
 
-/// How wide the pictures of diagrams are, in pixels.
+/// The width of an exported diagram, in pixels.
 const WIDTH: f64 = 1_200.0;
 
-/// The width of a diagram with a time axis. The rest is room for the label of a tick at its right
-/// end.
+/// The width of a diagram with a time axis. It leaves room on the right for the last tick's label.
 const CHART_WIDTH: f64 = WIDTH - 12.0;
 
-/// An HTML file that needs nothing else, and is well-formed XML too. `title` is already escaped.
+/// Builds a standalone HTML file that's also well-formed XML. `title` must already be escaped.
 fn html_file(title: &str, styles: &str, body: &str) -> String {
     format!(
         "<!DOCTYPE html>

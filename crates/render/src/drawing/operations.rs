@@ -1,4 +1,4 @@
-//! The clients' operations as a picture.
+//! Draws the *Clients* view, which shows each operation as a bar on a time axis.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::history::operation_history::Operations;
@@ -11,28 +11,32 @@ use crate::display_list::{Align, Font};
 use crate::format::columns::columns;
 use crate::geometry::operations::{Chart, LEFT, TOP, height};
 
-/// Draws what clients did in the last `span` up to `now`.
+/// In pixels.
+const MIN_HEIGHT: f64 = 120.0;
+
+/// Draws the clients' operations during the `span` that ends at `now`.
 pub(super) fn operations(
     operations: &Operations,
     stale_reads: &StaleReads,
     (span, now): (Duration, Time),
     title: &str,
 ) -> String {
-    let height = height(operations).max(120.0);
-    let letter = display::text_style(Font::Mono(Align::Left)).letter();
+    let height = height(operations).max(MIN_HEIGHT);
+    let char_width = display::text_style(Font::Mono(Align::Left)).char_width();
     let painter = OperationsPainter {
         chart: Chart::new(span, now, (CHART_WIDTH, height)),
         stale_reads,
         focus: None,
         client_name: &|client| client.to_string(),
-        text_width: &|text| columns(text) as f64 * letter,
+        text_width: &|text| columns(text) as f64 * char_width,
     };
+
     let mut svg = Svg::new((WIDTH, height), title);
     display::draw(&mut svg, &painter.draw(operations));
     if operations.keys.is_empty() {
         let faint = svg.colors.get("ink-faint");
-        let words = "No client has sent a request yet.";
-        svg.text((LEFT + 10.0, TOP + 30.0), TextStyle::sans(14.0), faint, words);
+        let notice = "No client has sent a request yet.";
+        svg.text((LEFT + 10.0, TOP + 30.0), TextStyle::sans(14.0), faint, notice);
     }
     svg.finish()
 }

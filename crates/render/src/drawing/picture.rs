@@ -1,10 +1,7 @@
-//! The views of the page as pictures, one for each.
-//!
-//! Each picture has the data and the geometry of the view on the page. The browser only turns it
-//! into pixels.
+//! Exports any of the app's views as an SVG image, using the same data and geometry as the app.
 
 use kvorum_determinism::time::Duration;
-use kvorum_playground::view::{Part, StageFacts};
+use kvorum_playground::view::{Part, StageFacts, View};
 use kvorum_playground::{DiffBase, Exportable, other_requests, other_traffic};
 use kvorum_raft::NodeId;
 
@@ -17,7 +14,7 @@ use crate::geometry::operations::{known_span, with_room_for_labels};
 use crate::geometry::spacetime::DEFAULT_SPAN;
 use crate::geometry::span::Span;
 
-/// A view that can be a picture.
+/// A view that can be exported as an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Picture {
     Stage,
@@ -38,7 +35,7 @@ pub struct PictureOptions {
     pub operations: Option<Duration>,
     /// The visible part of the charts; `None` for the whole branch.
     pub charts: Option<Span>,
-    /// Which node is compared, or all; and with what.
+    /// The node to compare (`None` for all of them), and what to compare it with.
     pub compared: (Option<NodeId>, DiffBase),
 }
 
@@ -64,7 +61,7 @@ impl Picture {
         Self::States,
     ];
 
-    /// Its name on a command line.
+    /// The view's name on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Stage => "stage",
@@ -77,7 +74,7 @@ impl Picture {
         }
     }
 
-    /// The name of the view on the page.
+    /// The view's name in the app.
     pub const fn title(self) -> &'static str {
         match self {
             Self::Stage => "Cluster",
@@ -90,64 +87,82 @@ impl Picture {
         }
     }
 
-    /// Whether it compares, which only works with a simulated cluster.
+    /// Whether the view shows a comparison, which only works with a simulated cluster.
     pub const fn compares(self) -> bool {
         matches!(self, Self::Branches | Self::States)
     }
 
-    /// Draws the view as SVG, at the shown instant. `title` is the name of the run or trace. The
-    /// error is a sentence that says what is missing.
+    /// Draws the view as SVG, at the moment that `source` is showing. `title` is the name of the
+    /// run or trace. If the view can't be drawn, the error tells the user why.
     pub fn draw(
         self,
         source: &dyn Exportable,
-        chosen: &PictureOptions,
+        options: &PictureOptions,
         title: &str,
     ) -> Result<String, &'static str> {
-        let (now, view) = (source.now(), source.view());
+        let now = source.now();
+        let view = source.view();
         Ok(match self {
             Self::Stage => stage_of_facts(&view, &source.still_facts(), PICTURE, title),
-            Self::Branches => {
-                let playground = source.as_run().ok_or("A trace has no branches to compare.")?;
-                let other = playground.other_view().zip(other_traffic(playground));
-                let (other, traffic) =
-                    other.ok_or("First choose another branch to compare with this one.")?;
-                let (width, height) = PICTURE;
-                let ours = stage_of_facts(&view, &source.still_facts(), PICTURE, title);
-                let facts = StageFacts { traffic, requests: other_requests(playground) };
-                let theirs = stage_of_facts(&other, &facts, PICTURE, title);
-                let mut svg = Svg::new((width * 2.0, height), title);
-                svg.picture(&ours, (0.0, 0.0));
-                svg.picture(&theirs, (width, 0.0));
-                svg.finish()
-            }
+            Self::Branches => draw_branches(source, &view, title)?,
             Self::Logs if !view.summary.parts.has(Part::Log) => return Err(NO_LOGS),
             Self::Logs => logs::logs(&view, title),
-            Self::Spacetime => spacetime::spacetime(&source.spacetime(), chosen.spacetime, title),
+            Self::Spacetime => spacetime::spacetime(&source.spacetime(), options.spacetime, title),
             Self::Clients => {
                 let operations = with_room_for_labels(source.operations());
-                let span = chosen.operations.unwrap_or_else(|| known_span(&operations, now));
+                let span = options.operations.unwrap_or_else(|| known_span(&operations, now));
                 operations::operations(&operations, &source.stale_reads(), (span, now), title)
             }
             Self::Charts => {
-                let span = chosen.charts.unwrap_or_else(|| Span::new(now, source.end(), None));
+                let span = options.charts.unwrap_or_else(|| Span::new(now, source.end(), None));
                 charts::charts(&source.charts(), view.summary.parts, span, title)
             }
-            Self::States => {
-                let why = "You can't compare states in a trace because it doesn't record a node's \
-                    full state.";
-                let playground = source.as_run().ok_or(why)?;
-                let (node, with) = chosen.compared;
-                let pinned = playground.pin().map(|pin| format!("pinned ({})", clock_text(pin.at)));
-                let (one, other) = match with {
-                    DiffBase::Pin => (
-                        pinned.ok_or("Pin a moment first, or choose two nodes to compare.")?,
-                        format!("current ({})", clock_text(now)),
-                    ),
-                    DiffBase::Node(node) => (node.to_string(), "each of the others".to_string()),
-                };
-                let nodes = playground.differences(node, with);
-                differences::differences(&nodes, [&one, &other], title)
-            }
+            Self::States => draw_states(source, options.compared, title)?,
         })
     }
+}
+
+/// Draws the cluster in `view` on the left, and the branch that it's compared with on the right.
+fn draw_branches(
+    source: &dyn Exportable,
+    view: &View,
+    title: &str,
+) -> Result<String, &'static str> {
+    let playground = source.as_run().ok_or("A trace has no branches to compare.")?;
+    let other_branch = playground.other_view().zip(other_traffic(playground));
+    let (other_view, traffic) =
+        other_branch.ok_or("First choose another branch to compare with this one.")?;
+
+    let left = stage_of_facts(view, &source.still_facts(), PICTURE, title);
+    let other_facts = StageFacts { traffic, requests: other_requests(playground) };
+    let right = stage_of_facts(&other_view, &other_facts, PICTURE, title);
+
+    let (width, height) = PICTURE;
+    let mut svg = Svg::new((width * 2.0, height), title);
+    svg.embed(&left, (0.0, 0.0));
+    svg.embed(&right, (width, 0.0));
+    Ok(svg.finish())
+}
+
+/// Draws how `node` differs from `base`. If `node` is `None`, every node is compared.
+fn draw_states(
+    source: &dyn Exportable,
+    (node, base): (Option<NodeId>, DiffBase),
+    title: &str,
+) -> Result<String, &'static str> {
+    let playground = source.as_run().ok_or(
+        "You can't compare states in a trace because it doesn't record a node's full state.",
+    )?;
+
+    let (base_heading, other_heading) = match base {
+        DiffBase::Pin => {
+            let pin =
+                playground.pin().ok_or("Pin a moment first, or choose two nodes to compare.")?;
+            let pinned = format!("pinned ({})", clock_text(pin.at));
+            (pinned, format!("current ({})", clock_text(source.now())))
+        }
+        DiffBase::Node(base_node) => (base_node.to_string(), "each of the others".to_string()),
+    };
+    let nodes = playground.differences(node, base);
+    Ok(differences::differences(&nodes, [&base_heading, &other_heading], title))
 }

@@ -1,4 +1,4 @@
-//! The space-time diagram as a picture.
+//! Draws the *Space-time* view.
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::history::message_trace::Spacetime;
@@ -8,13 +8,18 @@ use super::{CHART_WIDTH, WIDTH, display};
 use crate::display_list::spacetime::draw;
 use crate::geometry::spacetime::{BOTTOM, Chart, TOP};
 
-/// Between two lines, in pixels.
-const LANE: f64 = 78.0;
+// Sizes in pixels. The limits apply to the distance from the first lane to the last.
+const LANE_SPACING: f64 = 78.0;
+const MIN_LANES_HEIGHT: f64 = 200.0;
+const MAX_LANES_HEIGHT: f64 = 1_400.0;
 
-/// Draws the last `span` of it.
+/// Draws the most recent `span` of the diagram.
 pub(super) fn spacetime(diagram: &Spacetime, span: Duration, title: &str) -> String {
+    // The height depends on the number of lanes, which isn't known until the chart exists.
     let mut chart = Chart::new(diagram, span, (CHART_WIDTH, 0.0));
-    chart.height = TOP + BOTTOM + (LANE * (chart.lanes.len() - 1) as f64).clamp(200.0, 1_400.0);
+    let lanes_height = LANE_SPACING * (chart.lanes.len() - 1) as f64;
+    chart.height = TOP + BOTTOM + lanes_height.clamp(MIN_LANES_HEIGHT, MAX_LANES_HEIGHT);
+
     let mut svg = Svg::new((WIDTH, chart.height), title);
     display::draw(&mut svg, &draw(diagram, &chart, None));
     svg.finish()

@@ -23,31 +23,32 @@ enum ValueState {
     Waiting { is_on_disk: bool },
 }
 
-/// Draws a row from its upper left corner, in this width and with letters of this size.
+/// Draws a key's values from the row's upper left corner, after the key itself if `has_key` is set.
 pub(super) fn draw_row(
     svg: &mut Svg,
     row: &KeyRow,
     (mut left, top): Point,
-    (width, size): (f64, f64),
+    (width, font_size): (f64, f64),
     has_key: bool,
 ) {
-    let style = TextStyle::sans(size);
+    let style = TextStyle::sans(font_size);
     let right = left + width;
-    let shorten = |text, room: f64| fitted(text, (room / style.letter()).max(2.0) as usize);
-    let width_of = |text: &str| columns(text) as f64 * style.letter();
+    let shorten = |text, room: f64| fitted(text, (room / style.char_width()).max(2.0) as usize);
+    let width_of = |text: &str| columns(text) as f64 * style.char_width();
 
     if has_key {
         let key = shorten(&row.key, width * MAX_KEY_SHARE);
-        svg.text((left, top + size + 0.5), style, svg.colors.get("ink-faint"), &key);
+        svg.text((left, top + font_size + 0.5), style, svg.colors.get("ink-faint"), &key);
         left += width_of(&key) + GAP;
     }
 
     // The values share the rest of the row.
     let values = values(row);
-    for (number, &(value, state)) in values.iter().enumerate() {
-        let room = (right - left) / (values.len() - number) as f64;
+    for (index, &(value, state)) in values.iter().enumerate() {
+        let room = (right - left) / (values.len() - index) as f64;
         let text = shorten(value, room - 2.0 * VALUE_PADDING - GAP);
-        let (width, height) = (width_of(&text) + 2.0 * VALUE_PADDING, size + 4.0);
+        let width = width_of(&text) + 2.0 * VALUE_PADDING;
+        let height = font_size + 4.0;
         let place = Rect::around(left + width / 2.0, top + height / 2.0, (width, height));
         draw_value(svg, &text, state, &place, style);
         left += width + GAP;
@@ -75,6 +76,7 @@ fn values(row: &KeyRow) -> Vec<(&str, ValueState)> {
     values
 }
 
+/// Draws a value in the style of its state. A stale one is highlighted and has a dotted underline.
 fn draw_value(svg: &mut Svg, text: &str, state: ValueState, place: &Rect, style: TextStyle) {
     const CORNER_RADIUS: f64 = 6.0;
 
@@ -88,7 +90,7 @@ fn draw_value(svg: &mut Svg, text: &str, state: ValueState, place: &Rect, style:
         ValueState::Absent => svg.text(start, style, faint, text),
         ValueState::Stale => {
             svg.rect(place, CORNER_RADIUS, &format!("fill=\"{}\"", svg.colors.get("found")));
-            svg.text(middle, style.at("middle"), ink, text);
+            svg.text(middle, style.anchored("middle"), ink, text);
 
             let y = place.top() + place.height - 1.0;
             let end = place.left() + place.width - VALUE_PADDING;
@@ -97,7 +99,7 @@ fn draw_value(svg: &mut Svg, text: &str, state: ValueState, place: &Rect, style:
         ValueState::Waiting { is_on_disk } => {
             let dashes = if is_on_disk { "" } else { " stroke-dasharray=\"3 2\"" };
             svg.rect(place, CORNER_RADIUS, &format!("fill=\"none\" stroke=\"{faint}\"{dashes}"));
-            svg.text(middle, style.at("middle"), ink, text);
+            svg.text(middle, style.anchored("middle"), ink, text);
         }
     }
 }

@@ -1,6 +1,5 @@
-//! A storyboard for print: the key instants of a run, each with a picture of the cluster and what
-//! happened, in one HTML file that needs nothing else. It is well-formed XML too, so that other
-//! programs can read it.
+//! Exports the key moments of a run for printing, each with a picture of the cluster and a
+//! description. The HTML file is standalone and well-formed XML, so other programs can read it.
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{KeyInstant, MarkKind, Storyboard};
@@ -10,28 +9,14 @@ use super::stage::stage;
 use super::svg::escaped;
 use crate::format::clock::clock_text;
 
-/// The size of each picture in pixels: two beside each other fill a page across.
-const SIZE: (f64, f64) = (760.0, 560.0);
+/// The size of each picture in pixels. Two of them fit side by side on a page.
+const PICTURE_SIZE: (f64, f64) = (760.0, 560.0);
 
 /// Renders the storyboard as an HTML file. `title` is the name of the run.
 pub fn storyboard(title: &str, storyboard: &Storyboard) -> String {
-    let Storyboard { instants, left_out } = storyboard;
     let colors = Colors::light();
-    let about = match instants.len() {
-        0 => {
-            "A storyboard shows elections, commits, and faults, but this run doesn't have any yet."
-                .to_string()
-        }
-        count => format!(
-            "This storyboard shows {} from the run. It covers elections, committed requests, \
-             faults, and property violations.",
-            counted(count as u64, "key moment", "key moments")
-        ),
-    };
-    let left_out = left_out.iter().map(|(kind, shown, all)| {
-        format!(" It includes {shown} of the {all} moments labeled “{}”.", kind_words(*kind))
-    });
-    let figures: String = instants.iter().map(figure).collect();
+    let introduction = introduction(storyboard);
+    let figures: String = storyboard.instants.iter().map(figure).collect();
     format!(
         "<!DOCTYPE html>
 <html xmlns=\"http://www.w3.org/1999/xhtml\" lang=\"en\">
@@ -51,34 +36,54 @@ figcaption p {{ margin: 4px 0; }}
 </head>
 <body>
 <h1>{title}</h1>
-<p>{about}{left_out}</p>
+<p>{introduction}</p>
 <ol>
 {figures}</ol>
 </body>
 </html>
 ",
         title = escaped(title),
-        // Not escaped: a style sheet needs literal quotes.
+        // The font names aren't escaped, because a style sheet needs literal quotes.
         sans = colors.get("sans"),
         ink = colors.get("ink"),
         line = colors.get("line"),
-        left_out = left_out.collect::<String>(),
     )
 }
 
+/// Says how many moments the storyboard shows, and which kinds had too many to show them all.
+fn introduction(Storyboard { instants, left_out }: &Storyboard) -> String {
+    let mut text = match instants.len() {
+        0 => {
+            "A storyboard shows elections, commits, and faults, but this run doesn't have any yet."
+                .to_string()
+        }
+        count => format!(
+            "This storyboard shows {} from the run. It covers elections, committed requests, \
+             faults, and property violations.",
+            counted(count as u64, "key moment", "key moments")
+        ),
+    };
+    for (kind, shown, total) in left_out {
+        let label = kind_label(*kind);
+        text += &format!(" It includes {shown} of the {total} moments labeled “{label}”.");
+    }
+    text
+}
+
+/// Renders one moment as a list item: a picture of the cluster, with the events as its caption.
 fn figure(instant: &KeyInstant) -> String {
     let KeyInstant { at, kind, sentences, view, motion } = instant;
-    let head = format!("{} · {}", clock_text(*at), kind_words(*kind));
+    let heading = format!("{} · {}", clock_text(*at), kind_label(*kind));
     let sentences: String =
         sentences.iter().map(|sentence| format!("<p>{}</p>", escaped(sentence))).collect();
-    let picture = stage(view, motion, SIZE, &head);
+    let picture = stage(view, motion, PICTURE_SIZE, &heading);
     format!(
         "<li><figure>{picture}<figcaption><p><strong>{}</strong></p>{sentences}</figcaption></figure></li>\n",
-        escaped(&head)
+        escaped(&heading)
     )
 }
 
-fn kind_words(kind: MarkKind) -> &'static str {
+fn kind_label(kind: MarkKind) -> &'static str {
     match kind {
         MarkKind::Elected => "election",
         MarkKind::Commit => "commit",

@@ -8,14 +8,14 @@ use crate::geometry::layout::Rect;
 use crate::geometry::signs::{Color, Sign};
 use crate::geometry::{Point, signs};
 
-/// A picture that is being drawn.
+/// An SVG image under construction.
 #[derive(Debug)]
 pub(super) struct Svg {
-    text: String,
+    markup: String,
     pub(super) colors: Colors,
 }
 
-/// The font and alignment of a text.
+/// The font and alignment of a piece of text.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TextStyle {
     /// In pixels.
@@ -39,20 +39,21 @@ impl TextStyle {
         Self { is_bold: true, ..self }
     }
 
-    pub(super) const fn at(self, anchor: &'static str) -> Self {
+    pub(super) const fn anchored(self, anchor: &'static str) -> Self {
         Self { anchor, ..self }
     }
 
-    /// About how wide a letter is.
-    pub(super) fn letter(self) -> f64 {
+    /// Estimates the width of one character, because text can't be measured without a browser.
+    pub(super) fn char_width(self) -> f64 {
         self.size * 0.6
     }
 }
 
 impl Svg {
+    /// Starts an image that's filled with the background color.
     pub(super) fn new((width, height): (f64, f64), title: &str) -> Self {
         let colors = Colors::light();
-        let text = format!(
+        let markup = format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
              width=\"{width}\" height=\"{height}\" role=\"img\" font-family=\"{}\">\n\
              <title>{}</title>\n<rect width=\"{width}\" height=\"{height}\" fill=\"{}\"/>\n",
@@ -60,32 +61,30 @@ impl Svg {
             escaped(title),
             colors.get("ground"),
         );
-        Self { text, colors }
+        Self { markup, colors }
     }
 
     pub(super) fn finish(self) -> String {
-        self.text + "</svg>\n"
+        self.markup + "</svg>\n"
     }
 
-    /// Another picture, with its upper left corner there.
-    pub(super) fn picture(&mut self, svg: &str, (x, y): Point) {
-        self.open(&format!("transform=\"translate({x} {y})\""));
-        self.text += svg;
-        self.close();
+    /// Draws another SVG image inside this one, with its upper left corner at the given point.
+    pub(super) fn embed(&mut self, svg: &str, (x, y): Point) {
+        self.open_group(&format!("transform=\"translate({x} {y})\""));
+        self.markup += svg;
+        self.close_group();
     }
 
-    /// Begins a group with these attributes.
-    pub(super) fn open(&mut self, attributes: &str) {
-        self.text += &format!("<g {attributes}>");
+    pub(super) fn open_group(&mut self, attributes: &str) {
+        self.markup += &format!("<g {attributes}>");
     }
 
-    pub(super) fn close(&mut self) {
-        self.text += "</g>\n";
+    pub(super) fn close_group(&mut self) {
+        self.markup += "</g>\n";
     }
 
-    /// A path with these attributes.
     pub(super) fn path(&mut self, d: impl Display, attributes: &str) {
-        self.text += &format!("<path d=\"{d}\" {attributes}/>");
+        self.markup += &format!("<path d=\"{d}\" {attributes}/>");
     }
 
     pub(super) fn line(&mut self, from: Point, to: Point, attributes: &str) {
@@ -94,46 +93,52 @@ impl Svg {
     }
 
     pub(super) fn circle(&mut self, (x, y): Point, radius: f64, attributes: &str) {
-        self.text += &format!("<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"{radius}\" {attributes}/>");
+        self.markup +=
+            &format!("<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"{radius}\" {attributes}/>");
     }
 
-    /// A rectangle with round corners.
+    /// Draws a rectangle whose corners are rounded by `radius`.
     pub(super) fn rect(&mut self, place: &Rect, radius: f64, attributes: &str) {
-        let (x, y, Rect { width, height, .. }) = (place.left(), place.top(), place);
-        self.text += &format!(
+        let (x, y) = (place.left(), place.top());
+        let Rect { width, height, .. } = place;
+        self.markup += &format!(
             "<rect x=\"{x:.1}\" y=\"{y:.1}\" width=\"{width:.1}\" height=\"{height:.1}\" \
              rx=\"{radius}\" {attributes}/>"
         );
     }
 
-    /// Draws a sign and its label, centered at this point. `own` is the color of the sign's owner.
+    /// Draws a sign and its label, centered at the given point. `owner_color` is for the parts that
+    /// take the color of whatever the sign stands for, such as a node or a message.
     pub(super) fn sign(
         &mut self,
         sign: Sign,
         (x, y): Point,
         scale: f64,
-        (own, label): (&str, &str),
+        (owner_color, label): (&str, &str),
     ) {
-        self.open(&format!(
+        self.open_group(&format!(
             "transform=\"translate({x:.1} {y:.1}) scale({scale})\" stroke-linecap=\"round\" \
              stroke-linejoin=\"round\""
         ));
         for part in sign {
-            let (path, inside, line) = part.drawn();
-            let fill = inside.map_or("none", |color| self.colors.of(color, own));
-            let stroke = line.map_or(String::new(), |(color, width)| {
-                format!(" stroke=\"{}\" stroke-width=\"{width}\"", self.colors.of(color, own))
+            let (path, fill, stroke) = part.drawn();
+            let fill = fill.map_or("none", |color| self.colors.resolve(color, owner_color));
+            let stroke = stroke.map_or(String::new(), |(color, width)| {
+                format!(
+                    " stroke=\"{}\" stroke-width=\"{width}\"",
+                    self.colors.resolve(color, owner_color)
+                )
             });
             self.path(signs::path(path, label), &format!("fill=\"{fill}\"{stroke}"));
         }
         if !label.is_empty() {
-            let color = self.colors.of(Color::OnTerm, own);
-            self.text((0.0, 4.0), TextStyle::mono(11.0).bold().at("middle"), color, label);
+            let color = self.colors.resolve(Color::OnTerm, owner_color);
+            self.text((0.0, 4.0), TextStyle::mono(11.0).bold().anchored("middle"), color, label);
         }
-        self.close();
+        self.close_group();
     }
 
-    /// A text on its baseline.
+    /// Draws one line of text, with its baseline at `y`.
     pub(super) fn text(&mut self, (x, y): Point, style: TextStyle, color: &str, text: &str) {
         let TextStyle { size, is_bold, is_mono, anchor } = style;
         let weight = if is_bold { " font-weight=\"700\"" } else { "" };
@@ -142,7 +147,7 @@ impl Svg {
         } else {
             String::new()
         };
-        self.text += &format!(
+        self.markup += &format!(
             "<text x=\"{x:.1}\" y=\"{y:.1}\" font-size=\"{size}\" text-anchor=\"{anchor}\" \
              fill=\"{color}\"{weight}{family}>{}</text>",
             escaped(text)
@@ -150,7 +155,7 @@ impl Svg {
     }
 }
 
-/// Escapes a text for XML and HTML. Characters that XML forbids are dropped.
+/// Escapes text for XML and HTML. Characters that XML forbids are dropped.
 pub fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
@@ -167,12 +172,12 @@ pub fn escaped(text: &str) -> String {
     escaped
 }
 
-/// Truncates a text to fit into `room` pixels.
-pub(super) fn cut(text: &str, style: TextStyle, room: f64) -> String {
-    // A card or a stage is a few hundred letters wide at most.
-    let max = (room / style.letter()).clamp(1.0, 1_000.0) as usize;
-    if text.chars().count() <= max {
+/// Shortens `text` to about `max_width` pixels, and ends it with an ellipsis if it was too long.
+pub(super) fn truncate(text: &str, style: TextStyle, max_width: f64) -> String {
+    // No image is wider than a few hundred characters.
+    let max_chars = (max_width / style.char_width()).clamp(1.0, 1_000.0) as usize;
+    if text.chars().count() <= max_chars {
         return text.to_string();
     }
-    text.chars().take(max - 1).chain(['…']).collect()
+    text.chars().take(max_chars - 1).chain(['…']).collect()
 }

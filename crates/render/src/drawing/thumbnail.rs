@@ -1,8 +1,8 @@
-//! A cluster as a small picture for a list: each node's role and the end of its log, and the links
-//! that are cut.
+//! Draws a small preview of a cluster for a list. It shows each node's role, the end of its log,
+//! and the links that are cut.
 //!
-//! Unlike the exported pictures, a thumbnail is placed inside the page. It names the page's color
-//! variables, and so follows its theme.
+//! Unlike an exported picture, a thumbnail is displayed inside the app, so it uses CSS variables
+//! and follows the current theme.
 
 use std::f64::consts::TAU;
 
@@ -14,38 +14,42 @@ use crate::geometry::Point;
 use crate::geometry::signs::{self, Sign};
 
 /// The width and height of the picture of one cluster.
-const PANE: Point = (192.0, 128.0);
+const PANE_SIZE: Point = (192.0, 128.0);
 /// The space between two clusters.
-const GAP: f64 = 4.0;
-/// The radii of the ellipse on which the cards are.
-const RING: Point = (60.0, 46.0);
+const PANE_GAP: f64 = 4.0;
+/// The radii of the ellipse that the cards are arranged on.
+const RING_RADII: Point = (60.0, 46.0);
 /// The number of log entries that fit on a card.
 const MAX_ENTRIES: u64 = 5;
-/// The number of letters that fit on a card.
-const MAX_LETTERS: usize = 8;
+/// The number of characters that fit on a card.
+const MAX_VALUE_LEN: usize = 8;
 
-const CHECK: &str = "m-4 0l3 3 5-6";
-const CROSS: &str = "m-3-3l6 6m0-6l-6 6";
+const CHECK_PATH: &str = "m-4 0l3 3 5-6";
+const CROSS_PATH: &str = "m-3-3l6 6m0-6l-6 6";
 
-/// Draws clusters side by side, as SVG without a size of its own. A cluster that breaks a property
-/// is marked, and so is one that holds beside it.
+/// Draws clusters side by side, as an SVG image that scales to fit its container.
+///
+/// A cluster that violates a property is marked with a cross. If there are several clusters, the
+/// others get a check mark.
 pub fn thumbnail(views: &[View]) -> String {
-    let (width, height) = PANE;
-    let whole = (width + GAP) * views.len() as f64 - GAP;
+    let (width, height) = PANE_SIZE;
+    let total_width = (width + PANE_GAP) * views.len() as f64 - PANE_GAP;
     let mut svg = format!(
-        "<svg viewBox='0 0 {whole} {height}' stroke-linecap='round' stroke-linejoin='round'>"
+        "<svg viewBox='0 0 {total_width} {height}' stroke-linecap='round' stroke-linejoin='round'>"
     );
-    for (place, view) in views.iter().enumerate() {
-        let is_broken = view.summary.violation.is_some();
-        let (left, ground) =
-            ((width + GAP) * place as f64, if is_broken { "fault-ground" } else { "ground" });
+    for (index, view) in views.iter().enumerate() {
+        let has_violation = view.summary.violation.is_some();
+        let left = (width + PANE_GAP) * index as f64;
+        let background = if has_violation { "fault-ground" } else { "ground" };
         svg += &format!(
             "<g transform='translate({left})'><rect width='{width}' height='{height}' rx='8' \
-             fill='var(--{ground})'/>"
+             fill='var(--{background})'/>"
         );
         svg += &cluster(view);
-        if is_broken || views.len() > 1 {
-            let (path, color) = if is_broken { (CROSS, "fault") } else { (CHECK, "good") };
+
+        if has_violation || views.len() > 1 {
+            let (path, color) =
+                if has_violation { (CROSS_PATH, "fault") } else { (CHECK_PATH, "good") };
             svg += &format!(
                 "<g transform='translate({} 14)'><circle r='8' fill='var(--{color})'/>\
                 <path d='{path}' fill='none' stroke='var(--surface)' stroke-width='2'/></g>",
@@ -57,22 +61,28 @@ pub fn thumbnail(views: &[View]) -> String {
     svg + "</svg>"
 }
 
+/// Draws the links between all pairs of nodes, and then the cards on top of them.
 fn cluster(view: &View) -> String {
-    let cards: Vec<(&NodeView, Point)> = view.nodes.iter().zip(places(view.nodes.len())).collect();
+    let centers = card_centers(view.nodes.len());
+    let cards: Vec<(&NodeView, Point)> = view.nodes.iter().zip(centers).collect();
+
     let mut svg = String::new();
-    for (place, (a, from)) in cards.iter().enumerate() {
-        for (b, to) in &cards[..place] {
-            let cuts = [(a.id, b.id), (b.id, a.id)].map(|link| view.cuts.contains(&link));
-            let paint = match cuts {
-                [false, false] => "stroke='var(--line)' stroke-width='1.25'",
-                _ => "stroke='var(--fault)' stroke-width='1.25' stroke-dasharray='1.5 4'",
+    for (index, (a, from)) in cards.iter().enumerate() {
+        for (b, to) in &cards[..index] {
+            let is_cut = view.cuts.contains(&(a.id, b.id)) || view.cuts.contains(&(b.id, a.id));
+            let stroke = if is_cut {
+                "stroke='var(--fault)' stroke-width='1.25' stroke-dasharray='1.5 4'"
+            } else {
+                "stroke='var(--line)' stroke-width='1.25'"
             };
             svg += &format!(
-                "<path d='M{:.1} {:.1}L{:.1} {:.1}' {paint}/>",
+                "<path d='M{:.1} {:.1}L{:.1} {:.1}' {stroke}/>",
                 from.0, from.1, to.0, to.1
             );
         }
     }
+
+    // The more cards there are, the smaller they have to be.
     let scale = match cards.len() {
         1 => 1.8,
         2 | 3 => 1.2,
@@ -88,28 +98,35 @@ fn cluster(view: &View) -> String {
     svg
 }
 
-/// The centers of the cards: a ring that begins at the top, and is centered as a whole.
-fn places(count: usize) -> Vec<Point> {
-    let (x, y) = (PANE.0 / 2.0, PANE.1 / 2.0);
+/// Arranges `count` cards in a pane. Three or more form a ring that runs clockwise from the top.
+fn card_centers(count: usize) -> Vec<Point> {
+    let (x, y) = (PANE_SIZE.0 / 2.0, PANE_SIZE.1 / 2.0);
     match count {
         1 => vec![(x, y)],
         2 => vec![(x - 48.0, y), (x + 48.0, y)],
         3 => vec![(x, y - 31.0), (x + 50.0, y + 31.0), (x - 50.0, y + 31.0)],
         _ => {
-            let angle = |place: usize| TAU * place as f64 / count as f64;
+            let angle = |index: usize| TAU * index as f64 / count as f64;
+
+            // With an odd count, no card is at the very bottom, so move the ring down to center it.
+            // `lowest` is how far the lowest card is below the middle, as a share of the radius.
             let lowest = -angle(count / 2).cos();
-            let (y, radius) = (y + RING.1 * (1.0 - lowest) / 2.0, RING.1 - 3.0 * lowest);
-            let point = |place| (x + RING.0 * angle(place).sin(), y - radius * angle(place).cos());
-            (0..count).map(point).collect()
+            let y = y + RING_RADII.1 * (1.0 - lowest) / 2.0;
+            let radius_y = RING_RADII.1 - 3.0 * lowest;
+
+            let center =
+                |index| (x + RING_RADII.0 * angle(index).sin(), y - radius_y * angle(index).cos());
+            (0..count).map(center).collect()
         }
     }
 }
 
-/// A card of 54 by 30, around the origin.
+/// Draws a node's card, which measures 54 by 30 and is centered on the origin.
 fn card(node: &NodeView) -> String {
-    let role = node.role.filter(|_| node.status == Status::Running);
-    let (ground, border, own) = match role {
-        _ if node.status == Status::Down => ("surface-sunk", "line-strong", "fault"),
+    let is_down = node.status == Status::Down;
+    let active_role = if node.status == Status::Running { node.role } else { None };
+    let (background, border, sign_color) = match active_role {
+        _ if is_down => ("surface-sunk", "line-strong", "fault"),
         Some(RoleView::Leader) => ("role-leader-ground", "role-leader", "role-leader"),
         Some(RoleView::OldLeader) => ("surface", "role-leader", "role-leader"),
         Some(RoleView::Candidate | RoleView::PreCandidate) => {
@@ -117,12 +134,14 @@ fn card(node: &NodeView) -> String {
         }
         _ => ("surface", "line-strong", "role-follower"),
     };
-    let width = if border == own { 1.5 } else { 0.75 };
-    let dashes = if node.status == Status::Down { "3 2.5" } else { "none" };
+    // Leaders and candidates have a border in their role's color, which is also thicker.
+    let border_width = if border == sign_color { 1.5 } else { 0.75 };
+    let dashes = if is_down { "3 2.5" } else { "none" };
+
     format!(
-        "<rect x='-27' y='-15' width='54' height='30' rx='6' fill='var(--{ground})' \
-         stroke='var(--{border})' stroke-width='{width}' stroke-dasharray='{dashes}'/><g \
-         transform='translate(-17.5 -6) scale(.62)' color='var(--{own})'>{}</g><text x='-9' \
+        "<rect x='-27' y='-15' width='54' height='30' rx='6' fill='var(--{background})' \
+         stroke='var(--{border})' stroke-width='{border_width}' stroke-dasharray='{dashes}'/><g \
+         transform='translate(-17.5 -6) scale(.62)' color='var(--{sign_color})'>{}</g><text x='-9' \
          y='-2.5' font-size='9.5' font-weight='700' fill='var(--ink)'>{}</text>{}",
         sign(signs::role(node.status, node.role)),
         node.id,
@@ -130,21 +149,23 @@ fn card(node: &NodeView) -> String {
     )
 }
 
+/// Draws a sign as SVG paths, centered on the origin.
 fn sign(sign: Sign) -> String {
     let path = |part: &signs::Part| {
-        let (path, inside, line) = part.drawn();
-        let fill = inside.map_or("none", signs::Color::css);
+        let (path, fill, line) = part.drawn();
+        let fill = fill.map_or("none", signs::Color::css);
         let (stroke, width) = line.map_or(("none", 0.0), |(color, width)| (color.css(), width));
         format!("<path d='{path}' fill='{fill}' stroke='{stroke}' stroke-width='{width}'/>")
     };
     sign.iter().map(path).collect()
 }
 
-/// The last entries in the colors of their terms: filled if committed, else hollow.
+/// Draws the last few entries as squares in their terms' colors. Committed entries are filled.
 fn log(node: &NodeView) -> String {
     let shown = node.log.iter().filter(|entry| entry.index + MAX_ENTRIES > node.log_len);
-    let squares = shown.zip(0..).map(|(entry, place)| {
-        let (x, color) = (9 * place - 21, format!("var(--term-{})", hue(entry.term)));
+    let squares = shown.zip(0..).map(|(entry, column)| {
+        let x = 9 * column - 21;
+        let color = format!("var(--term-{})", hue(entry.term));
         let fill = if entry.safety == Safety::Committed { &color } else { "none" };
         format!(
             "<rect x='{x}' y='3.5' width='6.5' height='6.5' rx='1.5' fill='{fill}' \
@@ -154,18 +175,20 @@ fn log(node: &NodeView) -> String {
     squares.collect()
 }
 
-/// The longest value that a program puts on its card and that fits: that is its data, rather than a
-/// counter.
+/// Draws one of the values that a program shows on its card. It picks the longest one that fits,
+/// since that's more likely to be the program's data than a counter.
 fn program_field(node: &NodeView) -> String {
+    let is_node_name =
+        |value: &str| value.strip_prefix('n').is_some_and(|id| id.parse::<u32>().is_ok());
     let values = node.program.iter().flat_map(|program| &program.card).map(|(_, value)| value);
-    let is_node = |value: &str| value.strip_prefix('n').is_some_and(|id| id.parse::<u32>().is_ok());
-    let fitting =
-        values.filter(|value| value.len() <= MAX_LETTERS && *value != "none" && !is_node(value));
-    fitting.max_by_key(|value| value.len()).map_or_else(String::new, |value| {
-        format!(
-            "<text x='-22' y='10' font-size='9' font-family='var(--mono)' \
-             fill='var(--ink-soft)'>{}</text>",
-            escaped(value)
-        )
-    })
+    let longest = values
+        .filter(|value| value.len() <= MAX_VALUE_LEN && *value != "none" && !is_node_name(value))
+        .max_by_key(|value| value.len());
+
+    let Some(value) = longest else { return String::new() };
+    format!(
+        "<text x='-22' y='10' font-size='9' font-family='var(--mono)' \
+         fill='var(--ink-soft)'>{}</text>",
+        escaped(value)
+    )
 }

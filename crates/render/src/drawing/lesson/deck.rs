@@ -1,15 +1,15 @@
-//! A lesson as a deck of slides: one HTML file that needs nothing else, and prints one slide on
-//! each page. It has no notes. It is well-formed XML too.
+//! Exports a lesson as a slide deck, without the teacher's notes. The deck is a standalone HTML
+//! file that prints one slide per page. It's also well-formed XML.
 
 use kvorum_course::{Feedback, Lesson, LessonStep, PlayedStep};
 
-use super::sheet::marked;
+use super::{paragraphs, sentence_html};
 use crate::drawing::html_file;
 use crate::drawing::stage::stage_of_facts;
 use crate::drawing::svg::escaped;
 
 /// The size of each picture in pixels.
-const SIZE: (f64, f64) = (1280.0, 600.0);
+const PICTURE_SIZE: (f64, f64) = (1280.0, 600.0);
 
 /// The font size follows the slide's width, so that a screen and a page look the same.
 const STYLES: &str = "
@@ -31,7 +31,7 @@ footer { display: flex; justify-content: space-between; gap: 2em; font-size: 0.5
 @media print { section { height: 180mm; } body { print-color-adjust: exact; -webkit-print-color-adjust: exact; } }
 ";
 
-/// Moves by whole slides on the keys of a clicker. Without it, the deck still scrolls.
+/// Lets a presentation remote move one slide at a time. The deck still scrolls without this script.
 const SCRIPT: &str = "
 addEventListener('keydown', event => {
   const by = { PageDown: 1, ArrowRight: 1, ArrowDown: 1, ' ': 1, Enter: 1, PageUp: -1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
@@ -44,73 +44,84 @@ addEventListener('keydown', event => {
 /// Renders the deck. A question has two slides, the second with its answer. If its wrong choices
 /// have feedback, a third slide explains them.
 pub fn deck(lesson: &Lesson, feedback: &Feedback, played: &[PlayedStep]) -> String {
-    let (title, count) = (escaped(&lesson.heading.title), lesson.steps.len());
-    let slide = |content: &str, place: &str| {
+    let title = escaped(&lesson.heading.title);
+    let slide = |content: &str, progress: &str| {
         format!(
             "<section><div \
-             class=\"slide\">{content}<footer><span>{title}</span><span>{place}</span></footer></div></section>\n"
+             class=\"slide\">{content}<footer><span>{title}</span><span>{progress}</span></footer></div></section>\n"
         )
     };
+
     let mut slides = String::new();
     for (number, (step, played)) in (1..).zip(lesson.steps.iter().zip(played)) {
-        let place = format!("Step {number} of {count}");
-        slides.extend(contents(step, played).iter().map(|content| slide(content, &place)));
-        let wrong = wrong_choices(step, feedback.of_step(number), played);
-        slides.extend(wrong.map(|content| slide(&content, &place)));
+        let progress = format!("Step {number} of {}", lesson.steps.len());
+        for content in step_slides(step, played) {
+            slides += &slide(&content, &progress);
+        }
+        if let Some(content) = mistakes_slide(step, feedback.of_step(number), played) {
+            slides += &slide(&content, &progress);
+        }
     }
-    if !lesson.heading.after.is_empty() {
-        let items = lesson
-            .heading
-            .after
+
+    let takeaways = &lesson.heading.after;
+    if !takeaways.is_empty() {
+        let items: String = takeaways
             .iter()
-            .map(|text| format!("<li dir=\"auto\">{}</li>", marked(text)));
-        slides +=
-            &slide(&format!("<h1>What to remember</h1><ul>{}</ul>", items.collect::<String>()), "");
+            .map(|text| format!("<li dir=\"auto\">{}</li>", sentence_html(text)))
+            .collect();
+        slides += &slide(&format!("<h1>What to remember</h1><ul>{items}</ul>"), "");
     }
     html_file(&title, STYLES, &format!("<main>\n{slides}</main><script>{SCRIPT}</script>"))
 }
 
-/// The content of each slide of a step.
-fn contents(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
-    let caption = format!("<p class=\"caption\" dir=\"auto\">{}</p>", marked(&step.sentence));
-    let after = stage_of_facts(&played.view, &played.facts, SIZE, "The cluster after this step");
+/// The content of a step's slides. A question gets one slide that asks it and one that answers it,
+/// and any other step gets a single slide.
+fn step_slides(step: &LessonStep, played: &PlayedStep) -> Vec<String> {
+    let caption =
+        format!("<p class=\"caption\" dir=\"auto\">{}</p>", sentence_html(&step.sentence));
+    let after =
+        stage_of_facts(&played.view, &played.facts, PICTURE_SIZE, "The cluster after this step");
     let Some((choices, (view, facts))) = step.choices.as_ref().zip(played.asked.as_ref()) else {
         return vec![after + &caption];
     };
-    let list = |right: Option<usize>| {
-        let items = choices.iter().enumerate().map(|(place, choice)| {
-            if right == Some(place) {
-                format!("<li class=\"right\" dir=\"auto\">{} ✓</li>", marked(&choice.label))
+
+    let choice_list = |right: Option<usize>| {
+        let items = choices.iter().enumerate().map(|(index, choice)| {
+            if right == Some(index) {
+                format!("<li class=\"right\" dir=\"auto\">{} ✓</li>", sentence_html(&choice.label))
             } else {
-                format!("<li dir=\"auto\">{}</li>", marked(&choice.label))
+                format!("<li dir=\"auto\">{}</li>", sentence_html(&choice.label))
             }
         });
         format!("<ol>{}</ol>", items.collect::<String>())
     };
-    let before = stage_of_facts(view, facts, SIZE, "The cluster before this step");
-    let because = step
-        .because
-        .iter()
-        .map(|text| format!("<p dir=\"auto\">{}</p>", marked(text)))
-        .collect::<String>();
-    vec![before + &caption + &list(None), after + &caption + &list(played.right) + &because]
+    let before = stage_of_facts(view, facts, PICTURE_SIZE, "The cluster before this step");
+    let explanation = paragraphs(&step.because);
+
+    let question_slide = before + &caption + &choice_list(None);
+    let answer_slide = after + &caption + &choice_list(played.right) + &explanation;
+    vec![question_slide, answer_slide]
 }
 
 /// The content of the slide that explains a question's wrong choices, if any of them has feedback.
-fn wrong_choices(
+fn mistakes_slide(
     step: &LessonStep,
     feedback: &[Option<String>],
     played: &PlayedStep,
 ) -> Option<String> {
     let choices = step.choices.iter().flatten().zip(feedback).enumerate();
     let items: String = choices
-        .filter(|(place, _)| Some(*place) != played.right)
+        .filter(|(index, _)| Some(*index) != played.right)
         .filter_map(|(_, (choice, text))| {
-            let (label, text) = (marked(&choice.label), marked(text.as_ref()?));
+            let text = sentence_html(text.as_ref()?);
+            let label = sentence_html(&choice.label);
             Some(format!("<li dir=\"auto\"><b>{label}</b><br/>{text}</li>"))
         })
         .collect();
-    let question = marked(&step.sentence);
-    (!items.is_empty())
-        .then(|| format!("<h1>Common mistakes</h1><p dir=\"auto\">{question}</p><ul>{items}</ul>"))
+    if items.is_empty() {
+        return None;
+    }
+
+    let question = sentence_html(&step.sentence);
+    Some(format!("<h1>Common mistakes</h1><p dir=\"auto\">{question}</p><ul>{items}</ul>"))
 }
