@@ -1,12 +1,14 @@
-//! The URL parameters that set up the page's first cluster. The course reads those for lessons and
-//! challenges (`Entry::asked_for`).
+//! Parses the URL parameters that set up the app's first cluster. The course parses the ones for
+//! lessons and challenges, in `Entry::asked_for`.
 
 use kvorum_playground::Speed;
 
-/// The largest cluster that the page can start.
+/// The largest cluster that the app can start.
 pub const MAX_START_NODES: u32 = 51;
 
-/// The value of a parameter of a query such as `?seed=42&paused`.
+const DEFAULT_NODES: u32 = 5;
+
+/// Looks up a parameter in a query such as `?seed=42&paused`. One without a value gives `""`.
 pub fn parameter(query: &str, name: &str) -> Option<String> {
     let query = query.strip_prefix('?').unwrap_or(query);
     let mut parameters = form_urlencoded::parse(query.as_bytes());
@@ -21,21 +23,25 @@ pub struct BoardLink {
 }
 
 impl BoardLink {
+    /// Returns `None` if the query has no `logs` parameter.
     pub fn of_query(query: &str) -> Option<Self> {
         let hides_answers = parameter(query, "guess").is_some();
         Some(Self { logs: parameter(query, "logs")?, hides_answers })
     }
 
-    /// Reads a text that is nothing but such a link.
+    /// Parses `text` if it consists of a single blackboard URL and nothing else.
     pub fn find(text: &str) -> Option<Self> {
         let link = text.trim();
         if link.contains(char::is_whitespace) {
             return None;
         }
-        Self::of_query(link.split('#').next()?.split_once('?')?.1)
+
+        let without_fragment = link.split('#').next()?;
+        let (_, query) = without_fragment.split_once('?')?;
+        Self::of_query(query)
     }
 
-    /// Slashes stay, so that people can read the logs in the link.
+    /// Encodes the link as a query. Slashes aren't escaped, so that people can still read the logs.
     pub fn to_query(&self) -> String {
         let logs: String = form_urlencoded::byte_serialize(self.logs.as_bytes()).collect();
         let guess = if self.hides_answers { "&guess" } else { "" };
@@ -53,16 +59,18 @@ pub struct StartOptions {
 }
 
 impl StartOptions {
-    /// From a query such as `?seed=42&nodes=7&speed=50&paused`; `chance` gives the seed where there
-    /// is none. Values that make no sense are ignored.
-    pub fn asked_for(query: &str, chance: impl FnOnce() -> u64) -> Self {
+    /// Parses a query such as `?seed=42&nodes=7&speed=50&paused`, ignoring invalid values. If the
+    /// query has no seed, `random_seed` provides one.
+    pub fn asked_for(query: &str, random_seed: impl FnOnce() -> u64) -> Self {
         let get = |name: &str| parameter(query, name);
         let number = |name: &str| get(name).and_then(|text| text.trim().parse::<u64>().ok());
         let nodes = number("nodes").and_then(|nodes| u32::try_from(nodes).ok());
         let speed = number("speed").and_then(|speed| u32::try_from(speed).ok());
         Self {
-            nodes: nodes.filter(|nodes| (1..=MAX_START_NODES).contains(nodes)).unwrap_or(5),
-            seed: number("seed").unwrap_or_else(chance),
+            nodes: nodes
+                .filter(|nodes| (1..=MAX_START_NODES).contains(nodes))
+                .unwrap_or(DEFAULT_NODES),
+            seed: number("seed").unwrap_or_else(random_seed),
             speed: speed.map(Speed::new),
             paused: get("paused").is_some_and(|value| value != "0" && value != "false"),
         }

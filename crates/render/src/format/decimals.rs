@@ -2,42 +2,49 @@
 
 use std::fmt;
 
-/// A coordinate or a length, with the requested precision, or else up to three decimals. The exact
-/// formatting of `f64` would add 17 kB to the page's first download.
+/// Displays a coordinate or a length with the requested precision, or else with up to three decimal
+/// places. It uses integers, because formatting an `f64` would add 17 kB to the first download.
 #[derive(Clone, Copy, Debug)]
 pub struct Fixed(pub f64);
 
 impl fmt::Display for Fixed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let power_of_ten = |exponent| (0..exponent).fold(1_u64, |power, _| 10 * power);
         let mut places = f.precision().unwrap_or(3);
-        let unit = |places| (0..places).fold(1_u64, |unit, _| 10 * unit);
-        let mut scaled = (self.0.abs() * unit(places) as f64).round() as u64;
+        let mut scaled = (self.0.abs() * power_of_ten(places) as f64).round() as u64;
+
+        // Drop trailing zeros, unless the caller asked for a precision.
         while f.precision().is_none() && places > 0 && scaled.is_multiple_of(10) {
-            (scaled, places) = (scaled / 10, places - 1);
+            scaled /= 10;
+            places -= 1;
         }
+
+        // A negative number that rounds to zero has no sign.
         let sign = if self.0 < 0.0 && scaled > 0 { "-" } else { "" };
-        let (whole, rest) = (scaled / unit(places), scaled % unit(places));
+        let whole = scaled / power_of_ten(places);
+        let fraction = scaled % power_of_ten(places);
         match places {
             0 => write!(f, "{sign}{whole}"),
-            _ => write!(f, "{sign}{whole}.{rest:0places$}"),
+            _ => write!(f, "{sign}{whole}.{fraction:0places$}"),
         }
     }
 }
 
-/// Formats thousandths: `0.03`, `12.5`, `120`.
+/// Formats a number that's given in thousandths, as in `0.03`, `12.5`, or `120`. It's rounded to
+/// two decimal places, which are dropped from 100 up.
 pub fn decimal(thousandths: u64) -> String {
     let hundredths = (thousandths + 5) / 10;
-    let (whole, rest) = (hundredths / 100, hundredths % 100);
-    if whole >= 100 || rest == 0 {
+    let (whole, fraction) = (hundredths / 100, hundredths % 100);
+    if whole >= 100 || fraction == 0 {
         return whole.to_string();
     }
-    let decimals = format!("{rest:02}");
+    let decimals = format!("{fraction:02}");
     format!("{whole}.{}", decimals.trim_end_matches('0'))
 }
 
-/// Formats a fraction as a CSS percentage.
-pub fn percent(part: u64, of: u64) -> String {
-    format!("{}.{}%", part * 100 / of, part * 1_000 / of % 10)
+/// Formats `part / total` as a CSS percentage with one decimal place, rounded down.
+pub fn percent(part: u64, total: u64) -> String {
+    format!("{}.{}%", part * 100 / total, part * 1_000 / total % 10)
 }
 
 #[cfg(test)]

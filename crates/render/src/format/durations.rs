@@ -2,7 +2,8 @@
 
 use kvorum_determinism::time::Duration;
 
-/// `250 µs`, `6.2 ms`, `120 ms`, `3.0 s`.
+/// Formats a duration in a unit that suits its size, as in `250 µs`, `6.2 ms`, `120 ms`, or
+/// `3.0 s`. Further digits are dropped rather than rounded.
 pub fn span(span: Duration) -> String {
     match span.as_micros() {
         0 => "0 ms".to_string(),
@@ -13,23 +14,24 @@ pub fn span(span: Duration) -> String {
     }
 }
 
-/// `10–20 ms`, `2 ms`.
+/// Formats a range of latencies as in `10–20 ms`, or as in `2 ms` if both ends are the same.
 pub fn latency_words((min, max): (Duration, Duration)) -> String {
     if min == max { millis(max) } else { format!("{}–{}", number_of_millis(min), millis(max)) }
 }
 
-/// `2 ms`, `2.5 ms`.
+/// Formats a duration in milliseconds, as in `2 ms` or `2.5 ms`.
 pub fn millis(span: Duration) -> String {
     format!("{} ms", number_of_millis(span))
 }
 
-/// `2`, `2.5`.
+/// The number of milliseconds, with at most one decimal place and no unit.
 fn number_of_millis(span: Duration) -> String {
-    let (whole, rest) = (span.as_millis(), span.as_micros() % 1_000 / 100);
-    if rest == 0 { whole.to_string() } else { format!("{whole}.{rest}") }
+    let whole = span.as_millis();
+    let tenths = span.as_micros() % 1_000 / 100;
+    if tenths == 0 { whole.to_string() } else { format!("{whole}.{tenths}") }
 }
 
-/// Formats a power of ten: `10 µs`, `100 ms`, `1 s`.
+/// Formats a power of ten for a logarithmic axis, as in `10 µs`, `100 ms`, or `1 s`.
 pub fn round_span(span: Duration) -> String {
     match span.as_micros() {
         micros @ 0..1_000 => format!("{micros} µs"),

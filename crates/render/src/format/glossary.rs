@@ -12,6 +12,7 @@ pub struct Entry {
     /// Its other forms, in lowercase. A term with capital letters must list its lowercase spelling
     /// here, because texts are searched in lowercase.
     pub forms: &'static [&'static str],
+    /// The definition.
     pub line: &'static str,
 }
 
@@ -421,8 +422,8 @@ pub fn entry_of(word: &str) -> Option<&'static Entry> {
     unsorted_entries().find(|entry| entry.word == word || entry.forms.contains(&word))
 }
 
-/// The first occurrence of each glossary word in a text, in any of its forms: the byte range, and
-/// the entry. A word doesn't count when it's part of a longer term, like “quorum” in
+/// Finds the first occurrence of each glossary term in `text`, in any of its forms, and returns its
+/// byte range and its entry. A word doesn't count when it's part of a longer term, like “quorum” in
 /// “check-quorum.”
 pub fn words_in(text: &str) -> Vec<(Range<usize>, &'static Entry)> {
     let lower = text.to_ascii_lowercase();
@@ -432,14 +433,17 @@ pub fn words_in(text: &str) -> Vec<(Range<usize>, &'static Entry)> {
             matches.extend(occurrences(&lower, form).map(|range| (range, entry)));
         }
     }
+
+    // Of the matches that start together, the longest comes first and hides the others.
     tiny_sort::stable::sort_by_key(&mut matches, |(range, _)| (range.start, Reverse(range.end)));
     let mut found: Vec<(Range<usize>, &'static Entry)> = Vec::new();
-    let mut end = 0;
+    let mut previous_end = 0;
     for (range, entry) in matches {
-        if range.start < end {
+        if range.start < previous_end {
             continue;
         }
-        end = range.end;
+        previous_end = range.end;
+
         if found.iter().all(|(_, earlier)| earlier.word != entry.word) {
             found.push((range, entry));
         }
@@ -447,11 +451,11 @@ pub fn words_in(text: &str) -> Vec<(Range<usize>, &'static Entry)> {
     found
 }
 
-/// The places where this word occurs by itself, and not as a part of another.
+/// The byte ranges where `word` occurs as a whole word, rather than as part of a longer one.
 fn occurrences<'a>(text: &'a str, word: &'a str) -> impl Iterator<Item = Range<usize>> {
     let ranges = text.match_indices(word).map(move |(at, _)| at..at + word.len());
-    ranges.filter(move |at: &Range<usize>| {
-        let letter = char::is_alphanumeric;
-        !text[..at.start].ends_with(letter) && !text[at.end..].starts_with(letter)
+    ranges.filter(move |range: &Range<usize>| {
+        !text[..range.start].ends_with(char::is_alphanumeric)
+            && !text[range.end..].starts_with(char::is_alphanumeric)
     })
 }

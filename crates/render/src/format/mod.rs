@@ -1,5 +1,5 @@
-//! Formats numbers, times and states, and parses the page's URL parameters. Uses no browser, so it
-//! is built and tested natively too.
+//! Formats numbers, times, and node states as text, and parses the app's URL parameters. None of
+//! this needs a browser, so it's also built and tested natively.
 
 pub mod address;
 pub mod clock;

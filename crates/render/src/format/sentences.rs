@@ -5,17 +5,18 @@ use std::ops::Range;
 use kvorum_playground::view::{close_quote, excerpt};
 use kvorum_raft::NodeId;
 
-/// Turns an error message into a sentence, with a capital and a period.
+/// Turns an error message into a sentence, by capitalizing it and adding a period if needed.
 pub fn sentence(text: &str) -> String {
-    let mut letters = text.chars();
-    let Some(first) = letters.next() else {
+    let mut chars = text.chars();
+    let Some(first) = chars.next() else {
         return String::new();
     };
-    // A node's name stays as it is.
-    let is_name = first == 'n' && text[1..].starts_with(|next: char| next.is_ascii_digit());
-    let first = if is_name { first } else { first.to_ascii_uppercase() };
+    // A node's name, such as `n1`, is never capitalized.
+    let starts_with_node =
+        first == 'n' && text[1..].starts_with(|next: char| next.is_ascii_digit());
+    let first = if starts_with_node { first } else { first.to_ascii_uppercase() };
     let end = if text.ends_with(['.', '!', '?']) { "" } else { "." };
-    format!("{first}{}{end}", letters.as_str())
+    format!("{first}{}{end}", chars.as_str())
 }
 
 /// A piece of a sentence. Node names and code are highlighted.
@@ -26,78 +27,85 @@ pub enum Piece<'a> {
     Code(&'a str),
 }
 
-/// Truncates long commands and values (in backticks), for places with little room.
+/// Truncates long commands and values, which are written in backticks, for places with little room.
 pub fn brief(text: &str) -> String {
     const MAX_CODE_CHARS: usize = 60;
-    let part = |(number, part): (usize, &str)| {
-        if number % 2 == 1 { close_quote(excerpt(&part, MAX_CODE_CHARS)) } else { part.to_string() }
+
+    let shorten_code = |(index, part): (usize, &str)| {
+        let is_code = index % 2 == 1;
+        if is_code { close_quote(excerpt(&part, MAX_CODE_CHARS)) } else { part.to_string() }
     };
-    text.split('`').enumerate().map(part).collect::<Vec<_>>().join("`")
+    text.split('`').enumerate().map(shorten_code).collect::<Vec<_>>().join("`")
 }
 
-/// Leaves out the middle of a sentence or a command that a large value has made too long for a
-/// panel. An answer has its value without quotes, so the value itself can't be told from the rest.
+/// Removes the middle of a sentence or command that a large value has made too long for a panel.
+/// It can't shorten just the value, because a response doesn't put its value in quotes.
 pub fn abridged(text: &str) -> String {
     const MAX_BYTES: usize = 600;
     const HEAD_BYTES: usize = 70;
     const TAIL_BYTES: usize = 40;
+
     if text.len() <= MAX_BYTES {
         return text.to_string();
     }
-    let from = text.floor_char_boundary(HEAD_BYTES);
-    let to = text.floor_char_boundary(text.len() - TAIL_BYTES);
-    // Code that begins or ends in the gap keeps both of its backticks.
-    let backticks = text[from..to].bytes().filter(|byte| *byte == b'`').count();
+
+    let gap_start = text.floor_char_boundary(HEAD_BYTES);
+    let gap_end = text.floor_char_boundary(text.len() - TAIL_BYTES);
+    // If the gap removes one backtick of a pair, put it back so that the rest still match up.
+    let backticks = text[gap_start..gap_end].bytes().filter(|byte| *byte == b'`').count();
     let gap = if backticks % 2 == 1 { "…`" } else { "…" };
-    format!("{}{gap}{}", &text[..from], &text[to..])
+    format!("{}{gap}{}", &text[..gap_start], &text[gap_end..])
 }
 
-/// Cuts a sentence into pieces.
+/// Splits a sentence into plain text, node names, and the code between backticks.
 pub fn pieces(text: &str) -> Vec<Piece<'_>> {
     let mut pieces = Vec::new();
-    for (number, part) in text.split('`').enumerate() {
-        if number % 2 == 1 {
+    for (index, part) in text.split('`').enumerate() {
+        let is_code = index % 2 == 1;
+        if is_code {
             pieces.push(Piece::Code(part));
         } else {
-            name_nodes(part, &mut pieces);
+            split_at_node_names(part, &mut pieces);
         }
     }
     pieces
 }
 
-/// The nodes that a sentence names, in its order.
+/// The nodes that a sentence mentions outside of backticks, in the order that they appear.
 pub fn nodes_in(text: &str) -> Vec<NodeId> {
-    let number = |piece| match piece {
+    let node_id = |piece| match piece {
         Piece::Node(name) => name[1..].parse().ok().map(NodeId),
         Piece::Plain(_) | Piece::Code(_) => None,
     };
-    pieces(text).into_iter().filter_map(number).collect()
+    pieces(text).into_iter().filter_map(node_id).collect()
 }
 
-fn name_nodes<'a>(text: &'a str, pieces: &mut Vec<Piece<'a>>) {
-    let mut plain = 0;
-    let mut word_starts = true;
-    for (at, letter) in text.char_indices() {
-        if letter == 'n' && word_starts {
-            let digits = text[at + 1..].chars().take_while(char::is_ascii_digit).count();
-            let end = at + 1 + digits;
-            let ends_there = !text[end..].starts_with(char::is_alphanumeric);
-            if digits > 0 && ends_there {
-                pieces.push(Piece::Plain(&text[plain..at]));
-                pieces.push(Piece::Node(&text[at..end]));
-                plain = end;
+/// Appends `text` to `pieces`, with a separate piece for each node name. A node name is a whole
+/// word that consists of `n` and a number.
+fn split_at_node_names<'a>(text: &'a str, pieces: &mut Vec<Piece<'a>>) {
+    let mut plain_start = 0;
+    let mut is_word_start = true;
+    for (start, character) in text.char_indices() {
+        if character == 'n' && is_word_start {
+            let digits = text[start + 1..].chars().take_while(char::is_ascii_digit).count();
+            let end = start + 1 + digits;
+            let is_word_end = !text[end..].starts_with(char::is_alphanumeric);
+            if digits > 0 && is_word_end {
+                pieces.push(Piece::Plain(&text[plain_start..start]));
+                pieces.push(Piece::Node(&text[start..end]));
+                plain_start = end;
             }
         }
-        word_starts = !letter.is_alphanumeric();
+        is_word_start = !character.is_alphanumeric();
     }
-    pieces.push(Piece::Plain(&text[plain..]));
+    pieces.push(Piece::Plain(&text[plain_start..]));
 }
 
-/// The byte ranges at which `sought`, which must be lowercase, occurs in a text.
-pub fn find_matches(text: &str, sought: &str) -> Vec<Range<usize>> {
-    // Lowercase only ASCII letters, so that byte offsets stay the same.
+/// The byte ranges where `query` occurs in `text`, ignoring ASCII case. `query` must be lowercase.
+pub fn find_matches(text: &str, query: &str) -> Vec<Range<usize>> {
+    // Lowercase only ASCII chars, so that byte offsets stay the same.
     let text = text.to_ascii_lowercase();
-    text.match_indices(sought).map(|(at, part)| at..at + part.len()).collect()
+    text.match_indices(query).map(|(at, part)| at..at + part.len()).collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The page's words for roles, for the safety of an entry and for the sides of a partition.
+//! The labels that the app and its exports use for nodes, log entries, messages, and partitions.
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::view::{
@@ -8,7 +8,7 @@ use kvorum_playground::view::{
 use kvorum_raft::{Config, NodeId, Rule, Rules, majority};
 use kvorum_sim::cluster::{Obstacle, ObstacleKind};
 
-/// The kinds of messages, as legends and tables name them.
+/// The description of each kind of message, for legends and tables.
 pub const MESSAGES: [(Shape, &str); 13] = [
     (Shape::Heartbeat, "A heartbeat from the leader"),
     (Shape::Append, "New log entries"),
@@ -25,7 +25,7 @@ pub const MESSAGES: [(Shape, &str); 13] = [
     (Shape::Message, "A message from your own program"),
 ];
 
-/// The role in words.
+/// Describes a node's role and status, as in `Leader`, `Candidate: 2/5`, or `Paused · follower`.
 pub fn role_words(node: &NodeView) -> String {
     let role = node.role.map_or("Down".to_string(), |role| role.to_string());
     match (node.status, votes_and_voters(node)) {
@@ -35,12 +35,12 @@ pub fn role_words(node: &NodeView) -> String {
         (Status::Paused, _) => format!("Paused · {}", role.to_ascii_lowercase()),
         (Status::Running, Some((votes, voters))) => format!("{role}: {votes}/{voters}"),
         (Status::Running, _) if is_unreachable(node) => "Unreachable".to_string(),
-        (Status::Running, _) if answers_without_role(node) => "Running".to_string(),
+        (Status::Running, _) if responds_without_role(node) => "Running".to_string(),
         (Status::Running, _) => role,
     }
 }
 
-/// The words that replace the role of a running node that is no member.
+/// The label to show instead of the role if a node is running but isn't a member of the cluster.
 pub fn outsider_words(node: &NodeView, membership: Membership) -> Option<&'static str> {
     match (node.status, membership) {
         (Status::Running, Membership::NotJoined) => Some("Not joined"),
@@ -49,27 +49,32 @@ pub fn outsider_words(node: &NodeView, membership: Membership) -> Option<&'stati
     }
 }
 
-/// A candidate's votes among all voters: `2 of 5`. In a joint configuration they are those of one
-/// half.
+/// Formats a candidate's votes out of all voters, as in `2 of 5`. In a joint configuration, this
+/// counts only one of its halves.
 pub fn vote_count(node: &NodeView) -> Option<String> {
     votes_and_voters(node).map(|(votes, voters)| format!("{votes} of {voters}"))
 }
 
+/// The number of votes that a candidate has, and the number of voters. Returns `None` for a node
+/// that isn't a candidate.
 pub(crate) fn votes_and_voters(node: &NodeView) -> Option<(usize, usize)> {
     let (votes, needed) = node.votes?;
+
+    // The view says only how many votes are needed, so find the voters with that majority. If there
+    // are none, assume the smallest cluster that has it.
     let mut halves = node.config.iter().flat_map(Config::halves);
     let voters = halves.find(|half| majority(half) == needed);
     Some((votes, voters.map_or((2 * needed).saturating_sub(1), <[_]>::len)))
 }
 
-/// The status of an etcd member without a leader does not say whether it is a follower or a
-/// candidate.
-fn answers_without_role(node: &NodeView) -> bool {
+/// Whether a real node responds but doesn't report its role. For example, an etcd member that has
+/// no leader doesn't say whether it's a follower or a candidate.
+fn responds_without_role(node: &NodeView) -> bool {
     let has_address = node.process.as_ref().is_some_and(|process| !process.url.is_empty());
     has_address && node.role == Some(RoleView::Unknown) && node.failure.is_none()
 }
 
-/// Whether a member of a real cluster is asked, and does not answer.
+/// Whether Kvorum polls this member of a real cluster but gets no response.
 fn is_unreachable(node: &NodeView) -> bool {
     node.role == Some(RoleView::Unknown) && node.failure.is_some() && !is_unasked(node)
 }
@@ -91,7 +96,7 @@ pub fn safety_key(safety: Safety) -> &'static str {
     }
 }
 
-/// How safe an entry is, in words.
+/// Describes whether an entry is committed, and if not, where it's stored.
 pub fn safety_words(safety: Safety) -> &'static str {
     match safety {
         Safety::Committed => "committed",
@@ -101,7 +106,7 @@ pub fn safety_words(safety: Safety) -> &'static str {
     }
 }
 
-/// The text that replaces a log without entries.
+/// Explains why a node has no log entries to show.
 pub fn empty_log_words(node: &NodeView) -> &'static str {
     match node.status {
         _ if node.process.as_ref().is_some_and(|process| !process.has_wire) => "entries unknown",
@@ -112,38 +117,40 @@ pub fn empty_log_words(node: &NodeView) -> &'static str {
     }
 }
 
-/// The text that replaces the logs of a cluster without any.
+/// Shown instead of the logs if no node has one.
 pub const NO_LOGS: &str = "No node has a log. To show one, a program keeps a list of entries of the \
     form `{ term, … }` in its `log` field.";
 
-/// The same for a real cluster.
+/// Shown instead of the logs of a real cluster until Kvorum has seen an entry.
 pub const NO_LOGS_SEEN: &str = "Kvorum hasn't seen any entries. It reads them from the messages that \
     the nodes exchange, as long as those look like Raft messages.";
 
-/// The text beside a log: the role of the node, or the leader's `match_index` and `next_index` for
-/// it.
+/// The label beside a node's log. `follower` is the leader's `(match_index, next_index)` for the
+/// node. Without it, the label shows the node's status, unless the node is the leader.
 pub fn log_words(node: &NodeView, follower: Option<(u64, u64)>) -> String {
     match follower {
         _ if node.role == Some(RoleView::Leader) => "leader".to_string(),
-        Some((matches, next)) => format!("match {matches}, next {next}"),
+        Some((match_index, next_index)) => format!("match {match_index}, next {next_index}"),
         None => node.status.to_string(),
     }
 }
 
-/// A heading for the committed data: `Committed data`, `Committed data · n3 lags`.
+/// The heading for the committed data. It mentions the nodes that differ from the data or lag
+/// behind it, as in `Committed data · n3 lags`.
 pub fn committed_words(committed: Option<&CommittedData>) -> String {
     let Some(CommittedData { lagging, differing, len, .. }) = committed else {
         return "All nodes are down".to_string();
     };
     if *len == 0 && differing.is_empty() {
-        // A node that lags behind an empty store misses no data.
+        // The store is empty, so a node that lags isn't missing any data.
         return "Committed data".to_string();
     }
-    let phrase = |nodes: &[NodeId], one: &str, many: &str| match nodes {
+
+    let phrase = |nodes: &[NodeId], singular: &str, plural: &str| match nodes {
         [] => String::new(),
-        [node] => format!(" · {node} {one}"),
-        [first, second] => format!(" · {first} {second} {many}"),
-        nodes => format!(" · {} {many}", counted(nodes.len() as u64, "node", "nodes")),
+        [node] => format!(" · {node} {singular}"),
+        [first, second] => format!(" · {first} {second} {plural}"),
+        nodes => format!(" · {} {plural}", counted(nodes.len() as u64, "node", "nodes")),
     };
     format!(
         "Committed data{}{}",
@@ -162,7 +169,7 @@ pub fn quorum_size(summary: &Summary, rules: Rules) -> usize {
     summary.quorum
 }
 
-/// The reason why a node is blocked, for its card.
+/// Explains why a node can't make progress, briefly enough to fit on its card.
 pub fn blocked_words(on: &BlockedOn) -> String {
     match on {
         BlockedOn::Disk(DiskWaiter::OwnVote | DiskWaiter::Vote(_)) => "saving its vote".to_string(),
@@ -172,6 +179,7 @@ pub fn blocked_words(on: &BlockedOn) -> String {
         BlockedOn::LostEntries { leader, .. } => format!("lost entries {leader} expects"),
         BlockedOn::Unheard { leader } => format!("can't reach {leader}"),
         BlockedOn::Copies { .. } if on.awaits_write() => "waiting for a write".to_string(),
+        // Don't blame the network if some of the nodes that aren't helping can be reached.
         BlockedOn::Votes { in_reach, others } if others.iter().any(is_reachable) => {
             let needed = in_reach.half_that_lacks_most().needed;
             format!("can't get {}", counted(needed as u64, "vote", "votes"))
@@ -188,14 +196,15 @@ pub fn blocked_words(on: &BlockedOn) -> String {
     }
 }
 
-/// Whether these nodes are running and connected, so that something else keeps them from helping.
+/// Whether the nodes behind an obstacle are running and connected, so that something other than a
+/// crash or the network keeps them from helping.
 fn is_reachable(obstacle: &Obstacle) -> bool {
     use ObstacleKind::{Disk, Hears, Leads, Lost, NewerLog};
 
     matches!(obstacle.kind, Disk | Lost | Leads | Hears(_) | NewerLog)
 }
 
-/// `A` for the first side.
-pub fn side_letter(number: usize) -> char {
-    u8::try_from(number).ok().and_then(|number| b'A'.checked_add(number)).map_or('?', char::from)
+/// The letter that names a side of a partition, starting with `A` for index 0.
+pub fn side_letter(index: usize) -> char {
+    u8::try_from(index).ok().and_then(|index| b'A'.checked_add(index)).map_or('?', char::from)
 }
