@@ -2,7 +2,7 @@
 
 use kvorum_determinism::time::{Duration, Time};
 
-/// The spans of time that can be shown.
+/// The spans of time that can be shown, from shortest to longest.
 pub const SPANS: [Duration; 13] = [
     Duration::from_millis(20),
     Duration::from_millis(50),
@@ -19,10 +19,10 @@ pub const SPANS: [Duration; 13] = [
     Duration::from_secs(200),
 ];
 
-/// The next span when zooming in or out, if there is one.
-pub fn zoomed(span: Duration, closer: bool) -> Option<Duration> {
+/// The next shorter span if `zoom_in` is true, or else the next longer one, if there is one.
+pub fn zoomed(span: Duration, zoom_in: bool) -> Option<Duration> {
     let mut spans = SPANS.iter().copied();
-    if closer { spans.rfind(|other| *other < span) } else { spans.find(|other| *other > span) }
+    if zoom_in { spans.rfind(|other| *other < span) } else { spans.find(|other| *other > span) }
 }
 
 /// Maps time to x coordinates. The right edge is `now`.

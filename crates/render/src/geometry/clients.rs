@@ -20,7 +20,7 @@ const FULL_WIDTH: f64 = 328.0;
 const FULL_STALE_WIDTH: f64 = 460.0;
 
 /// The height of a client with three lines of text, and the widths to try for it.
-const TALL: f64 = 68.0;
+const TALL_HEIGHT: f64 = 68.0;
 const TALL_WIDTHS: [f64; 4] = [260.0, 214.0, 166.0, 136.0];
 
 /// What the clients need room for.
@@ -52,7 +52,7 @@ impl Lines {
             Self::One
         } else if place.width >= MIN_WIDTH_FOR_ONE_LINE {
             if is_stale { Self::MissedWriteBelow } else { Self::One }
-        } else if is_stale && place.height >= TALL {
+        } else if is_stale && place.height >= TALL_HEIGHT {
             Self::Three
         } else {
             Self::ResponseBelow
@@ -96,7 +96,7 @@ pub fn with_large_clients(layout: &Layout, needs: ClientNeeds) -> Layout {
     let tall_places = TALL_WIDTHS
         .into_iter()
         .filter(|tall_width| needs_third_line && *tall_width <= width)
-        .map(|tall_width| places(tall_width, TALL))
+        .map(|tall_width| places(tall_width, TALL_HEIGHT))
         .find(is_clear_of_cards);
 
     let [you, others] = tall_places.unwrap_or_else(|| places(width, frame.control_height));

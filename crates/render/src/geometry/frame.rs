@@ -8,7 +8,7 @@ use crate::geometry::layout::Rect;
 /// A view of up to this width is laid out for a phone.
 const MAX_PHONE_WIDTH: f64 = 520.0;
 
-/// A lower view is probably on a phone that's held sideways.
+/// A view that's shorter than this is probably on a phone that's held sideways.
 const MIN_HEIGHT_FOR_WIDE_MARGIN: f64 = 250.0;
 
 /// The size of a cluster view, and the distances that suit it.

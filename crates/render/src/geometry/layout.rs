@@ -1,9 +1,10 @@
-//! The layout of the stage: cards on a ring, above a row of buttons and clients (`frame.rs`).
+//! The layout of the cluster view: a ring of cards above a row of buttons and clients (`frame.rs`).
 //!
-//! Plain geometry in CSS pixels: it tries card sizes from large to small until nothing overlaps
-//! and, for a few nodes on a wide stage, until messages have room between the cards. It
-//! deliberately knows neither the cluster's state nor the DOM, so that a card moves only because
-//! the stage or the number of nodes changed. The one exception is a partition (`sides.rs`).
+//! It tries card sizes from large to small until nothing overlaps. For a few nodes in a wide view,
+//! it keeps going until messages have room between the cards. All lengths are in CSS pixels.
+//!
+//! The layout deliberately ignores the cluster's state and the DOM, so that a card moves only when
+//! the view is resized or the number of nodes changes. The exception is a partition (`sides.rs`).
 //!
 //! Up to 51 cards are on a ring, or in rows where the ring would be too small.
 //! `assets/startup/picture.js` repeats this for five cards, and a test compares the two.
@@ -46,16 +47,16 @@ impl Density {
     }
 }
 
-/// The positions of everything on the stage.
+/// The positions of everything in the cluster view.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Layout {
     pub width: f64,
     pub height: f64,
     pub density: Density,
     pub nodes: SortedMap<NodeId, Rect>,
-    /// The middle of the stage. Nothing is drawn there, so it has no size.
+    /// The middle of the view. Nothing is drawn there, so it has no size.
     pub centre: Rect,
-    /// Always 0: the cards show the data.
+    /// Always 0. It's kept for users of the library.
     pub centre_rows: usize,
     /// Whether the cards are in rows. Paths then cross other cards, so messages are drawn on top.
     pub in_rows: bool,
@@ -74,37 +75,49 @@ enum Spacing {
     Tight,
 }
 
-/// A card size: width, height, minimum gap between cards, and density.
-pub(super) type Size = (f64, f64, f64, Density);
+#[derive(Clone, Copy)]
+pub(super) struct CardSize {
+    pub(super) width: f64,
+    pub(super) height: f64,
+    /// The minimum distance between two cards.
+    pub(super) gap: f64,
+    pub(super) density: Density,
+}
+
+impl CardSize {
+    const fn new(width: f64, height: f64, gap: f64, density: Density) -> Self {
+        Self { width, height, gap, density }
+    }
+}
 
 /// Card sizes to try, the best first. A full or narrow card is as high as its head, its rows of
 /// keys and its log.
-pub(super) const SIZES: [Size; 22] = [
-    (280.0, 158.0, 30.0, Density::Full),
-    (256.0, 132.0, 30.0, Density::Full),
-    (232.0, 130.0, 24.0, Density::Full),
-    (256.0, 108.0, 24.0, Density::Full),
-    (232.0, 106.0, 20.0, Density::Full),
-    (216.0, 104.0, 16.0, Density::Full),
-    (200.0, 104.0, 12.0, Density::Full),
-    (172.0, 116.0, 10.0, Density::Narrow),
-    (128.0, 116.0, 8.0, Density::Narrow),
-    (172.0, 96.0, 8.0, Density::Narrow),
-    (152.0, 96.0, 8.0, Density::Narrow),
-    (128.0, 96.0, 8.0, Density::Narrow),
-    (112.0, 84.0, 8.0, Density::Brief),
-    (100.0, 80.0, 8.0, Density::Brief),
-    (80.0, 70.0, 5.0, Density::Brief),
-    (112.0, 60.0, 8.0, Density::Compact),
-    (100.0, 56.0, 8.0, Density::Compact),
-    (84.0, 50.0, 6.0, Density::Compact),
-    (68.0, 46.0, 5.0, Density::Compact),
-    (60.0, 44.0, 4.0, Density::Compact),
-    (54.0, 40.0, 4.0, Density::Compact),
-    (44.0, 30.0, 2.0, Density::Compact),
+pub(super) const SIZES: [CardSize; 22] = [
+    CardSize::new(280.0, 158.0, 30.0, Density::Full),
+    CardSize::new(256.0, 132.0, 30.0, Density::Full),
+    CardSize::new(232.0, 130.0, 24.0, Density::Full),
+    CardSize::new(256.0, 108.0, 24.0, Density::Full),
+    CardSize::new(232.0, 106.0, 20.0, Density::Full),
+    CardSize::new(216.0, 104.0, 16.0, Density::Full),
+    CardSize::new(200.0, 104.0, 12.0, Density::Full),
+    CardSize::new(172.0, 116.0, 10.0, Density::Narrow),
+    CardSize::new(128.0, 116.0, 8.0, Density::Narrow),
+    CardSize::new(172.0, 96.0, 8.0, Density::Narrow),
+    CardSize::new(152.0, 96.0, 8.0, Density::Narrow),
+    CardSize::new(128.0, 96.0, 8.0, Density::Narrow),
+    CardSize::new(112.0, 84.0, 8.0, Density::Brief),
+    CardSize::new(100.0, 80.0, 8.0, Density::Brief),
+    CardSize::new(80.0, 70.0, 5.0, Density::Brief),
+    CardSize::new(112.0, 60.0, 8.0, Density::Compact),
+    CardSize::new(100.0, 56.0, 8.0, Density::Compact),
+    CardSize::new(84.0, 50.0, 6.0, Density::Compact),
+    CardSize::new(68.0, 46.0, 5.0, Density::Compact),
+    CardSize::new(60.0, 44.0, 4.0, Density::Compact),
+    CardSize::new(54.0, 40.0, 4.0, Density::Compact),
+    CardSize::new(44.0, 30.0, 2.0, Density::Compact),
 ];
 
-/// A card with more than one row of keys is at most this share of the stage's height.
+/// A card with more than one row of keys is at most this share of the view's height.
 const MAX_HEIGHT_SHARE: f64 = 0.21;
 pub(crate) const MAX_ONE_ROW_HEIGHT: f64 = 108.0;
 
@@ -114,15 +127,21 @@ pub(super) const READABLE_WIDTH: f64 = 216.0;
 /// On a phone, wider cards would leave messages no room between the two sides of the ring.
 const MAX_PHONE_CARD_WIDTH: f64 = 128.0;
 
+/// Cards that are this narrow are never put on a ring, only in rows.
+const TOO_NARROW_FOR_RING: f64 = 50.0;
+
+/// The shapes to try for a ring, from an ellipse to almost a rectangle. See [`Curve`].
+const RING_POWERS: [f64; 4] = [2.0, 2.6, 3.6, 6.0];
+
 /// The most nodes whose cards may have a log and buttons.
 const MAX_FULL_CARDS: usize = 15;
 
 /// The length of the shortest path on which a message can be followed.
 pub(super) const MIN_PATH: f64 = 80.0;
 
-/// The widest card on a roomy ring, as a share of the stage's width. Wider ones leave no straight
+/// The widest card on a roomy ring, as a share of the view's width. Wider ones leave no straight
 /// line for a cut.
-const MAX_SHARE: f64 = 0.3;
+const MAX_WIDTH_SHARE: f64 = 0.3;
 
 /// The distance between the ends of a message's path and the cards.
 pub(super) const SIGN_ROOM: f64 = 6.0;
@@ -170,7 +189,7 @@ impl Rect {
             && (self.y - other.y).abs() < (self.height + other.height) / 2.0 + gap
     }
 
-    /// Where the line to a point leaves the rectangle, `pad` outside of it.
+    /// Where the line from the center to a point leaves the rectangle, once that's grown by `pad`.
     pub fn edge_towards(&self, x: f64, y: f64, pad: f64) -> (f64, f64) {
         let (dx, dy) = (x - self.x, y - self.y);
         let (half_width, half_height) = (self.width / 2.0 + pad, self.height / 2.0 + pad);
@@ -180,14 +199,14 @@ impl Rect {
         (self.x + dx * part, self.y + dy * part)
     }
 
-    /// The length of the line between the middles of two rectangles that is more than `pad` outside
-    /// of both. It is negative if they overlap.
+    /// The gap between two rectangles that are grown by `pad`, measured along the line between
+    /// their centers. It's negative if they overlap.
     pub(super) fn distance_to(&self, other: &Self, pad: f64) -> f64 {
         let (dx, dy) = ((self.x - other.x).abs(), (self.y - other.y).abs());
-        let inside = |rect: &Self| {
+        let share_inside = |rect: &Self| {
             ((rect.width / 2.0 + pad) / dx).min((rect.height / 2.0 + pad) / dy).min(1.0)
         };
-        (dx * dx + dy * dy).sqrt() * (1.0 - inside(self) - inside(other))
+        (dx * dx + dy * dy).sqrt() * (1.0 - share_inside(self) - share_inside(other))
     }
 
     /// Whether it contains a point.
@@ -197,10 +216,10 @@ impl Rect {
 }
 
 impl Layout {
-    /// The best layout for these nodes on a stage of this size.
+    /// The best layout for these nodes in a view of this size.
     pub fn new(width: f64, height: f64, nodes: &[NodeId]) -> Self {
-        let highest = MAX_ONE_ROW_HEIGHT.max(height * MAX_HEIGHT_SHARE);
-        Self::with_sizes(width, height, nodes, &|size| size.1 <= highest, 0.0)
+        let max_height = MAX_ONE_ROW_HEIGHT.max(height * MAX_HEIGHT_SHARE);
+        Self::with_sizes(width, height, nodes, &|size| size.height <= max_height, 0.0)
     }
 
     /// The best layout with one of the allowed card sizes. To give messages room, cards may shrink
@@ -209,41 +228,45 @@ impl Layout {
         width: f64,
         height: f64,
         nodes: &[NodeId],
-        is_allowed: &dyn Fn(&Size) -> bool,
+        is_allowed: &dyn Fn(&CardSize) -> bool,
         min_roomy_width: f64,
     ) -> Self {
         let frame = Frame::new(width.max(180.0), height.max(172.0));
         let is_few = nodes.len() <= MAX_FULL_CARDS;
         let has_two_columns = frame.is_phone && nodes.len() > 2;
-        let is_suitable = move |size: &&Size| {
+        let is_suitable = move |size: &&CardSize| {
             is_allowed(size)
-                && (is_few || size.3 == Density::Compact)
-                && (!has_two_columns || size.0 <= MAX_PHONE_CARD_WIDTH)
+                && (is_few || size.density == Density::Compact)
+                && (!has_two_columns || size.width <= MAX_PHONE_CARD_WIDTH)
         };
         let sizes = || SIZES.iter().filter(is_suitable).copied();
 
-        let curves = [2.0, 2.6, 3.6, 6.0].map(Curve::new);
-        let ring = |size| {
+        let curves = RING_POWERS.map(Curve::new);
+        let tight_ring = |size| {
             Self::columns(frame, nodes, size)
                 .or_else(|| Self::ring(frame, nodes, size, &curves, Spacing::Tight))
         };
         let wants_room = nodes.len() <= MAX_NODES_WITH_ROOM && !frame.is_phone;
+        let max_roomy_width = frame.width * MAX_WIDTH_SHARE;
         let roomy_ring = |spacing| {
             sizes()
-                .filter(|size| wants_room && !size.3.is_small())
-                .filter(|size| size.0 >= min_roomy_width && size.0 <= frame.width * MAX_SHARE)
+                .filter(|size| wants_room && !size.density.is_small())
+                .filter(|size| size.width >= min_roomy_width && size.width <= max_roomy_width)
                 .find_map(|size| Self::ring(frame, nodes, size, &curves, spacing))
         };
 
-        // Prefer a ring, where few paths cross a card. If the stage is too small, as on a phone,
-        // use rows.
+        // Prefer a ring, where few paths cross a card, and which leaves room for messages.
         roomy_ring(Spacing::RoomForAll)
             .or_else(|| roomy_ring(Spacing::RoomBetweenCards))
+            // Give up that room before making the cards narrower than `min_roomy_width`.
             .or_else(|| {
-                let size = sizes().find(|size| (size.0 - min_roomy_width).abs() < 1.0)?;
-                Self::horseshoe(frame, nodes, size).or_else(|| ring(size))
+                let size = sizes().find(|size| (size.width - min_roomy_width).abs() < 1.0)?;
+                Self::horseshoe(frame, nodes, size).or_else(|| tight_ring(size))
             })
-            .or_else(|| sizes().filter(|size| size.0 > 50.0).find_map(ring))
+            .or_else(|| {
+                sizes().filter(|size| size.width > TOO_NARROW_FOR_RING).find_map(tight_ring)
+            })
+            // If the view is too small for any ring, use rows, which overlap as a last resort.
             .or_else(|| sizes().find_map(|size| Self::grid(frame, nodes, size, false)))
             .or_else(|| Self::grid(frame, nodes, *SIZES.last()?, true))
             .unwrap_or_default()
@@ -256,10 +279,12 @@ impl Layout {
     /// The part of a card that has its name, role and term. Small cards have little else.
     pub fn name_on(&self, card: &Rect) -> Rect {
         const PADDING: f64 = 8.0;
-        const NAME: f64 = 40.0;
-        let inner = (card.width - 2.0 * PADDING, card.height - 2.0 * PADDING);
-        let height = if self.density.is_small() { inner.1 } else { NAME.min(inner.1) };
-        Rect::around(card.x, card.top() + PADDING + height / 2.0, (inner.0, height))
+        const NAME_HEIGHT: f64 = 40.0;
+
+        let width = card.width - 2.0 * PADDING;
+        let max_height = card.height - 2.0 * PADDING;
+        let height = if self.density.is_small() { max_height } else { NAME_HEIGHT.min(max_height) };
+        Rect::around(card.x, card.top() + PADDING + height / 2.0, (width, height))
     }
 
     /// The places of the buttons that add a node and split the network, in the lower left corner.
@@ -268,7 +293,7 @@ impl Layout {
     }
 
     /// A layout with the cards at these places, and clients that show only their names.
-    pub(super) fn with(
+    pub(super) fn from_cards(
         frame: Frame,
         cards: impl Iterator<Item = (NodeId, Rect)>,
         density: Density,
@@ -280,7 +305,7 @@ impl Layout {
         Self { width, height, density, nodes, centre, centre_rows: 0, in_rows: false, you, clients }
     }
 
-    /// Whether the cards keep this gap to each other.
+    /// Whether all the cards are at least `gap` apart.
     fn has_room(&self, gap: f64) -> bool {
         let cards = || self.nodes.values();
         cards()
@@ -312,7 +337,7 @@ impl Layout {
     fn ring(
         frame: Frame,
         nodes: &[NodeId],
-        (width, height, gap, density): Size,
+        CardSize { width, height, gap, density }: CardSize,
         curves: &[Curve; 4],
         spacing: Spacing,
     ) -> Option<Self> {
@@ -330,14 +355,14 @@ impl Layout {
             .iter()
             .filter_map(|curve| ring.places(curve))
             .chain(if spacing == Spacing::RoomBetweenCards { ring.flat_pentagon() } else { None })
-            .map(|places| Self::with(frame, nodes.iter().copied().zip(places), density))
+            .map(|places| Self::from_cards(frame, nodes.iter().copied().zip(places), density))
             .find(|layout| layout.has_room(gap) && (is_tight || layout.is_roomy(ring.user)))
     }
 
-    /// A ring for a phone: down its right side and up its left, below the first card if their
-    /// number is odd.
-    fn columns(frame: Frame, nodes: &[NodeId], size: Size) -> Option<Self> {
-        let (width, height, gap, density) = size;
+    /// A ring for a phone, which runs down the right edge and back up the left. If the number of
+    /// cards is odd, the first one has the top row to itself.
+    fn columns(frame: Frame, nodes: &[NodeId], size: CardSize) -> Option<Self> {
+        let CardSize { width, height, gap, density } = size;
         let area = frame.card_area();
         let count = nodes.len();
         let rows = count.div_ceil(2);
@@ -348,6 +373,7 @@ impl Layout {
         }
 
         let place = |(index, node): (usize, &NodeId)| {
+            // `side` is -1 for the left column, 0 for the middle, and 1 for the right column.
             let (row, side) = match index {
                 0 if count % 2 == 1 => (0, 0.0),
                 _ if index < rows => (index, 1.0),
@@ -357,18 +383,18 @@ impl Layout {
             let y = area.top() + height / 2.0 + (down * depth).round();
             (*node, Rect::around(area.x + side * across, y, (width, height)))
         };
-        Some(Self::with(frame, nodes.iter().enumerate().map(place), density))
+        Some(Self::from_cards(frame, nodes.iter().enumerate().map(place), density))
             .filter(|layout| layout.has_room(gap))
     }
 
-    /// Five cards along the upper and side edges of a stage that is too low for a ring, which keeps
+    /// Five cards along the upper and side edges of a view that is too low for a ring, which keeps
     /// the middle free for messages.
-    fn horseshoe(frame: Frame, nodes: &[NodeId], size: Size) -> Option<Self> {
+    fn horseshoe(frame: Frame, nodes: &[NodeId], size: CardSize) -> Option<Self> {
         const MAX_AREA_HEIGHT: f64 = 326.0;
         const MAX_REACH: f64 = 340.0;
         const ROW_GAP: f64 = 44.0;
 
-        let (width, height, gap, density) = size;
+        let CardSize { width, height, gap, density } = size;
         let area = frame.card_area();
         if nodes.len() != 5 || area.height > MAX_AREA_HEIGHT {
             return None;
@@ -381,13 +407,13 @@ impl Layout {
         let high = lined_up(card(1.0, first.y.max(low - height - ROW_GAP)), &[first]).y;
 
         let cards = [first, card(1.0, high), card(1.0, low), card(-1.0, low), card(-1.0, high)];
-        Some(Self::with(frame, nodes.iter().copied().zip(cards), density))
+        Some(Self::from_cards(frame, nodes.iter().copied().zip(cards), density))
             .filter(|layout| low > high && layout.has_room(gap))
     }
 
     /// Rows of cards. Returns `None` if they don't fit, unless they `may_overlap`.
-    fn grid(frame: Frame, nodes: &[NodeId], size: Size, may_overlap: bool) -> Option<Self> {
-        let (width, height, gap, density) = size;
+    fn grid(frame: Frame, nodes: &[NodeId], size: CardSize, may_overlap: bool) -> Option<Self> {
+        let CardSize { width, height, gap, density } = size;
         let area = frame.card_area();
         let count = nodes.len() as f64;
         let max_columns = ((area.width + gap) / (width + gap)).floor();
@@ -409,15 +435,16 @@ impl Layout {
             let y = area.y + (row - (rows - 1.0) / 2.0) * down;
             (*node, Rect::around(x.round(), y.round(), (width, height)))
         };
-        Some(Self { in_rows: true, ..Self::with(frame, (0..).zip(nodes).map(place), density) })
+        let layout = Self::from_cards(frame, (0..).zip(nodes).map(place), density);
+        Some(Self { in_rows: true, ..layout })
     }
 }
 
 /// The layout for a projector, or for cards next to the log table. The cards are low, and a few of
 /// them stay wide enough to read even if that shortens the paths between them.
 pub fn readable_layout(width: f64, height: f64, nodes: &[NodeId]) -> Layout {
-    let widest = READABLE_WIDTH.max(width * MAX_SHARE);
-    let is_allowed = |size: &Size| size.1 <= MAX_ONE_ROW_HEIGHT && size.0 <= widest;
+    let max_width = READABLE_WIDTH.max(width * MAX_WIDTH_SHARE);
+    let is_allowed = |size: &CardSize| size.height <= MAX_ONE_ROW_HEIGHT && size.width <= max_width;
     let min_roomy_width = if nodes.len() <= 5 { READABLE_WIDTH } else { 0.0 };
     Layout::with_sizes(width, height, nodes, &is_allowed, min_roomy_width)
 }

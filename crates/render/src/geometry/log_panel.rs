@@ -20,6 +20,10 @@ pub enum PanelSide {
 const MIN_ROW_HEIGHT: usize = 26;
 const MAX_ROW_HEIGHT: usize = 48;
 
+/// In a narrower area, the table would leave the cards too little room.
+const MIN_WIDTH_ON_THE_RIGHT: usize = 1_000;
+const MIN_WIDTH_BELOW: usize = 640;
+
 /// With more nodes, the cards need the whole area.
 pub const MAX_NODES_ON_THE_RIGHT: usize = 9;
 const MAX_NODES_BELOW: usize = 6;
@@ -38,16 +42,17 @@ impl LogPanel {
     /// If the table `is_essential`, the cards make do with less.
     pub fn new((width, height): (usize, usize), nodes: usize, is_essential: bool) -> Option<Self> {
         let panel = |side, taken: usize| Self::fit(side, height.saturating_sub(taken), nodes);
-        if width >= 1_000 && nodes <= MAX_NODES_ON_THE_RIGHT {
+        if width >= MIN_WIDTH_ON_THE_RIGHT && nodes <= MAX_NODES_ON_THE_RIGHT {
             panel(PanelSide::Right, FRAME_HEIGHT_ON_THE_RIGHT)
-        } else if width >= 640 && nodes <= MAX_NODES_BELOW {
-            let (least, comfortable) = match nodes {
+        } else if width >= MIN_WIDTH_BELOW && nodes <= MAX_NODES_BELOW {
+            // The height that the cards need above the table.
+            let (minimum, comfortable) = match nodes {
                 ..=3 => (290, 300),
                 4..=5 => (325, 400),
                 _ => (360, 440),
             };
             panel(PanelSide::Below, FRAME_HEIGHT_BELOW + comfortable).or_else(|| {
-                let cramped = panel(PanelSide::Below, FRAME_HEIGHT_BELOW + least)?;
+                let cramped = panel(PanelSide::Below, FRAME_HEIGHT_BELOW + minimum)?;
                 is_essential.then_some(Self { row_height: MIN_ROW_HEIGHT, ..cramped })
             })
         } else {

@@ -1,8 +1,7 @@
-//! The paths between the places of the stage: where a message is on its path, and what is under the
-//! pointer.
+//! The paths of messages and links in the cluster view, and which of them is under the pointer.
 //!
-//! Drawing and hit tests use the same functions, so that they can't
-//! differ. Plain geometry in CSS pixels; it deliberately knows neither canvas nor DOM.
+//! Drawing and hit testing use the same functions, so they can't disagree. All lengths are in CSS
+//! pixels, and nothing here depends on the canvas or the DOM.
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
@@ -10,6 +9,7 @@ use kvorum_playground::view::{LinkView, MessageEnd, MessageView};
 use kvorum_raft::NodeId;
 
 use crate::geometry::layout::{Density, Layout, Rect, SIGN_ROOM};
+use crate::geometry::partition_line::turn;
 use crate::geometry::route::{Route, along, first_free};
 use crate::geometry::signs::Sign;
 use crate::geometry::{Point, signs};
@@ -20,6 +20,7 @@ use crate::geometry::{Point, signs};
 pub struct MessagePath(Route);
 
 impl MessagePath {
+    /// How far to the right of its link a message travels.
     const LANE: f64 = 5.0;
 
     /// Where a link grazes a third card, its messages swerve by the first of these that clears it.
@@ -36,6 +37,7 @@ impl MessagePath {
         Self::with_offset(message, layout, 0.0)
     }
 
+    /// The path of a message that keeps `offset` pixels to the right, and avoids other cards.
     fn with_offset(message: &MessageView, layout: &Layout, offset: f64) -> Option<Self> {
         let places = [&locate(message.from, layout)?, &locate(message.to, layout)?];
         let detour = || Self::in_lane(Route::free(layout, places, SIGN_ROOM), offset, 0.0);
@@ -43,14 +45,18 @@ impl MessagePath {
             // A client has no drawn link, so its messages may curve around the cards.
             return Some(Self(detour()));
         };
+
+        // Leave room for the message's sign at both ends of the link.
         let (start, end) = link(layout, from, to)?;
         let inset = (SIGN_ROOM / distance_between(start, end)).min(0.25);
         let [start, control, end] = [inset, 0.5, 1.0 - inset].map(|at| along(start, end, at));
-        let bowed = |bow| Self::in_lane(Route { start, control, end }, offset, bow);
-        // Bowing doesn't help if the link grazes a card near its end, but leaving the lane does.
         let on_link = Route { start, control, end };
+
+        // Bowing doesn't help if the link grazes a card near its end, but leaving the lane does.
+        let bowed = |bow| Self::in_lane(on_link, offset, bow);
         let routes = Self::BOWS.into_iter().map(bowed).chain([on_link]);
         let free = first_free(routes, layout, places, 1.0);
+
         // A link that runs behind a third card can't be followed, so the message flies around it.
         let around = || first_free(std::iter::once_with(detour), layout, places, 0.0);
         Some(Self(free.or_else(around).unwrap_or_else(|| bowed(0.0))))
@@ -76,13 +82,29 @@ impl MessagePath {
     /// The progress at which a lost message ends: at the first of the `cracks` that its path meets,
     /// or else halfway.
     pub fn end_of_lost(&self, cracks: &[(Point, Point)]) -> f64 {
-        let meets = |(a, b): &(Point, Point)| {
-            let side = |at: Point| (b.0 - a.0) * (at.1 - a.1) - (b.1 - a.1) * (at.0 - a.0);
-            let is_before = |part: f64| side(self.point(part)) * side(self.0.start) > 0.0;
-            let halve = |part, step| if is_before(part + step) { part + step } else { part };
-            (!is_before(1.0)).then(|| (1..14).map(|power| 0.5_f64.powi(power)).fold(0.0, halve))
-        };
-        cracks.iter().filter_map(meets).reduce(f64::min).unwrap_or(0.5)
+        let crossings = cracks.iter().filter_map(|crack| self.crossing(*crack));
+        crossings.reduce(f64::min).unwrap_or(0.5)
+    }
+
+    /// The progress at which the path crosses the line through `a` and `b`, found by bisection.
+    /// Returns `None` if the path ends on the side where it starts.
+    fn crossing(&self, (a, b): (Point, Point)) -> Option<f64> {
+        const BISECTIONS: i32 = 13;
+
+        let is_on_start_side =
+            |progress: f64| turn(a, b, self.point(progress)) * turn(a, b, self.0.start) > 0.0;
+        if is_on_start_side(1.0) {
+            return None;
+        }
+
+        let mut progress = 0.0;
+        for power in 1..=BISECTIONS {
+            let step = 0.5_f64.powi(power);
+            if is_on_start_side(progress + step) {
+                progress += step;
+            }
+        }
+        Some(progress)
     }
 }
 
@@ -95,7 +117,7 @@ pub fn stop_at_cracks<'a>(
 ) {
     for message in messages.into_iter().filter(|message| message.lost && !cracks.is_empty()) {
         let end = MessagePath::of(message, layout).map_or(0.5, |path| path.end_of_lost(cracks));
-        // A share of a path needs no more digits.
+        // An `f32` is precise enough for a position on a path.
         message.progress = (message.progress * 2.0).min(1.0) * end as f32;
     }
 }
@@ -106,8 +128,9 @@ pub fn inside_of(card: &Rect) -> Rect {
     Rect::around(card.x, card.y, (card.width - 2.0 * PADDING, card.height - 2.0 * PADDING))
 }
 
-fn locate(place: MessageEnd, layout: &Layout) -> Option<Rect> {
-    match place {
+/// The box of a message's sender or receiver. All clients but the user share one box.
+fn locate(end: MessageEnd, layout: &Layout) -> Option<Rect> {
+    match end {
         MessageEnd::Node(node) => layout.node(node).copied(),
         MessageEnd::You => Some(layout.you),
         MessageEnd::Named(_) | MessageEnd::Client(_) => Some(layout.clients),
@@ -122,18 +145,23 @@ pub fn shown_progress(message: &MessageView, is_still: bool) -> f64 {
 /// The scale of the signs beside full cards of the usual size. It gives labels a 14 px font.
 pub(crate) const FULL_SIGN_SCALE: f64 = 1.25;
 
-/// How large the signs of messages are. In rows they pass over the cards, so small cards have small
-/// ones.
+/// The scale factor for the signs of messages. If the cards are in rows, messages pass over them,
+/// so the signs shrink along with the cards.
 pub fn sign_scale(layout: &Layout) -> f64 {
     /// Wider cards are meant to be read from afar, so the labels grow in proportion.
     const USUAL_CARD_WIDTH: f64 = 220.0;
-    let card = layout.nodes.values().next().map_or(0.0, |card| card.width);
+    const SMALL_SIGN_SCALE: f64 = 0.72;
+
+    let card_width = layout.nodes.values().next().map_or(0.0, |card| card.width);
     match layout.density {
-        Density::Brief | Density::Compact if layout.in_rows => (card / 120.0).clamp(0.4, 0.72),
-        Density::Brief | Density::Compact => 0.72,
+        Density::Brief | Density::Compact if layout.in_rows => {
+            (card_width / 120.0).clamp(0.4, SMALL_SIGN_SCALE)
+        }
+        Density::Brief | Density::Compact => SMALL_SIGN_SCALE,
         Density::Full => {
-            // Rounding keeps the number short in an SVG file.
-            (FULL_SIGN_SCALE * (card / USUAL_CARD_WIDTH).clamp(1.0, 1.32) * 20.0).round() / 20.0
+            let growth = (card_width / USUAL_CARD_WIDTH).clamp(1.0, 1.32);
+            // Rounding to a multiple of 0.05 keeps the number short in an SVG file.
+            (FULL_SIGN_SCALE * growth * 20.0).round() / 20.0
         }
         Density::Narrow => 1.1,
     }
@@ -160,7 +188,7 @@ pub fn message_at(
     let distance = |message: &MessageView| {
         Some((message.id, distance_between(position(message, layout, is_still)?, at)))
     };
-    // Of two messages at the same place the later one is drawn on top.
+    // Search backward, because a later message is drawn on top of an earlier one.
     nearest(messages.iter().rev().filter_map(distance), reach)
 }
 
@@ -191,23 +219,24 @@ pub fn pairs(layout: &Layout) -> impl Iterator<Item = (NodeId, NodeId)> + '_ {
 }
 
 /// The links that are drawn, and so can be clicked: all of them for up to six nodes. For more,
-/// only the leader's and the `odd` ones, such as faulty links, since a full mesh would hide them.
+/// only the leader's and the `notable` ones, such as faulty links, which a full mesh would hide.
 pub fn lines(
     layout: &Layout,
     leader: Option<NodeId>,
-    odd: impl Iterator<Item = (NodeId, NodeId)>,
+    notable: impl Iterator<Item = (NodeId, NodeId)>,
 ) -> Vec<(NodeId, NodeId)> {
     const MAX_FULL_MESH_NODES: usize = 6;
-    let odd: SortedSet<_> = odd.map(|(a, b)| (a.min(b), a.max(b))).collect();
-    let drawn = |(a, b): &(NodeId, NodeId)| {
-        let led = leader == Some(*a) || leader == Some(*b);
-        layout.nodes.len() <= MAX_FULL_MESH_NODES || led || odd.contains(&(*a, *b))
+
+    let notable: SortedSet<_> = notable.map(|(a, b)| (a.min(b), a.max(b))).collect();
+    let is_drawn = |(a, b): &(NodeId, NodeId)| {
+        let has_leader = leader == Some(*a) || leader == Some(*b);
+        layout.nodes.len() <= MAX_FULL_MESH_NODES || has_leader || notable.contains(&(*a, *b))
     };
-    pairs(layout).filter(drawn).collect()
+    pairs(layout).filter(is_drawn).collect()
 }
 
-/// The signs on one direction of a link, near its start: whether it is slower than the longest
-/// `latency` of the network, and whether it loses messages.
+/// The signs for one direction of a link, and their positions near its start. One marks a link
+/// that can be slower than the network's longest `latency`, and one marks a lossy link.
 pub fn link_signs(
     link: &LinkView,
     latency: Duration,
@@ -218,12 +247,17 @@ pub fn link_signs(
     slow.into_iter().chain(lossy).map(move |(sign, part)| (sign, along(start, end, part)))
 }
 
-/// The mark of a cut direction of a link: a line from `start`, and the crossbar at which it ends
-/// before the middle.
+/// The two lines that mark a link as cut in one direction: a stub from `start` that stops short of
+/// the middle, and a crossbar at its tip.
 pub fn barrier_lines(start: Point, end: Point) -> [(Point, Point); 2] {
-    let (at, length) = (along(start, end, 0.4), distance_between(start, end).max(1.0));
-    let across = (-(end.1 - start.1) / length * 8.0, (end.0 - start.0) / length * 8.0);
-    [(start, at), ((at.0 - across.0, at.1 - across.1), (at.0 + across.0, at.1 + across.1))]
+    const STUB_SHARE: f64 = 0.4;
+    const HALF_CROSSBAR: f64 = 8.0;
+
+    let (x, y) = along(start, end, STUB_SHARE);
+    let length = distance_between(start, end).max(1.0);
+    let dx = -(end.1 - start.1) / length * HALF_CROSSBAR;
+    let dy = (end.0 - start.0) / length * HALF_CROSSBAR;
+    [(start, (x, y)), ((x - dx, y - dy), (x + dx, y + dy))]
 }
 
 /// [`barrier_lines`] as SVG path data.
@@ -232,11 +266,11 @@ pub fn barrier(start: Point, end: Point) -> String {
     barrier_lines(start, end).map(line).concat()
 }
 
-/// The point of a line that is nearest to another.
+/// The point on the line between `from` and `to` that's nearest to `at`.
 pub fn closest(from: Point, to: Point, at: Point) -> Point {
     let (dx, dy) = (to.0 - from.0, to.1 - from.1);
-    let length = dx * dx + dy * dy;
-    let part = ((at.0 - from.0) * dx + (at.1 - from.1) * dy) / length.max(f64::MIN_POSITIVE);
+    let squared_length = (dx * dx + dy * dy).max(f64::MIN_POSITIVE);
+    let part = ((at.0 - from.0) * dx + (at.1 - from.1) * dy) / squared_length;
     along(from, to, part.clamp(0.0, 1.0))
 }
 
@@ -244,7 +278,8 @@ pub fn distance_between(a: Point, b: Point) -> f64 {
     (a.0 - b.0).hypot(a.1 - b.1)
 }
 
-pub(crate) fn nearest<T>(things: impl Iterator<Item = (T, f64)>, reach: f64) -> Option<T> {
-    let near = things.filter(|(_, distance)| *distance <= reach);
-    near.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(thing, _)| thing)
+/// Picks the candidate with the smallest distance, if that's within `reach`. The first wins a tie.
+pub(crate) fn nearest<T>(candidates: impl Iterator<Item = (T, f64)>, reach: f64) -> Option<T> {
+    let near = candidates.filter(|(_, distance)| *distance <= reach);
+    near.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(candidate, _)| candidate)
 }

@@ -1,7 +1,7 @@
-//! Positions and shapes: the layout of the stage, the paths of messages, the sides of a partition,
-//! the signs, scales, and the diagrams over time.
+//! Computes where things are drawn: the cards of the cluster view, the paths of messages, the sides
+//! of a partition, and the axes of the diagrams. It also defines the shapes of the signs.
 //!
-//! This module uses no browser: it is built and tested natively too.
+//! Nothing here needs a browser, so it can be built and tested natively.
 
 pub mod axis;
 pub mod clients;
@@ -25,5 +25,5 @@ mod sweep_tests;
 #[cfg(test)]
 mod tests;
 
-/// A point of the stage.
+/// The x and y coordinates of a point. The y axis points down.
 pub type Point = (f64, f64);

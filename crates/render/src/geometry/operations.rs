@@ -1,4 +1,4 @@
-//! The clients' operations as bars on an axis of time, key by key.
+//! Lays out the clients' operations as bars on a time axis, grouped by key.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::history::operation_history::{Bar, KeyHistory, Operations};
@@ -6,6 +6,7 @@ use kvorum_playground::view::excerpt;
 
 use crate::geometry::axis::{Axis, SPANS};
 
+// The margins of the diagram, in pixels.
 pub const LEFT: f64 = 10.0;
 pub const RIGHT: f64 = 22.0;
 pub const TOP: f64 = 26.0;
@@ -18,13 +19,17 @@ pub const GAP: f64 = 12.0;
 /// The height of a bar.
 pub const BAR_HEIGHT: f64 = 20.0;
 
-/// The shortest span that shows all known operations.
+/// The shortest span that shows all known operations, or the longest one if none does.
 pub fn known_span(operations: &Operations, now: Time) -> Duration {
-    let first = operations.keys.iter().flat_map(|of| &of.bars).map(|bar| bar.began).min();
+    const MIN_SPAN: Duration = Duration::from_millis(200);
+    const MAX_SPAN: Duration = SPANS[SPANS.len() - 1];
+
+    let bars = operations.keys.iter().flat_map(|history| &history.bars);
+    let first_began = bars.map(|bar| bar.began).min();
+
     // Measure up to now, even if the clients have been idle.
-    let known = now.since(first.unwrap_or(now));
-    let all = SPANS.iter().copied().find(|span| *span >= known).unwrap_or(SPANS[SPANS.len() - 1]);
-    all.max(Duration::from_millis(200))
+    let needed = now.since(first_began.unwrap_or(now));
+    SPANS.iter().copied().find(|span| *span >= needed).unwrap_or(MAX_SPAN).max(MIN_SPAN)
 }
 
 /// Gives each bar of a short history its own row, so that there's room for every label.
@@ -69,8 +74,10 @@ impl Chart {
 
     /// A bar's left and right ends and its vertical center. `top` is the upper edge of its key.
     pub fn bar(&self, top: f64, bar: &Bar) -> (f64, f64, f64) {
+        const MIN_BAR_WIDTH: f64 = 4.0;
+
         let left = self.axis.x(bar.began);
-        let right = self.axis.x(bar.ended.unwrap_or(self.axis.now)).max(left + 4.0);
+        let right = self.axis.x(bar.ended.unwrap_or(self.axis.now)).max(left + MIN_BAR_WIDTH);
         (left, right, top + TITLE + (bar.row as f64 + 0.5) * ROW)
     }
 
@@ -79,22 +86,26 @@ impl Chart {
         &self,
         operations: &'a Operations,
     ) -> impl Iterator<Item = (f64, &'a KeyHistory)> {
-        let mut top = TOP;
+        let mut next_top = TOP;
         operations.keys.iter().map(move |history| {
-            let here = top;
-            top += key_height(history);
-            (here, history)
+            let top = next_top;
+            next_top += key_height(history);
+            (top, history)
         })
     }
 }
 
-/// An x between `left` and `right` for a label of width `wide` that the dot does not cover.
-pub fn room_beside(dot: Option<f64>, (left, right): (f64, f64), wide: f64) -> Option<f64> {
-    const DOT: f64 = 8.0;
-    let is_free = |x: &f64| {
-        *x + wide <= right && dot.is_none_or(|dot| *x + wide < dot - DOT || dot + DOT <= *x)
-    };
-    [left, dot.map_or(left, |dot| dot + DOT)].into_iter().filter(|x| *x >= left).find(is_free)
+/// Finds where a label that's `width` wide can start, so that it stays between `left` and `right`
+/// and clear of the dot that marks when the operation took effect. It tries `left` first, and then
+/// the right side of the dot.
+pub fn room_beside(dot: Option<f64>, (left, right): (f64, f64), width: f64) -> Option<f64> {
+    const CLEARANCE: f64 = 8.0;
+
+    let fits = |x: f64| x >= left && x + width <= right;
+    let avoids_dot =
+        |x: f64| dot.is_none_or(|dot| x + width < dot - CLEARANCE || dot + CLEARANCE <= x);
+    let after_dot = dot.map_or(left, |dot| dot + CLEARANCE);
+    [left, after_dot].into_iter().find(|x| fits(*x) && avoids_dot(*x))
 }
 
 /// Truncates a text to fit into a diagram.

@@ -1,4 +1,4 @@
-//! The line that a user draws across the stage to partition the cluster.
+//! The line that a user draws across the cluster view to partition the cluster.
 
 use kvorum_raft::NodeId;
 
@@ -6,15 +6,15 @@ use crate::geometry::Point;
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::distance_between;
 
-/// The two sides of a line: the nodes whose cards have their middle on its left, and the others.
-/// One of them is empty where the line separates nobody.
+/// Divides the nodes into those whose card's center is to the left of a line, and the rest. One of
+/// the two sides is empty if the line doesn't separate any nodes.
 pub fn divide(layout: &Layout, from: Point, to: Point) -> [Vec<NodeId>; 2] {
     let is_left = |card: &Rect| turn(from, to, (card.x, card.y)) < 0.0;
     let (left, right): (Vec<_>, Vec<_>) = layout.nodes.iter().partition(|(_, card)| is_left(card));
     [left, right].map(|side| side.into_iter().map(|(node, _)| *node).collect())
 }
 
-/// Extends the line through two points in both directions, by the stage's width plus height.
+/// Extends the line through two points in both directions, by the view's width plus height.
 pub fn extended(layout: &Layout, from: Point, to: Point) -> (Point, Point) {
     let length = distance_between(from, to).max(1.0);
     let (dx, dy) = ((to.0 - from.0) / length, (to.1 - from.1) / length);
@@ -23,7 +23,7 @@ pub fn extended(layout: &Layout, from: Point, to: Point) -> (Point, Point) {
     (beyond(-1.0), beyond(1.0))
 }
 
-/// Positive if the path from `a` via `b` to `point` turns right. The stage's y axis points down.
+/// Positive if the path from `a` via `b` to `point` turns right. The view's y axis points down.
 pub fn turn(a: Point, b: Point, point: Point) -> f64 {
     (b.0 - a.0) * (point.1 - a.1) - (b.1 - a.1) * (point.0 - a.0)
 }

@@ -1,4 +1,4 @@
-//! The charts over cluster time: where their lines, bars and bands are, as paths.
+//! Builds the SVG path data for the lines, bars, and bands of the charts, which plot cluster time.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::history::charts::{Charts, Interval, Reign};
@@ -26,38 +26,45 @@ pub fn along(span: Span, at: Time, whole: u64) -> u64 {
 }
 
 impl Plots<'_> {
+    /// The x coordinate of an instant, from 0 to [`WIDTH`].
     pub fn x(&self, at: Time) -> u64 {
         along(self.span, at, WIDTH)
     }
 
+    /// Whether any of the time between `from` and `to` is visible.
     pub fn is_seen(&self, from: Time, to: Time) -> bool {
         to >= self.span.from && from <= self.span.to()
     }
 
-    fn seen(&self) -> impl Iterator<Item = &Interval> {
+    fn visible_intervals(&self) -> impl Iterator<Item = &Interval> {
         self.charts.intervals.iter().filter(|interval| self.is_seen(interval.from, interval.to))
     }
 
+    /// One step for each visible interval, with the `value` that's plotted for it.
     pub fn steps(&self, value: impl Fn(&Interval) -> Option<u64>) -> Vec<ChartStep> {
-        self.seen().map(|interval| (interval.from, interval.to, value(interval))).collect()
+        let intervals = self.visible_intervals();
+        intervals.map(|interval| (interval.from, interval.to, value(interval))).collect()
     }
 
-    /// A step line: horizontal within each interval.
-    pub fn line(&self, steps: &[ChartStep], y: impl Fn(u64) -> u64) -> String {
-        let (mut path, mut before) = (String::new(), None);
+    /// A line that's horizontal within each step, and has a gap where a step has no value. `y_of`
+    /// converts a value to a y coordinate.
+    pub fn line(&self, steps: &[ChartStep], y_of: impl Fn(u64) -> u64) -> String {
+        let mut path = String::new();
+        let mut previous_y = None;
         for (from, to, value) in steps {
             let Some(value) = value else {
-                before = None;
+                previous_y = None;
                 continue;
             };
-            let y = y(*value);
-            match before {
+
+            let y = y_of(*value);
+            match previous_y {
                 None => path += &format!("M{} {y}", self.x(*from)),
-                Some(before) if before == y => {}
+                Some(previous_y) if previous_y == y => {}
                 Some(_) => path += &format!("V{y}"),
             }
             path += &format!("H{}", self.x(*to));
-            before = Some(y);
+            previous_y = Some(y);
         }
         path
     }
@@ -74,20 +81,22 @@ impl Plots<'_> {
         path
     }
 
-    /// The visible reigns of leaders, each with its end on the chart. A reign ends there at the
-    /// latest when the next one begins.
+    /// The visible reigns, each with the time at which its band ends. A band ends when the next
+    /// leader is elected, even if the old one hasn't stepped down yet.
     pub fn reigns(&self) -> impl Iterator<Item = (&Reign, Time)> {
-        let end = self.charts.intervals.last().map_or(Time::ZERO, |last| last.to);
-        let next = |place: usize| self.charts.reigns.get(place + 1).map(|next| next.from);
+        let chart_end = self.charts.intervals.last().map_or(Time::ZERO, |last| last.to);
         let reigns = self.charts.reigns.iter().enumerate();
         reigns
-            .map(move |(place, reign)| {
-                let to = reign.to.unwrap_or(end).min(next(place).unwrap_or(end));
-                (reign, to)
+            .map(move |(index, reign)| {
+                let next_start = self.charts.reigns.get(index + 1).map(|next| next.from);
+                let band_end = reign.to.unwrap_or(chart_end).min(next_start.unwrap_or(chart_end));
+                (reign, band_end)
             })
-            .filter(|(reign, to)| self.is_seen(reign.from, reign.to.unwrap_or(*to)))
+            .filter(|(reign, band_end)| self.is_seen(reign.from, reign.to.unwrap_or(*band_end)))
     }
 
+    /// A rectangle that covers the time between `from` and `to`, or an empty path if it would have
+    /// no width.
     pub fn band(&self, from: Time, to: Time, (top, bottom): (u64, u64)) -> String {
         let (left, right) = (self.x(from), self.x(to));
         if left >= right {

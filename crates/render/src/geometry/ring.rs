@@ -6,7 +6,7 @@ use crate::geometry::layout::Rect;
 /// Each card lets the ring reach this much farther to either side, as far as the area allows.
 const WIDTH_PER_CARD: f64 = 100.0;
 
-/// A gap to the user above this length does not take room from the gaps between the cards.
+/// The gap to the user grows with the gaps between the cards, but only up to this length.
 const MAX_USER_GAP: f64 = 84.0;
 
 /// The right half of a superellipse with the radius 1, from top to bottom. It approaches a square
@@ -16,20 +16,24 @@ pub(super) struct Curve(Vec<Point>);
 impl Curve {
     const SAMPLES: u32 = 360;
 
+    /// The points that satisfy `|x|^power + |y|^power = 1`, at equal angles.
     pub(super) fn new(power: f64) -> Self {
         let sample = |number: u32| {
             let part = f64::from(number) / f64::from(Self::SAMPLES);
             let (sin, cos) = (part * std::f64::consts::PI).sin_cos();
-            let far = (sin.abs().powf(power) + cos.abs().powf(power)).powf(-1.0 / power);
-            (far * sin, far * cos)
+            let radius = (sin.abs().powf(power) + cos.abs().powf(power)).powf(-1.0 / power);
+            (radius * sin, radius * cos)
         };
         Self((0..=Self::SAMPLES).map(sample).collect())
     }
 }
 
+/// The constraints for placing `count` cards on a ring. The ring is symmetric, so only its right
+/// half is searched, and then mirrored.
 pub(super) struct CardRing {
     pub(super) area: Rect,
     pub(super) count: usize,
+    /// The width and height of each card.
     pub(super) card: (f64, f64),
     pub(super) min_gap: f64,
     /// Gaps are measured from this far outside of the cards.
@@ -64,6 +68,7 @@ impl CardRing {
             }
         }
 
+        // With an odd count, the first card is centered at the top and has no mirror image.
         let off_center = &cards[self.count % 2..];
         let left_half: Vec<Rect> = off_center.iter().rev().map(|it| self.mirrored(it)).collect();
         Some([cards, left_half].concat())
@@ -96,7 +101,7 @@ impl CardRing {
     /// Stretches the curve over the area, and puts a card on each of its points.
     fn places_along(&self, curve: &Curve) -> Option<Vec<Rect>> {
         let down = (self.area.height - self.card.1) / 2.0;
-        // Few cards don't move to the far ends of a wide stage.
+        // Few cards don't move to the far ends of a wide view.
         let widest = (down * 1.5 + 60.0).max(self.count.max(4) as f64 * WIDTH_PER_CARD);
         let across = ((self.area.width - self.card.0) / 2.0).min(widest);
         if down < 0.0 || across < 0.0 {
@@ -110,6 +115,8 @@ impl CardRing {
     /// the cards don't fit.
     fn right_half(&self, candidates: &[Rect], gap: f64) -> Option<Vec<Rect>> {
         let mut candidates = candidates.iter().copied();
+        // With an odd count, the first card is centered at the top. With an even count, its
+        // neighbor is its own mirror image.
         let mut cards: Vec<Rect> = candidates.by_ref().take(self.count % 2).collect();
         while cards.len() < self.count.div_ceil(2) {
             let leaves_gap = |card: &Rect| {

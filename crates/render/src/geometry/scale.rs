@@ -1,4 +1,4 @@
-//! Scales: round numbers, stops of a slider, decades of a chart.
+//! Linear and logarithmic scales for the charts, and the stops of sliders.
 //!
 //! Uses integers, except for the logarithmic position of a latency, which only affects a drawn
 //! line.
@@ -22,7 +22,8 @@ fn values(series: [&[ChartStep]; 2]) -> impl Iterator<Item = u64> {
     series.into_iter().flatten().filter_map(|(.., value)| *value)
 }
 
-/// The smallest round number that is at least `wanted` and at least `unit`, a power of ten.
+/// Rounds `wanted` up to 1, 2, or 5 times a power of ten. The result is at least `unit`, which must
+/// be a power of ten.
 pub fn round_up(wanted: u64, mut unit: u64) -> u64 {
     const STEPS: [u64; 3] = [1, 2, 5];
     loop {
@@ -48,20 +49,21 @@ pub struct Decades {
 }
 
 impl Decades {
+    /// The smallest scale that covers both series. Without values, it runs from 1 ms to 10 ms.
     pub fn of(series: [&[ChartStep]; 2]) -> Self {
         let from = values(series).min().and_then(u64::checked_ilog10).unwrap_or(3);
         let to = values(series).max().and_then(u64::checked_ilog10).unwrap_or(3);
         Self { from, to: to + 1 }
     }
 
+    /// The y coordinate of a value, from 0 at the top to [`HEIGHT`] at the bottom.
     pub fn y(&self, value: u64) -> u64 {
-        let part =
-            ((value.max(1) as f64).log10() - f64::from(self.from)) / f64::from(self.to - self.from);
-        // Between 0 and the height.
+        let exponent = (value.max(1) as f64).log10();
+        let part = (exponent - f64::from(self.from)) / f64::from(self.to - self.from);
         HEIGHT - (part.clamp(0.0, 1.0) * HEIGHT as f64).round() as u64
     }
 
-    /// From the top to the bottom.
+    /// A label for each power of ten, from top to bottom.
     pub fn ticks(&self) -> Vec<String> {
         let tick = |exponent| round_span(Duration::from_micros(10_u64.pow(exponent)));
         (self.from..=self.to).rev().map(tick).collect()

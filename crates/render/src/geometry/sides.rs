@@ -1,7 +1,7 @@
 //! The layout of a partitioned cluster: its sides move apart, with a crack between neighbors.
 //!
-//! Each side gets a tinted band, its *ground*, and together they fill the stage: beside each other
-//! on a wide stage, below each other on a tall one. A band has the side's name in its corner, and
+//! Each side gets a tinted band, its *ground*, and together they fill the view: beside each other
+//! in a wide view, below each other in a tall one. A band has the side's name in its corner, and
 //! one or more *lanes* of cards, which run along the crack.
 
 use kvorum_raft::NodeId;
@@ -9,7 +9,7 @@ use kvorum_raft::NodeId;
 use crate::geometry::Point;
 use crate::geometry::frame::Frame;
 use crate::geometry::layout::{
-    Layout, MAX_NODES_WITH_ROOM, MIN_PATH, READABLE_WIDTH, Rect, SIGN_ROOM, SIZES, Size,
+    CardSize, Layout, MAX_NODES_WITH_ROOM, MIN_PATH, READABLE_WIDTH, Rect, SIGN_ROOM, SIZES,
 };
 
 /// The distance between two grounds, which the crack runs through.
@@ -17,10 +17,11 @@ const CRACK_WIDTH: f64 = 12.0;
 /// The least distance between a card and the edge of its ground.
 const PADDING: f64 = 5.0;
 /// The size of a side's name.
-const NAME: (f64, f64) = (52.0, 16.0);
+const NAME_WIDTH: f64 = 52.0;
+const NAME_HEIGHT: f64 = 16.0;
 /// The room that a name takes from the top of its ground, or else from the left.
-const NAME_ABOVE: Point = (PADDING, NAME.1 + 4.0);
-const NAME_BESIDE: Point = (NAME.0 + 12.0, PADDING);
+const NAME_ABOVE: Point = (PADDING, NAME_HEIGHT + 4.0);
+const NAME_BESIDE: Point = (NAME_WIDTH + 12.0, PADDING);
 /// The distance between two cards that leaves [`MIN_PATH`] to a message, also after rounding.
 const ROOMY_GAP: f64 = MIN_PATH + 2.0 * SIGN_ROOM + 1.0;
 /// Cards of one side come this close rather than shrink.
@@ -59,7 +60,7 @@ impl Arrangement {
     /// Saves the height of the names, which a phone may need to keep the buttons on its cards.
     const STACKED_LOW: Self = Self { inset: NAME_BESIDE, ..Self::STACKED };
 
-    /// All arrangements, starting with the best for a stage of this shape.
+    /// All arrangements, starting with the best for a view of this shape.
     fn all(is_wide: bool) -> impl Iterator<Item = Self> {
         let square = if is_wide {
             [Self::SIDE_BY_SIDE, Self::STACKED, Self::STACKED_LOW]
@@ -79,7 +80,7 @@ pub fn apart_and_readable(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layou
         return Some(roomy);
     }
 
-    let smallest_readable = *SIZES.iter().rfind(|(width, ..)| *width >= READABLE_WIDTH)?;
+    let smallest_readable = *SIZES.iter().rfind(|size| size.width >= READABLE_WIDTH)?;
     tight_bands(whole, sides, smallest_readable).or(Some(roomy))
 }
 
@@ -93,30 +94,30 @@ pub fn apart(whole: &Layout, sides: &[Vec<NodeId>]) -> Option<Layout> {
         return None;
     }
 
-    let sizes = || SIZES.iter().filter(|size| size.0 <= card.width && size.1 <= card.height);
+    let sizes =
+        || SIZES.iter().filter(|size| size.width <= card.width && size.height <= card.height);
     sizes()
         .find_map(|size| roomy_bands(whole, sides, *size))
         .or_else(|| sizes().find_map(|size| tight_bands(whole, sides, *size)))
 }
 
 /// Arranges a few cards so that messages have room between them.
-fn roomy_bands(whole: &Layout, sides: &[Vec<NodeId>], size: Size) -> Option<Layout> {
-    let (width, height, _, density) = size;
-    if whole.nodes.len() > MAX_NODES_WITH_ROOM || whole.width < whole.height || density.is_small() {
+fn roomy_bands(whole: &Layout, sides: &[Vec<NodeId>], size: CardSize) -> Option<Layout> {
+    let is_tall = whole.width < whole.height;
+    if whole.nodes.len() > MAX_NODES_WITH_ROOM || is_tall || size.density.is_small() {
         return None;
     }
 
     // In a single row, messages would cross the cards between their ends.
-    if 2.0 * height + ROOMY_GAP > tinted_area(whole).height - NAME_ABOVE.1 - PADDING {
+    if 2.0 * size.height + ROOMY_GAP > tinted_area(whole).height - NAME_ABOVE.1 - PADDING {
         return None;
     }
-    bands(whole, sides, (width, height, ROOMY_GAP, density), Arrangement::SIDE_BY_SIDE)
+    bands(whole, sides, CardSize { gap: ROOMY_GAP, ..size }, Arrangement::SIDE_BY_SIDE)
 }
 
 /// Arranges the cards in any way that fits.
-fn tight_bands(whole: &Layout, sides: &[Vec<NodeId>], size: Size) -> Option<Layout> {
-    let (width, height, gap, density) = size;
-    let size = (width, height, gap.min(TIGHT_GAP), density);
+fn tight_bands(whole: &Layout, sides: &[Vec<NodeId>], size: CardSize) -> Option<Layout> {
+    let size = CardSize { gap: size.gap.min(TIGHT_GAP), ..size };
     Arrangement::all(whole.width >= whole.height).find_map(|it| bands(whole, sides, size, it))
 }
 
@@ -128,25 +129,25 @@ fn tinted_area(layout: &Layout) -> Rect {
 
 /// Places each side in a band of its own, or returns `None` if the cards don't fit.
 ///
-/// Pairs of lengths are turned here: the first crosses the cracks, and the second follows a lane.
+/// To handle both axes alike, this measures a *breadth* across the lanes and a *length* along them.
 fn bands(
     whole: &Layout,
     sides: &[Vec<NodeId>],
-    (width, height, gap, density): Size,
+    CardSize { width, height, gap, density }: CardSize,
     Arrangement { axis, is_square, inset }: Arrangement,
 ) -> Option<Layout> {
     let area = tinted_area(whole);
-    let origin = axis.turn((area.left(), area.top()));
-    let room = axis.turn((area.width, area.height));
-    let card = axis.turn((width, height));
-    let inset = axis.turn(inset);
+    let (first_edge, lane_start) = axis.turn((area.left(), area.top()));
+    let (area_breadth, area_length) = axis.turn((area.width, area.height));
+    let (card_breadth, card_length) = axis.turn((width, height));
+    let (inset_breadth, inset_length) = axis.turn(inset);
 
     // Divide each side into lanes.
-    let lane_room = room.1 - inset.1 - PADDING;
-    if lane_room < card.1 {
+    let lane_room = area_length - inset_length - PADDING;
+    if lane_room < card_length {
         return None;
     }
-    let max_per_lane = ((lane_room + gap) / (card.1 + gap)) as usize;
+    let max_per_lane = ((lane_room + gap) / (card_length + gap)) as usize;
     let lanes = lanes(whole, sides, axis, |count| {
         let square = if is_square { (count as f64).sqrt().round() as usize } else { 1 };
         count.div_ceil(max_per_lane).max(square)
@@ -155,20 +156,20 @@ fn bands(
     // Each lane gets an equal share of the spare room, half on either side.
     let band_count = lanes.len() as f64;
     let lane_count = lanes.iter().map(Vec::len).sum::<usize>() as f64;
-    let between_bands = PADDING + CRACK_WIDTH + inset.0 - gap;
-    let needed = lane_count * (card.0 + gap) + band_count * between_bands - CRACK_WIDTH;
-    if needed > room.0 {
+    let between_bands = PADDING + CRACK_WIDTH + inset_breadth - gap;
+    let needed = lane_count * (card_breadth + gap) + band_count * between_bands - CRACK_WIDTH;
+    if needed > area_breadth {
         return None;
     }
-    let share = (room.0 - needed) / lane_count;
+    let share = (area_breadth - needed) / lane_count;
 
     // All lanes have the same pitch, so that their cards line up.
     let longest_lane = lanes.iter().flatten().map(Vec::len).max()?;
-    let pitch = lane_pitch(lane_room, longest_lane, card.1, gap);
-    let lane_middle = origin.1 + inset.1 + lane_room / 2.0;
+    let pitch = lane_pitch(lane_room, longest_lane, card_length, gap);
+    let lane_middle = lane_start + inset_length + lane_room / 2.0;
 
     let mut cards = Vec::new();
-    let mut lane_position = origin.0 + inset.0 + (share + card.0) / 2.0;
+    let mut lane_position = first_edge + inset_breadth + (share + card_breadth) / 2.0;
     for band in &lanes {
         for lane in band {
             for (index, node) in lane.iter().enumerate() {
@@ -176,12 +177,13 @@ fn bands(
                 let (x, y) = axis.turn((lane_position, lane_middle + steps * pitch));
                 cards.push((*node, Rect::around(x.round(), y.round(), (width, height))));
             }
-            lane_position += card.0 + gap + share;
+            lane_position += card_breadth + gap + share;
         }
         lane_position += between_bands;
     }
 
-    let layout = Layout::with(Frame::new(whole.width, whole.height), cards.into_iter(), density);
+    let frame = Frame::new(whole.width, whole.height);
+    let layout = Layout::from_cards(frame, cards.into_iter(), density);
     Some(Layout { in_rows: whole.in_rows || longest_lane > 3, ..layout })
 }
 
@@ -195,8 +197,8 @@ fn lane_pitch(lane_room: f64, count: usize, card_length: f64, min_gap: f64) -> f
     card_length + min_gap + (spare / (gaps + END_SHARE)).floor()
 }
 
-/// The lanes of each side. Cards keep the order that they have in `whole`, so few of them cross on
-/// their way.
+/// Divides each side into lanes. `lane_count` says how many lanes a side with that many nodes gets.
+/// Cards keep the order that they have in `whole`, so few of them cross paths as they move apart.
 fn lanes(
     whole: &Layout,
     sides: &[Vec<NodeId>],
@@ -205,17 +207,21 @@ fn lanes(
 ) -> Vec<Vec<Vec<NodeId>>> {
     let at =
         |node: &NodeId| whole.node(*node).map_or((0.0, 0.0), |rect| axis.turn((rect.x, rect.y)));
-    let split = |(number, mut side): (usize, Vec<NodeId>)| {
+    let split = |(side_index, mut side): (usize, Vec<NodeId>)| {
         tiny_sort::stable::sort_by(&mut side, |a, b| at(a).0.total_cmp(&at(b).0));
         let count = lane_count(side.len());
-        let lane = |left: usize| {
+        let take_lane = |lanes_left: usize| {
             // The shorter lanes face the crack.
-            let length = if number == 0 { side.len().div_ceil(left) } else { side.len() / left };
+            let length = if side_index == 0 {
+                side.len().div_ceil(lanes_left)
+            } else {
+                side.len() / lanes_left
+            };
             let mut lane: Vec<NodeId> = side.drain(..length).collect();
             tiny_sort::stable::sort_by(&mut lane, |a, b| at(a).1.total_cmp(&at(b).1));
             lane
         };
-        (1..=count).rev().map(lane).collect()
+        (1..=count).rev().map(take_lane).collect()
     };
     sides.iter().filter(|side| !side.is_empty()).cloned().enumerate().map(split).collect()
 }
@@ -229,7 +235,7 @@ pub struct Grounds {
     pub cracks: Vec<(Point, Point)>,
 }
 
-/// `None` unless the sides are apart.
+/// Finds the grounds that surround the sides' cards. Returns `None` unless the sides are apart.
 #[inline(never)]
 pub fn grounds(layout: &Layout, sides: &[Vec<NodeId>]) -> Option<Grounds> {
     let bounds: Vec<Rect> = sides.iter().map(|side| bounds(layout, side)).collect::<Option<_>>()?;
@@ -284,9 +290,10 @@ fn crack_position(axis: Axis, from: f64, to: f64) -> Option<f64> {
 fn name_place(ground: &Rect, cards: &Rect) -> Rect {
     const MAX_INSET: f64 = 10.0;
 
-    let left = ground.left() + ((ground.width - NAME.0) / 2.0).min(MAX_INSET);
-    let top = ground.top() + ((cards.top() - ground.top() - NAME.1) / 2.0).clamp(2.0, MAX_INSET);
-    Rect::between((left, top), (left + NAME.0, top + NAME.1))
+    let left = ground.left() + ((ground.width - NAME_WIDTH) / 2.0).min(MAX_INSET);
+    let top =
+        ground.top() + ((cards.top() - ground.top() - NAME_HEIGHT) / 2.0).clamp(2.0, MAX_INSET);
+    Rect::between((left, top), (left + NAME_WIDTH, top + NAME_HEIGHT))
 }
 
 /// The ends of the cracks between the sides, if they are apart.

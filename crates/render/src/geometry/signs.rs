@@ -1,5 +1,5 @@
-//! The signs of messages, roles and marks: one table of SVG paths. The page's canvases wrap them in
-//! `Path2D`; its SVG elements and the exports use them directly.
+//! The signs for messages, roles, and marks, as SVG paths. The app's canvases wrap them in
+//! `Path2D`, while its SVG elements and the exports use them directly.
 //!
 //! A path starts at the center of its sign and uses only relative commands, so a prefix `M30 40`
 //! moves it there. Lines have round ends and corners. A dot is a line of minimal length.
@@ -26,16 +26,16 @@ pub type Sign = &'static [Part];
 /// A part of a sign.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Part {
-    /// A path with the color inside of it, and the color of its edge, which is 2 wide.
+    /// A path, its fill color, and the color of its outline, which is 2 pixels wide.
     Area(&'static str, Color, Color),
     /// A path that is filled.
     Fill(&'static str, Color),
-    /// A path with the color and the width of its line.
+    /// A path, its stroke color, and its stroke width.
     Line(&'static str, Color, f64),
 }
 
 impl Part {
-    /// Its path, the color inside of it, and the color and width of its line.
+    /// The part's path, its fill color, and its stroke's color and width.
     pub const fn drawn(self) -> (&'static str, Option<Color>, Option<(Color, f64)>) {
         match self {
             Area(path, inside, edge) => (path, Some(inside), Some((edge, 2.0))),
@@ -45,7 +45,7 @@ impl Part {
     }
 }
 
-/// A color of the styles, by its meaning.
+/// A color from the style sheets, named after its purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Color {
     OnTerm,
@@ -61,13 +61,13 @@ pub enum Color {
     Leader,
     Fault,
     Commit,
-    /// The color of the sign's owner: for a message that of its sender's term, for a card that of
-    /// its role.
+    /// The color of whatever the sign belongs to. A message has the color of its sender's term, and
+    /// a card has the color of its role.
     Own,
 }
 
 impl Color {
-    /// The colors that the styles name, in the order above.
+    /// Every color that has a CSS variable, which is all but `Own`, in the order above.
     pub const ALL: [Self; 13] = [
         OnTerm, Ground, Surface, Ink, Faint, Accent, Granted, Refused, Client, OnClient, Leader,
         Fault, Commit,
@@ -120,8 +120,8 @@ const BUBBLE: &str = "m-7-8h14q4 0 4 4v5q0 4-4 4h-7l-6 5 1-5h-2q-4 0-4-4v-5q0-4 
 /// An arrow that turns away.
 const TURN: &str = "m-5 2v-4h10m-3-3l3 3-3 3";
 
-/// The sign of a released message, and the label that is written on it. Kvorum's own renderers use
-/// [`of_facts`] instead.
+/// The sign of a message and the label to write on it. This is for users of the library. Kvorum's
+/// own renderers use [`of_facts`] instead.
 pub fn of(view: &MessageView) -> (Sign, &str) {
     let label = view.label.as_str();
     match view.shape {
@@ -315,7 +315,7 @@ pub const LOSSY: Sign =
 
 pub(crate) const MAX_LABEL_CHARS: usize = 30;
 
-/// The path of a part that carries this label: `W` in the table is half of the label's width.
+/// Stretches a part's path to fit a label, by replacing each `W` with half of the label's width.
 pub fn path(path: &'static str, label: &str) -> Cow<'static, str> {
     if !path.contains('W') {
         return path.into();
@@ -323,8 +323,11 @@ pub fn path(path: &'static str, label: &str) -> Cow<'static, str> {
     path.replace('W', &format!("{:.1}", Fixed(half_width(label)))).into()
 }
 
+/// Estimates half of a label's width, in pixels.
 fn half_width(label: &str) -> f64 {
-    (columns(label).min(MAX_LABEL_CHARS) as f64 * 3.4).max(4.0)
+    const HALF_COLUMN_WIDTH: f64 = 3.4;
+    const MIN_HALF_WIDTH: f64 = 4.0;
+    (columns(label).min(MAX_LABEL_CHARS) as f64 * HALF_COLUMN_WIDTH).max(MIN_HALF_WIDTH)
 }
 
 /// How far the sign of a message with this label reaches from its middle, across and down.

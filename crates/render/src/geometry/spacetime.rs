@@ -10,6 +10,7 @@ use kvorum_raft::NodeId;
 
 use crate::geometry::axis::Axis;
 
+// The margins of the diagram, in pixels.
 pub const LEFT: f64 = 64.0;
 pub const RIGHT: f64 = 22.0;
 pub const TOP: f64 = 34.0;
@@ -28,12 +29,14 @@ pub struct Chart {
 }
 
 impl Chart {
+    /// A chart of this size, with a lane for the clients and one for each node in the diagram.
     pub fn new(diagram: &Spacetime, span: Duration, (width, height): (f64, f64)) -> Self {
         let nodes = diagram.lines.iter().map(|(node, _)| *node);
         let mut nodes: Vec<NodeId> =
             nodes.chain(diagram.turns.iter().map(|turn| turn.node)).collect();
         tiny_sort::unstable::sort(&mut nodes);
         nodes.dedup();
+
         let lanes = iter::once(None).chain(nodes.into_iter().map(Some)).collect();
         let axis = Axis { span, now: diagram.now, left: LEFT, right: width - RIGHT };
         Self { axis, height, lanes }
@@ -51,20 +54,28 @@ impl Chart {
         Some(TOP + room * part)
     }
 
-    /// A message's line: from where it was sent to where it is, ended or vanished.
+    /// A message's line as `[x1, y1, x2, y2]`, from where it was sent to where it ended or is now.
     pub fn line(&self, trace: &MessageTrace) -> Option<[f64; 4]> {
-        let (from, to) = (self.y(trace.from)?, self.y(trace.to)?);
-        let is_whole = matches!(
+        let start_y = self.y(trace.from)?;
+        let receiver_y = self.y(trace.to)?;
+
+        // A message that's lost on the way ends halfway to the receiver.
+        let reaches_receiver = matches!(
             trace.fate,
             Fate::Arrived | Fate::Unreachable | Fate::InFlight { lost: false, .. }
         );
-        let (sent, ends) = (self.axis.x(trace.sent_at), self.axis.x(trace.ends_at));
-        let end = if is_whole { to } else { from.midpoint(to) };
-        let now = self.axis.x(self.axis.now);
-        if ends <= now || ends - sent < 0.5 {
-            return Some([sent, from, ends, end]);
+        let end_y = if reaches_receiver { receiver_y } else { start_y.midpoint(receiver_y) };
+
+        let start_x = self.axis.x(trace.sent_at);
+        let end_x = self.axis.x(trace.ends_at);
+        let now_x = self.axis.x(self.axis.now);
+        let is_vertical = end_x - start_x < 0.5;
+        if end_x <= now_x || is_vertical {
+            return Some([start_x, start_y, end_x, end_y]);
         }
-        let part = (now - sent) / (ends - sent);
-        Some([sent, from, now, from + (end - from) * part])
+
+        // The message is still in flight, so cut its line off at the current time.
+        let progress = (now_x - start_x) / (end_x - start_x);
+        Some([start_x, start_y, now_x, start_y + (end_y - start_y) * progress])
     }
 }

@@ -21,10 +21,12 @@ impl Span {
     /// The whole branch up to `end`, or a window of `width` that contains `now`. The window only
     /// moves when `now` nears its edge.
     pub fn new(now: Time, end: Time, width: Option<Duration>) -> Self {
-        let whole = extent(end.max(now).since(Time::ZERO)).max(MIN_UNZOOMED_WIDTH);
+        let whole = padded_width(end.max(now).since(Time::ZERO)).max(MIN_UNZOOMED_WIDTH);
         let Some(width) = width.filter(|width| *width < whole) else {
             return Self { from: Time::ZERO, width: whole };
         };
+
+        // The window moves in steps of half its width, which keeps `now` in its middle half.
         Self { from: (now - width / 4).round_down(width / 2), width }
     }
 
@@ -37,16 +39,20 @@ impl Span {
         self.from > Time::ZERO || self.to() < end.max(Time::ZERO + MIN_UNZOOMED_WIDTH)
     }
 
-    /// The next round width when zooming in or out; `None` for the whole branch.
-    pub fn zoomed(self, closer: bool, end: Time) -> Option<Duration> {
-        if closer {
+    /// The next round width when zooming in or out. Returns `None` if zooming out would show the
+    /// whole branch, which ends at `end`.
+    pub fn zoomed(self, zoom_in: bool, end: Time) -> Option<Duration> {
+        if zoom_in {
             return Some(round_below(self.width).max(MIN_WIDTH));
         }
-        Some(extent(self.width)).filter(|width| *width < extent(end.since(Time::ZERO)))
+
+        let wider = padded_width(self.width);
+        let whole = padded_width(end.since(Time::ZERO));
+        if wider < whole { Some(wider) } else { None }
     }
 }
 
-/// The greatest round width below this one.
+/// The greatest width below this one that's 1, 2, or 5 times a power of ten.
 fn round_below(width: Duration) -> Duration {
     let min = Duration::from_micros(1);
     let mut unit = min;
@@ -56,7 +62,7 @@ fn round_below(width: Duration) -> Duration {
     [5, 2, 1].into_iter().map(|step| unit * step).find(|round| *round < width).unwrap_or(min)
 }
 
-/// Adds a margin to a span, and rounds it up.
-fn extent(span: Duration) -> Duration {
+/// Adds a margin to a span and rounds it up. A width that's already round becomes the next one.
+fn padded_width(span: Duration) -> Duration {
     Duration::from_micros(round_up((span + span / 12).as_micros(), 10_000))
 }

@@ -2,8 +2,9 @@
 
 use kvorum_determinism::time::{Duration, Time};
 
-/// A longer time without a mark is idle. An election takes about as long.
-const BUSY_MICROS: f64 = 300_000.0;
+/// A gap between two marks counts as idle if it's longer than this, which is about as long as an
+/// election takes.
+const MAX_BUSY_MICROS: f64 = 300_000.0;
 
 /// A run with more marks is hardly idle, and is not squeezed.
 const MAX_MARKS: usize = 1_000;
@@ -11,20 +12,22 @@ const MAX_MARKS: usize = 1_000;
 /// Maps the times of a run to those on the timeline, and back. By default it changes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Squeeze {
-    /// The start of the run and each mark: its time, and its time on the timeline.
+    /// The time and the place on the timeline of the start of the run, and of each mark.
     knots: Vec<(Time, Time)>,
 }
 
 impl Squeeze {
-    /// `marks` are in the order of time.
+    /// Squeezes the idle gaps between `marks`, which must be in chronological order.
     pub fn new(marks: impl ExactSizeIterator<Item = Time>) -> Self {
         if marks.len() > MAX_MARKS {
             return Self::default();
         }
+
         let mut last = (Time::ZERO, Time::ZERO);
         let mut knots = vec![last];
         for at in marks {
-            last = (at, last.1 + scaled(at.since(last.0), shrink));
+            let (last_time, last_place) = last;
+            last = (at, last_place + scale_if_idle(at.since(last_time), shrink));
             knots.push(last);
         }
         Self { knots }
@@ -32,27 +35,34 @@ impl Squeeze {
 
     /// The place of an instant on the timeline.
     pub fn apply(&self, at: Time) -> Time {
-        let before = self.knots.partition_point(|knot| knot.0 <= at);
-        self.knots[..before].last().map_or(at, |knot| knot.1 + scaled(at.since(knot.0), shrink))
+        let passed = self.knots.partition_point(|(time, _)| *time <= at);
+        let Some(&(knot_time, knot_place)) = self.knots[..passed].last() else { return at };
+        knot_place + scale_if_idle(at.since(knot_time), shrink)
     }
 
-    /// The instant at a place of the timeline.
+    /// The instant at a place on the timeline.
     pub fn invert(&self, place: Time) -> Time {
-        let before = self.knots.partition_point(|knot| knot.1 <= place);
-        let grow = |ratio: f64| ratio * ratio * ratio * ratio;
-        self.knots[..before].last().map_or(place, |knot| knot.0 + scaled(place.since(knot.1), grow))
+        let passed = self.knots.partition_point(|(_, knot_place)| *knot_place <= place);
+        let Some(&(knot_time, knot_place)) = self.knots[..passed].last() else { return place };
+        knot_time + scale_if_idle(place.since(knot_place), grow)
     }
 }
 
-/// A minute becomes about a second.
+/// Takes the fourth root, which squeezes a minute into about a second.
 fn shrink(ratio: f64) -> f64 {
     ratio.sqrt().sqrt()
 }
 
-/// Leaves a busy gap as it is, and applies `by` to the ratio of a longer one to that.
-fn scaled(gap: Duration, by: fn(f64) -> f64) -> Duration {
-    let ratio = gap.as_micros() as f64 / BUSY_MICROS;
-    if ratio <= 1.0 { gap } else { Duration::from_micros((by(ratio) * BUSY_MICROS) as u64) }
+/// The inverse of [`shrink`].
+fn grow(ratio: f64) -> f64 {
+    ratio * ratio * ratio * ratio
+}
+
+/// Applies `scale` to the length of an idle gap, measured in multiples of [`MAX_BUSY_MICROS`]. A
+/// shorter gap is returned unchanged.
+fn scale_if_idle(gap: Duration, scale: fn(f64) -> f64) -> Duration {
+    let ratio = gap.as_micros() as f64 / MAX_BUSY_MICROS;
+    if ratio <= 1.0 { gap } else { Duration::from_micros((scale(ratio) * MAX_BUSY_MICROS) as u64) }
 }
 
 #[cfg(test)]
