@@ -1,4 +1,4 @@
-//! The request that each client's box shows, and its answer.
+//! The request that each client's box shows, and its response.
 
 use kvorum_playground::view::{AnswerKind, MessageEnd, RequestFacts};
 
@@ -6,16 +6,17 @@ use kvorum_playground::view::{AnswerKind, MessageEnd, RequestFacts};
 pub struct LastRequest {
     pub id: u64,
     pub client: MessageEnd,
-    /// `get city`, or `set city = Oslo`.
+    /// For example, `get city` or `set city = Oslo`.
     pub operation: String,
     pub is_read: bool,
-    /// `Rome`, `saved`, `waiting`.
+    /// The response in a word or two, such as `Rome`, `saved`, or `waiting`.
     pub answer: String,
     /// `None` while the client waits.
     pub kind: Option<AnswerKind>,
-    /// `from n1`, `by n1` for a write, or `for n1` while the client waits; empty if no answer came.
+    /// The words that follow `answer` and name the node, such as `from n1`. This is empty if the
+    /// request timed out.
     pub source: String,
-    /// For a stale answer: `Oslo was saved`.
+    /// For a stale read, the write that it missed, such as `Oslo was saved`.
     pub missed: Option<String>,
     pub breaks_linearizability: bool,
     /// Whether it's the request that the caption is about, or else the newest one.
@@ -23,23 +24,10 @@ pub struct LastRequest {
 }
 
 impl LastRequest {
-    /// Whether the request changed something and was acknowledged, which earns it a check mark.
-    pub fn is_acknowledged_write(&self) -> bool {
-        !self.is_read && self.kind == Some(AnswerKind::Success) && !self.breaks_linearizability
-    }
-}
-
-/// The last request of the user, and those of the two other clients that asked last. The request
-/// with the ID `subject` counts as the newest, even if its client has sent another since.
-#[inline(never)]
-pub fn last_requests(requests: &[RequestFacts], subject: Option<u64>) -> [Option<LastRequest>; 3] {
-    let chosen = requests.iter().find(|request| Some(request.id) == subject);
-    let in_order = || chosen.into_iter().chain(requests);
-    let mut others = in_order().map(|it| it.client).filter(|it| *it != MessageEnd::You);
-    let latest = others.next();
-    [Some(MessageEnd::You), latest, others.find(|it| Some(*it) != latest)].map(|client| {
-        let (place, request) = in_order().enumerate().find(|(_, it)| Some(it.client) == client)?;
+    fn new(request: &RequestFacts, is_subject: bool) -> Self {
         let (kind, answer) = request.answer.clone().unzip();
+
+        // The preposition continues the response, as in "waiting for n1" or "saved by n1".
         let preposition = match kind {
             None => Some("for"),
             Some(AnswerKind::Unknown) => None,
@@ -47,7 +35,8 @@ pub fn last_requests(requests: &[RequestFacts], subject: Option<u64>) -> [Option
             Some(AnswerKind::Success) => Some(if request.is_read { "from" } else { "by" }),
         };
         let source = preposition.zip(request.node).map(|(word, node)| format!("{word} {node}"));
-        Some(LastRequest {
+
+        Self {
             id: request.id,
             client: request.client,
             operation: request.operation.clone(),
@@ -57,7 +46,32 @@ pub fn last_requests(requests: &[RequestFacts], subject: Option<u64>) -> [Option
             source: source.unwrap_or_default(),
             missed: request.missed.clone(),
             breaks_linearizability: request.breaks_linearizability,
-            is_subject: place == 0,
-        })
+            is_subject,
+        }
+    }
+
+    /// Whether the request changed something and was acknowledged, which earns it a check mark.
+    pub fn is_acknowledged_write(&self) -> bool {
+        !self.is_read && self.kind == Some(AnswerKind::Success) && !self.breaks_linearizability
+    }
+}
+
+/// Returns the user's last request, followed by those of the two other clients that were active
+/// most recently. `requests` must be ordered from newest to oldest. The request with the ID
+/// `subject` counts as the newest, even if its client has sent another since.
+#[inline(never)]
+pub fn last_requests(requests: &[RequestFacts], subject: Option<u64>) -> [Option<LastRequest>; 3] {
+    let subject_request = requests.iter().find(|request| Some(request.id) == subject);
+    let newest_first = || subject_request.into_iter().chain(requests);
+
+    let mut other_clients = newest_first().map(|it| it.client).filter(|it| *it != MessageEnd::You);
+    let latest_client = other_clients.next();
+    let earlier_client = other_clients.find(|it| Some(*it) != latest_client);
+
+    [Some(MessageEnd::You), latest_client, earlier_client].map(|client| {
+        let (position, request) =
+            newest_first().enumerate().find(|(_, it)| Some(it.client) == client)?;
+        let is_subject = position == 0;
+        Some(LastRequest::new(request, is_subject))
     })
 }

@@ -1,4 +1,4 @@
-//! One plain sentence for each thing on the stage that can be clicked.
+//! Explains each thing that can be clicked in the cluster view, in a sentence or two.
 
 use kvorum_playground::view::{
     EntryText, EntryView, MessageDetail, MessageView, NodeView, Part, REASON, RoleView, Safety,
@@ -8,6 +8,7 @@ use kvorum_raft::Payload;
 
 use crate::content::{Absence, KeyRow, Staleness};
 
+/// Explains what a log entry contains and how safe it is on this node.
 pub fn entry(node: &NodeView, entry: &EntryView) -> String {
     let EntryView { index, term, what, .. } = entry;
     let id = node.id;
@@ -28,6 +29,7 @@ pub fn entry(node: &NodeView, entry: &EntryView) -> String {
     format!("Log entry {index}, from term {term}, is {content}. {state}.")
 }
 
+/// Explains the term on a node's card.
 pub fn term(node: &NodeView) -> String {
     let NodeView { id, term, .. } = node;
     if node.process.as_ref().is_some_and(|process| !process.has_wire) {
@@ -52,6 +54,7 @@ pub fn term(node: &NodeView) -> String {
     }
 }
 
+/// Explains the ring that shows a node's election timer.
 pub fn timer(node: &NodeView) -> String {
     let id = node.id;
     match (node.status, node.role) {
@@ -89,7 +92,7 @@ pub fn timer(node: &NodeView) -> String {
     }
 }
 
-/// The value in a node's store.
+/// Explains the value that a node has applied, and whether it's out of date.
 pub fn applied(node: &NodeView, row: &KeyRow) -> String {
     let (id, key) = (node.id, &row.key);
     let content = row
@@ -111,7 +114,7 @@ pub fn applied(node: &NodeView, row: &KeyRow) -> String {
     }
 }
 
-/// The outlined value, if the row has one.
+/// Explains the value that's in a node's log but not yet in its store, if the row has one.
 pub fn waiting(node: &NodeView, row: &KeyRow) -> Option<String> {
     let ((index, _), value) = row.waiting.as_ref()?;
     let (id, key) = (node.id, &row.key);
@@ -123,6 +126,7 @@ pub fn waiting(node: &NodeView, row: &KeyRow) -> Option<String> {
     ))
 }
 
+/// Explains what a message is for. If its details include a reason, returns that instead.
 pub fn message(
     detail: &MessageDetail,
     MessageView { shape, from, to, term, .. }: &MessageView,

@@ -12,6 +12,9 @@ use crate::geometry::signs::MAX_LABEL_CHARS;
 /// The longest label that quotes a user's keys and values.
 const MAX_DATA_CHARS: usize = 22;
 
+/// The key of a write is shortened separately, to leave room for the value.
+const MAX_KEY_CHARS: usize = 8;
+
 /// Fills in the label that each message shows in this layout.
 pub fn label_messages(messages: &mut [MessageFacts], layout: &Layout) {
     let label = if is_crowded(layout) { short_label } else { label };
@@ -20,6 +23,7 @@ pub fn label_messages(messages: &mut [MessageFacts], layout: &Layout) {
     }
 }
 
+/// A message's label in a layout that has room for words. An empty label leaves only the symbol.
 fn label(message: &MessageFacts) -> String {
     let name = || name(message).unwrap_or_default().to_string();
     match &message.content {
@@ -52,8 +56,8 @@ fn label(message: &MessageFacts) -> String {
     }
 }
 
-/// Among many small cards, words would hide the nodes. Indexes start with `#` because a bare number
-/// would look like a term.
+/// A message's label among many small cards, where words would hide the nodes. Indexes start with
+/// `#` because a bare number would look like a term.
 fn short_label(message: &MessageFacts) -> String {
     match &message.content {
         MessageContent::Append { prev, count: 1, .. } => format!("#{}", prev.index + 1),
@@ -106,11 +110,13 @@ pub(super) fn describe_entry(entry: &EntryText) -> Option<String> {
     }
 }
 
+/// Describes the write in an entry. This is a separate function so that it can load later.
 #[inline(never)]
 fn of_write(entry: &EntryText) -> Option<String> {
     Some(describe_write(&Write::in_entry(entry)?))
 }
 
+/// The label of a client's request. This is a separate function so that it can load later.
 #[inline(never)]
 fn of_request(operation: &Operation) -> String {
     match operation {
@@ -125,7 +131,7 @@ pub(super) fn describe_read(key: &str) -> String {
 }
 
 pub(super) fn describe_write(write: &Write) -> String {
-    let key = fitted(&write.key, 8);
+    let key = fitted(&write.key, MAX_KEY_CHARS);
     let room = MAX_DATA_CHARS.saturating_sub(columns(&key) + " = ".len());
     match &write.value {
         Some(value) => format!("{key} = {}", fitted(value, room)),

@@ -48,6 +48,7 @@ impl MarkSources<'_> {
         last_indexes.into_iter().any(|last| self.conflicts_at(node, last.min(node.log_len)))
     }
 
+    /// Whether a node's entry at `index` is from another term than the one that it should have.
     fn conflicts_at(self, node: &NodeView, index: u64) -> bool {
         let Some(expected) = self.reference.and_then(|it| entry_at(it, index)) else {
             return false;
@@ -71,8 +72,13 @@ impl LogMarks {
 
     /// The value of `data-mismatch` for the styles. A rejection says more than a conflict does.
     pub fn mismatch_key(&self, index: u64) -> Option<&'static str> {
-        let conflict = || self.conflicts.contains(&index).then_some("conflict");
-        self.failed_check_at(index).map(|_| "rejected").or_else(conflict)
+        if self.failed_check_at(index).is_some() {
+            Some("rejected")
+        } else if self.conflicts.contains(&index) {
+            Some("conflict")
+        } else {
+            None
+        }
     }
 }
 
@@ -90,7 +96,8 @@ pub fn reference_node<'a>(
     leader.or_else(|| nodes.max_by_key(|node| last_committed_index(node)))
 }
 
-/// Unlike `commit_index`, this is still known while the node is down.
+/// The index of a node's last committed entry. Unlike `commit_index`, this is still known while the
+/// node is down.
 fn last_committed_index(node: &NodeView) -> u64 {
     let last = node.log.iter().rfind(|entry| entry.safety == Safety::Committed);
     last.map_or(0, |entry| entry.index)

@@ -1,8 +1,8 @@
-//! The texts on the stage: the keys and notes on each card, the labels of messages, and the
-//! clients' requests. The page and the pictures share them.
+//! The text in the cluster view: the keys and notes on each card, the labels of messages, and the
+//! clients' requests. The app and the exports both use it.
 //!
-//! They travel beside the view types, which the library has released and which therefore can't
-//! grow.
+//! This content is passed alongside the view types, which can't gain fields because the library
+//! exports them.
 
 mod clients;
 pub mod explanations;
@@ -32,10 +32,15 @@ pub use rows::{
 };
 pub use tally::{CardTally, TallyDot, candidate_tally, tally_description};
 
-/// Whether a node may have a key in its store or in its log. Until one has, the page need not load
-/// the rest of this module.
+/// Whether a node may have a key in its store or in its log. Until one does, the app doesn't have
+/// to download the code that lists keys.
 pub fn has_data(node: &NodeView) -> bool {
-    let is_empty =
+    let is_internal =
         |what: &EntryText| matches!(what, EntryText::Payload(Payload::Noop | Payload::Config(_)));
-    node.store_len > 0 || !node.log.iter().all(|entry| is_empty(&entry.what))
+    node.store_len > 0 || !node.log.iter().all(|entry| is_internal(&entry.what))
+}
+
+/// Whether a node runs the built-in Raft, as opposed to a user's program or a real process.
+fn is_built_in(node: &NodeView) -> bool {
+    node.program.is_none() && node.process.is_none()
 }

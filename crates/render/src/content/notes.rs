@@ -1,10 +1,12 @@
-//! The parts of a node's state that its card shows only while they matter: while they are unusual,
-//! or while the sentence speaks of them.
+//! Writes the status notes on the cards, such as "slow disk". A note appears only if it describes
+//! something unusual or something that the caption mentions.
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::view::{NodeView, RoleView, Safety, Status, Subject};
 use kvorum_raft::{Config, NodeId};
 use kvorum_sim::cluster::{Disk, Rate};
+
+use super::is_built_in;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CardNote {
@@ -13,61 +15,96 @@ pub struct CardNote {
     pub is_warning: bool,
 }
 
-/// The notes of each node, the most important first.
+/// The notes that every card shows, even if nothing is unusual about its own node.
+#[derive(Clone, Copy)]
+struct SharedTopics {
+    members: bool,
+    active_lease: bool,
+    missing_lease: bool,
+}
+
+/// Returns each node's notes, with the most important one first.
 #[inline(never)]
 pub fn card_notes(nodes: &[&NodeView], now: Time, subject: &Subject) -> Vec<Vec<CardNote>> {
-    let leads = |node: &NodeView| matches!(node.role, Some(RoleView::Leader | RoleView::OldLeader));
-    let leaders = || nodes.iter().filter(|node| leads(node));
-    let leases_overlap = leaders().filter(|leader| leader.lease_end > Some(now)).count() > 1;
-    let mut configs = nodes.iter().filter_map(|node| config(node));
-    let first = configs.next();
-    let differ = first.is_some_and(|first| {
-        first.is_joint()
-            || configs.any(|other| other.is_joint() || other.voters() != first.voters())
-    });
-    let notes = |node: &&NodeView| {
-        let mut notes = Vec::new();
-        let mut add = |text: String, is_warning| notes.push(CardNote { text, is_warning });
-        let (rate, is_slow) = (node.clock_rate, node.fsync > Disk::FSYNC);
-        let drifts = rate != Rate::TRUE.millionths();
-        if is_slow && let Some(text) = only_in_memory(node) {
-            add(text, true);
-        }
-        if let Some(config) = config(node).filter(|_| differ || subject.members) {
-            add(members(config), false);
-        }
-        match node.lease_end.filter(|end| *end > now) {
-            Some(end) if subject.lease || drifts || leases_overlap && !differ => {
-                add(format!("lease {} ms", end.since(now).as_micros().div_ceil(1_000)), false);
-            }
-            None if subject.lease && leads(node) => add("no lease".to_string(), false),
-            _ => {}
-        }
-        if is_slow {
-            add("slow disk".to_string(), true);
-        }
-        if drifts {
-            add(
-                format!("{} clock", if rate < Rate::TRUE.millionths() { "slow" } else { "fast" }),
-                true,
-            );
-        }
-        notes
+    let lease_holders = nodes.iter().filter(|node| is_leader(node) && node.lease_end > Some(now));
+    let leases_overlap = lease_holders.count() > 1;
+    let is_changing = is_membership_changing(nodes);
+
+    let topics = SharedTopics {
+        members: subject.members || is_changing,
+        active_lease: subject.lease || (leases_overlap && !is_changing),
+        missing_lease: subject.lease,
     };
-    nodes.iter().map(notes).collect()
+    nodes.iter().map(|node| node_notes(node, now, topics)).collect()
 }
 
-/// The configuration of a node that runs Kvorum's own Raft, and knows one.
-fn config(node: &NodeView) -> Option<&Config> {
-    let is_own = node.program.is_none() && node.process.is_none();
-    node.config.as_ref().filter(|config| is_own && !config.voters().is_empty())
+/// Returns one node's notes, with the most important one first.
+fn node_notes(node: &NodeView, now: Time, topics: SharedTopics) -> Vec<CardNote> {
+    let note = |text: String| CardNote { text, is_warning: false };
+    let warning = |text: String| CardNote { text, is_warning: true };
+    let has_slow_disk = node.fsync > Disk::FSYNC;
+    let has_clock_drift = node.clock_rate != Rate::TRUE.millionths();
+
+    let mut notes = Vec::new();
+    if has_slow_disk && let Some(text) = describe_unsynced_state(node) {
+        notes.push(warning(text));
+    }
+
+    if topics.members
+        && let Some(config) = known_config(node)
+    {
+        notes.push(note(describe_members(config)));
+    }
+
+    match node.lease_end.filter(|end| *end > now) {
+        Some(end) if topics.active_lease || has_clock_drift => {
+            let millis_left = end.since(now).as_micros().div_ceil(1_000);
+            notes.push(note(format!("lease {millis_left} ms")));
+        }
+        None if topics.missing_lease && is_leader(node) => notes.push(note("no lease".to_string())),
+        _ => {}
+    }
+
+    if has_slow_disk {
+        notes.push(warning("slow disk".to_string()));
+    }
+    if has_clock_drift {
+        let speed = if node.clock_rate < Rate::TRUE.millionths() { "slow" } else { "fast" };
+        notes.push(warning(format!("{speed} clock")));
+    }
+    notes
 }
 
-fn only_in_memory(node: &NodeView) -> Option<String> {
-    let unsaved = node.log.iter().filter(|entry| entry.safety == Safety::InMemory).count();
-    let what = match unsaved {
-        _ if node.status == Status::Down => return None,
-        _ if !node.settled && node.voted_for.is_some() => "vote",
+/// Whether a node considers itself the leader, even if it has been replaced.
+fn is_leader(node: &NodeView) -> bool {
+    matches!(node.role, Some(RoleView::Leader | RoleView::OldLeader))
+}
+
+/// Whether any node is in joint consensus, or the nodes disagree about who the voters are.
+fn is_membership_changing(nodes: &[&NodeView]) -> bool {
+    let mut configs = nodes.iter().filter_map(|node| known_config(node));
+    let Some(first) = configs.next() else { return false };
+    first.is_joint() || configs.any(|other| other.is_joint() || other.voters() != first.voters())
+}
+
+/// A node's configuration, provided that it runs the built-in Raft and knows of any voters.
+fn known_config(node: &NodeView) -> Option<&Config> {
+    if !is_built_in(node) {
+        return None;
+    }
+    node.config.as_ref().filter(|config| !config.voters().is_empty())
+}
+
+/// Says what a node would lose if it crashed now, as in "vote only in memory".
+fn describe_unsynced_state(node: &NodeView) -> Option<String> {
+    if node.status == Status::Down {
+        return None;
+    }
+
+    let has_unsynced_vote = !node.settled && node.voted_for.is_some();
+    let unsynced_entries = node.log.iter().filter(|entry| entry.safety == Safety::InMemory).count();
+    let what = match unsynced_entries {
+        _ if has_unsynced_vote => "vote",
         0 => return None,
         1 => "entry",
         _ => "entries",
@@ -75,17 +112,24 @@ fn only_in_memory(node: &NodeView) -> Option<String> {
     Some(format!("{what} only in memory"))
 }
 
-/// `members n1 n2 n4`, `members n1–n5`, and `members n1 n2 n3 + n1 n4 n5` in joint consensus.
-fn members(config: &Config) -> String {
+/// Lists the voters, as in `members n1 n2 n4`. In joint consensus, the old voters come first, as in
+/// `members n1 n2 n3 + n1 n4 n5`.
+fn describe_members(config: &Config) -> String {
     let mut text = "members".to_string();
-    for (half, before) in [(config.outgoing(), ""), (config.voters(), " +")] {
-        text += if config.is_joint() { before } else { "" };
-        for run in half.chunk_by(|a: &NodeId, b| a.0 + 1 == b.0) {
-            match run {
-                [first, _, _, .., last] => text += &format!(" {first}–{last}"),
-                _ => run.iter().for_each(|node| text += &format!(" {node}")),
-            }
+    if config.is_joint() {
+        append_node_ids(&mut text, config.outgoing());
+        text += " +";
+    }
+    append_node_ids(&mut text, config.voters());
+    text
+}
+
+/// Appends each ID after a space. Four or more consecutive IDs become a range, such as `n1–n5`.
+fn append_node_ids(text: &mut String, ids: &[NodeId]) {
+    for consecutive in ids.chunk_by(|a, b| a.0 + 1 == b.0) {
+        match consecutive {
+            [first, _, _, .., last] => *text += &format!(" {first}–{last}"),
+            _ => consecutive.iter().for_each(|id| *text += &format!(" {id}")),
         }
     }
-    text
 }

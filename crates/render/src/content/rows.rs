@@ -1,8 +1,8 @@
-//! The rows of a card: each key with its applied value, and the value that waits in the node's log.
+//! Fills the rows of a card. Each row shows a key, its applied value, and any newer value that's
+//! waiting in the node's log.
 //!
 //! All cards show the same keys in the same rows, so that people can compare them. The keys of
-//! manual requests come first. Free rows go to those on which the nodes differ, and then to those
-//! that changed last.
+//! manual requests come first. `fill_free_rows` chooses the rest.
 
 use kvorum_determinism::text::counts::counted;
 use kvorum_playground::projection::keys::CardKeys;
@@ -12,7 +12,8 @@ use kvorum_playground::view::{
 };
 use kvorum_raft::store::Key;
 
-use super::write::{Write, word};
+use super::is_built_in;
+use super::write::{Write, split_first_word};
 use crate::geometry::layout::{Layout, MAX_ONE_ROW_HEIGHT};
 
 /// How an applied value compares with the committed one.
@@ -20,7 +21,7 @@ use crate::geometry::layout::{Layout, MAX_ONE_ROW_HEIGHT};
 pub enum Staleness {
     #[default]
     Current,
-    /// Another node has applied a later write of the key.
+    /// Another node has applied a later write to the key.
     OutOfDate,
     /// A node that has applied as many entries has another value. In Raft, only a broken rule leads
     /// to that.
@@ -33,7 +34,7 @@ pub enum Absence {
     #[default]
     NoValue,
     Deleted,
-    /// The view has too little of the store to tell.
+    /// The view doesn't include this part of the store.
     Unknown,
 }
 
@@ -57,8 +58,8 @@ pub struct KeyRow {
     pub staleness: Staleness,
     /// Whether the last manual request was about this key.
     pub is_latest: bool,
-    /// The last entry for the key that the node has not applied, as its index and term, and its
-    /// value: `None` for a delete. A compare-and-set that will fail doesn't count.
+    /// The key's last unapplied entry, as `((index, term), value)`. The value is `None` for a
+    /// delete. A compare-and-set that will fail doesn't count.
     pub waiting: Option<((u64, u64), Option<String>)>,
     /// Whether that entry isn't on disk yet.
     pub is_waiting_in_memory: bool,
@@ -68,11 +69,11 @@ pub struct KeyRow {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoreRows {
     pub rows: Vec<KeyRow>,
-    /// The number of keys without a row, applied or waiting.
+    /// The number of keys that didn't get a row, whether they're applied or still waiting.
     pub more: usize,
 }
 
-/// The number of rows on the cards of a layout. The styles of the page leave room for as many.
+/// The number of rows on the cards of a layout. The app's styles leave room for the same number.
 pub fn row_count(layout: &Layout) -> usize {
     let height = layout.nodes.values().next().map_or(0.0, |card| card.height);
     rows_in(height)
@@ -81,23 +82,33 @@ pub fn row_count(layout: &Layout) -> usize {
 /// The number of rows on a card of this height.
 pub fn rows_in(height: f64) -> usize {
     const ROW_HEIGHT: f64 = 25.0;
-    // A negative number becomes 0.
+
+    // The cast turns a negative number into 0, so even the lowest card gets one row.
     1 + ((height - MAX_ONE_ROW_HEIGHT) / ROW_HEIGHT).ceil() as usize
 }
 
-/// The keys for a stage that has only a view, as in an export.
+/// Finds the recently requested keys when only a view is available, as in an export.
 #[inline(never)]
 pub fn keys_of_requests(requests: &[RequestTraceView]) -> CardKeys {
-    let key = |request: &RequestTraceView| {
-        let (verb, rest) = word(&request.operation)?;
-        Key::new(word(rest)?.0).ok().filter(|_| verb == "get" || request.is_write())
-    };
     let mut keys = CardKeys::default();
-    requests.iter().rev().filter_map(key).for_each(|key| keys.recent.record(&key));
+    for key in requests.iter().rev().filter_map(requested_key) {
+        keys.recent.record(&key);
+    }
     keys
 }
 
-/// The digits of the highest term in the end of a node's log, which set the width of its squares.
+/// The key that a request reads or writes, if any.
+fn requested_key(request: &RequestTraceView) -> Option<Key> {
+    let (verb, rest) = split_first_word(&request.operation)?;
+    if verb != "get" && !request.is_write() {
+        return None;
+    }
+    let (key, _) = split_first_word(rest)?;
+    Key::new(key).ok()
+}
+
+/// The number of digits in the highest term among a node's recent entries, which determines how
+/// wide their squares are.
 pub fn term_digits(node: &NodeView) -> u32 {
     node.log.iter().map(|entry| entry.term).max().unwrap_or(1).max(1).ilog10() + 1
 }
@@ -115,81 +126,47 @@ pub fn empty_store_words(node: &NodeView) -> String {
     }
 }
 
-/// For each node, at most `max` rows.
+/// Returns the rows of each node's card. The cards share the same keys, up to `max_rows` of them.
 #[inline(never)]
 pub fn store_rows(
     nodes: &[&NodeView],
     committed: Option<&CommittedData>,
     requested: &CardKeys,
-    max: usize,
+    max_rows: usize,
 ) -> Vec<StoreRows> {
     let stores: Vec<NodeStore> = nodes.iter().map(|node| NodeStore::of(node, requested)).collect();
-    let is_ahead = |store: &&NodeStore| {
-        committed.is_some_and(|committed| committed.entries == store.node.store)
-    };
-    let running = || stores.iter().filter(|store| store.is_shown);
-    let ahead = running().filter(is_ahead).max_by_key(|store| store.node.last_applied);
-    // The value that is committed; `None` if that is unknown.
-    let truth = |key: &str| {
-        let committed = committed?;
-        lookup(&committed.entries, committed.len, key).or_else(|| ahead?.applied(key))
-    };
-    let cut = |key: &Key| excerpt(&key.as_str(), MAX_EXCERPT_CHARS);
-    let latest = requested.recent.latest().map(cut);
-    let mut keys: Vec<String> = requested.recent.in_rows(max).map(cut).collect();
-    fill_rows(&mut keys, &stores, ahead, committed, max);
-    let rows_of = |store: &NodeStore| {
-        let differs =
-            committed.is_some_and(|committed| committed.differing.contains(&store.node.id));
-        let row = |key: &String| {
-            let (known, waiting) = (store.applied(key), store.waiting(key));
-            let staleness = match (&known, truth(key)) {
-                (Some(own), Some(truth)) if *own != truth && differs => Staleness::Differs,
-                (Some(own), Some(truth)) if *own != truth => Staleness::OutOfDate,
-                _ => Staleness::Current,
-            };
-            let absence = match &known {
-                None => Absence::Unknown,
-                Some(None) if store.last_write(key) == Some(None) => Absence::Deleted,
-                Some(_) => Absence::NoValue,
-            };
-            let (applied, is_latest) = (known.flatten(), Some(key) == latest.as_ref());
-            let is_waiting_in_memory = waiting.as_ref().is_some_and(|((index, _), _)| {
-                let mut entries = store.waiting.iter();
-                entries.any(|(entry, _)| entry.index == *index && entry.safety == Safety::InMemory)
-            });
-            KeyRow {
-                key: key.clone(),
-                applied,
-                absence,
-                staleness,
-                is_latest,
-                waiting,
-                is_waiting_in_memory,
-            }
-        };
-        let rows: Vec<KeyRow> = keys.iter().filter(|_| store.is_shown).map(row).collect();
-        let applied = rows.iter().filter(|row| row.applied.is_some()).count();
-        let coming = store.new_keys().filter(|key| !keys.contains(key)).count();
-        StoreRows { more: store.node.store_len.saturating_sub(applied) + coming, rows }
-    };
-    stores.iter().map(rows_of).collect()
+    let committed = CommittedStore::new(committed, &stores);
+
+    let shorten = |key: &Key| excerpt(&key.as_str(), MAX_EXCERPT_CHARS);
+    let latest_key = requested.recent.latest().map(shorten);
+    let mut keys: Vec<String> = requested.recent.in_rows(max_rows).map(shorten).collect();
+    fill_free_rows(&mut keys, &stores, committed, max_rows);
+
+    stores.iter().map(|store| store.rows(&keys, latest_key.as_ref(), committed)).collect()
 }
 
-/// Adds keys for the rows that are still free, sorted.
-fn fill_rows(
+/// Adds the most interesting keys until there are `max_rows`, and sorts the added ones.
+fn fill_free_rows(
     keys: &mut Vec<String>,
     stores: &[NodeStore],
-    ahead: Option<&NodeStore>,
-    committed: Option<&CommittedData>,
-    max: usize,
+    committed: CommittedStore,
+    max_rows: usize,
 ) {
-    let shown = || stores.iter().filter(|store| store.is_shown);
-    let (truth, len) =
-        committed.map_or((&[][..], 0), |committed| (&committed.entries[..], committed.len));
-    let taken = keys.len();
-    let mut take = |candidates: &mut dyn Iterator<Item = String>| {
-        while keys.len() < max
+    let shown_stores = || stores.iter().filter(|store| store.is_shown);
+    let (committed_head, committed_len) =
+        committed.data.map_or((&[][..], 0), |data| (&data.entries[..], data.len));
+
+    // Start with the most up-to-date log, so that an isolated node can't hide the latest write.
+    let mut newest_first: Vec<&NodeStore> = shown_stores().collect();
+    tiny_sort::stable::sort_by_key(&mut newest_first, |store| {
+        std::cmp::Reverse(store.node.log.last().map(|entry| (entry.term, entry.index)))
+    });
+    let newest = newest_first.first().copied().or(committed.source);
+    let recent_keys = newest.map(|store| store.recent_keys(max_rows)).unwrap_or_default();
+
+    let requested_count = keys.len();
+    let mut add = |candidates: &mut dyn Iterator<Item = String>| {
+        while keys.len() < max_rows
             && let Some(key) = candidates.next()
         {
             if !keys.contains(&key) {
@@ -197,46 +174,84 @@ fn fill_rows(
             }
         }
     };
-    // The longest logs first: a node that is cut off must not hide the latest write.
-    let mut latest: Vec<&NodeStore> = shown().collect();
-    tiny_sort::stable::sort_by_key(&mut latest, |store| {
-        std::cmp::Reverse(store.node.log.last().map(|entry| (entry.term, entry.index)))
-    });
-    let changed = |store: &NodeStore<'_>| {
-        store.writes(|_| true).map(|(_, write)| write.key).take(max).collect::<Vec<_>>()
-    };
-    let recent = latest.first().copied().or(ahead).map(changed).unwrap_or_default();
-    take(&mut recent.iter().take(1).cloned());
-    for store in &latest {
-        take(&mut store.waiting.iter().map(|(_, write)| write.key.clone()));
+
+    // The latest write comes first, followed by the writes that some node hasn't applied yet.
+    add(&mut recent_keys.iter().take(1).cloned());
+    for store in &newest_first {
+        add(&mut store.waiting.iter().map(|(_, write)| write.key.clone()));
     }
-    for store in shown().filter(|store| *store.node.store != *truth) {
-        let (own, own_len) = (&store.node.store, store.node.store_len);
+
+    // Next come the keys for which a node is known not to have the committed value.
+    for store in shown_stores().filter(|store| *store.node.store != *committed_head) {
+        let head = &store.node.store;
         let differs = |(key, _): &&(String, String)| {
-            lookup(own, own_len, key).zip(lookup(truth, len, key)).is_some_and(|(a, b)| a != b)
+            let own_value = lookup(head, store.node.store_len, key);
+            let committed_value = lookup(committed_head, committed_len, key);
+            own_value.zip(committed_value).is_some_and(|(a, b)| a != b)
         };
-        take(&mut truth.iter().chain(own.iter()).filter(differs).map(|(key, _)| key.clone()));
+        let pairs = committed_head.iter().chain(head.iter());
+        add(&mut pairs.filter(differs).map(|(key, _)| key.clone()));
     }
-    take(&mut recent.into_iter());
-    take(&mut truth.iter().map(|(key, _)| key.clone()));
-    tiny_sort::unstable::sort(&mut keys[taken..]);
+
+    // Any remaining rows go to other recent writes, and then to the first keys in the store.
+    add(&mut recent_keys.into_iter());
+    add(&mut committed_head.iter().map(|(key, _)| key.clone()));
+
+    tiny_sort::unstable::sort(&mut keys[requested_count..]);
 }
 
-/// The value of a key in a store that has `len` keys and begins with `head`; `None` if `head` does
-/// not tell.
+/// Looks up a key in a store that has `len` keys, of which `head` holds the first few in order.
+/// Returns `Some(None)` if the store lacks the key, and `None` if it may come after `head`.
 fn lookup(head: &[(String, String)], len: usize, key: &str) -> Option<Option<String>> {
-    let found = head.iter().find(|(known, _)| known == key).map(|(_, value)| value.clone());
+    let value = head.iter().find(|(known, _)| known == key).map(|(_, value)| value.clone());
     let is_covered = head.len() >= len || head.last().is_some_and(|(last, _)| last.as_str() > key);
-    (found.is_some() || is_covered).then_some(found)
+    if value.is_some() || is_covered { Some(value) } else { None }
 }
 
-/// A node's store, and the writes that wait for it.
+/// The committed data, which each card's values are compared with.
+#[derive(Clone, Copy)]
+struct CommittedStore<'a> {
+    data: Option<&'a CommittedData>,
+    /// Of the nodes whose stores match `data`, the one that has applied the most entries. It may
+    /// know about keys that `data` leaves out.
+    source: Option<&'a NodeStore<'a>>,
+}
+
+impl<'a> CommittedStore<'a> {
+    fn new(data: Option<&'a CommittedData>, stores: &'a [NodeStore<'a>]) -> Self {
+        let source = stores
+            .iter()
+            .filter(|store| store.is_shown)
+            .filter(|store| data.is_some_and(|data| data.entries == store.node.store))
+            .max_by_key(|store| store.node.last_applied);
+        Self { data, source }
+    }
+
+    /// A key's committed value. Returns `Some(None)` if it has none, and `None` if that's unknown.
+    fn value(self, key: &str) -> Option<Option<String>> {
+        let data = self.data?;
+        lookup(&data.entries, data.len, key).or_else(|| self.source?.applied_value(key))
+    }
+
+    /// Compares the value that `node` has applied for `key` with the committed one.
+    fn staleness(self, node: &NodeView, key: &str, applied: &Option<String>) -> Staleness {
+        if self.value(key).is_none_or(|committed| committed == *applied) {
+            Staleness::Current
+        } else if self.data.is_some_and(|data| data.differing.contains(&node.id)) {
+            Staleness::Differs
+        } else {
+            Staleness::OutOfDate
+        }
+    }
+}
+
+/// A node's store, and the writes in its log that it hasn't applied yet.
 struct NodeStore<'a> {
     node: &'a NodeView,
     requested: &'a CardKeys,
-    /// Whether the node has a store now.
+    /// False if the node is down or doesn't report a store.
     is_shown: bool,
-    /// The latest first.
+    /// The unapplied writes, newest first.
     waiting: Vec<(&'a EntryView, Write)>,
 }
 
@@ -250,47 +265,109 @@ impl<'a> NodeStore<'a> {
         store
     }
 
-    /// The writes in some entries at the end of the log, the latest first.
+    /// Builds a row for each of `keys`, and counts the node's other keys.
+    fn rows(
+        &self,
+        keys: &[String],
+        latest_key: Option<&String>,
+        committed: CommittedStore,
+    ) -> StoreRows {
+        if !self.is_shown {
+            return StoreRows { rows: Vec::new(), more: self.node.store_len };
+        }
+
+        let rows: Vec<KeyRow> =
+            keys.iter().map(|key| self.row(key, Some(key) == latest_key, committed)).collect();
+
+        let shown_applied = rows.iter().filter(|row| row.applied.is_some()).count();
+        let hidden_applied = self.node.store_len.saturating_sub(shown_applied);
+        let hidden_waiting = self.new_keys().filter(|key| !keys.contains(key)).count();
+        StoreRows { rows, more: hidden_applied + hidden_waiting }
+    }
+
+    /// Builds the row for `key`. `is_latest` says whether the last manual request was about it.
+    fn row(&self, key: &str, is_latest: bool, committed: CommittedStore) -> KeyRow {
+        let applied = self.applied_value(key);
+        let staleness = match &applied {
+            Some(value) => committed.staleness(self.node, key, value),
+            None => Staleness::Current,
+        };
+        let absence = match &applied {
+            None => Absence::Unknown,
+            Some(None) if self.value_from_log(key) == Some(None) => Absence::Deleted,
+            Some(_) => Absence::NoValue,
+        };
+
+        let waiting = self.last_waiting_write(key);
+        let is_waiting_in_memory = waiting.as_ref().is_some_and(|((index, _), _)| {
+            let mut entries = self.waiting.iter();
+            entries.any(|(entry, _)| entry.index == *index && entry.safety == Safety::InMemory)
+        });
+
+        KeyRow {
+            key: key.to_string(),
+            applied: applied.flatten(),
+            absence,
+            staleness,
+            is_latest,
+            waiting,
+            is_waiting_in_memory,
+        }
+    }
+
+    /// The writes in those of the node's recent entries that pass `is_wanted`, newest first.
     fn writes<Filter: Fn(&EntryView) -> bool>(
         &self,
         is_wanted: Filter,
     ) -> impl Iterator<Item = (&'a EntryView, Write)> + use<'a, Filter> {
         let entries = self.node.log.iter().rev().filter(move |entry| is_wanted(entry));
-        entries.filter_map(|entry| Some((entry, Write::in_entry(&entry.what)?.cut())))
+        entries.filter_map(|entry| Some((entry, Write::in_entry(&entry.what)?.shortened())))
     }
 
-    /// The applied value; `None` if that is unknown. A view has only the first keys of a store, so
-    /// the log tells the others.
-    fn applied(&self, key: &str) -> Option<Option<String>> {
+    /// The keys of the last `count` writes in the log, newest first.
+    fn recent_keys(&self, count: usize) -> Vec<String> {
+        self.writes(|_| true).map(|(_, write)| write.key).take(count).collect()
+    }
+
+    /// A key's value in the store. Returns `Some(None)` if it has none, and `None` if that's
+    /// unknown. A view includes only the first few keys, so this also checks the recently requested
+    /// keys and the log.
+    fn applied_value(&self, key: &str) -> Option<Option<String>> {
         let mut values = self.requested.values.iter();
-        let told = values.find(|(node, known, _)| *node == self.node.id && known == key);
-        told.map(|(.., value)| value.clone())
+        let requested = values.find(|(node, known, _)| *node == self.node.id && known == key);
+        requested
+            .map(|(.., value)| value.clone())
             .or_else(|| lookup(&self.node.store, self.node.store_len, key))
-            .or_else(|| self.last_write(key))
+            .or_else(|| self.value_from_log(key))
     }
 
-    /// The value that the last applied entry for a key has left, if the end of the log tells.
-    fn last_write(&self, key: &str) -> Option<Option<String>> {
+    /// The value that the last applied write to `key` left, which is `Some(None)` after a delete.
+    /// Returns `None` if the node's recent entries don't reveal it.
+    fn value_from_log(&self, key: &str) -> Option<Option<String>> {
         let mut applied = self.writes(|entry| is_applied(self.node, entry));
         let (_, write) = applied.find(|(_, write)| write.key == key)?;
-        write.expected.is_none().then_some(write.value)
+
+        // The log doesn't record whether a compare-and-set succeeded.
+        if write.expected.is_some() { None } else { Some(write.value) }
     }
 
-    /// The keys that wait in the log and are not in the store, each once.
+    /// The keys that the waiting writes would add to the store, without duplicates.
     fn new_keys(&self) -> impl Iterator<Item = &String> {
-        let writes = self.waiting.iter().map(|(_, write)| write);
-        let is_latest = move |(place, write): &(usize, &Write)| {
-            !self.waiting[..*place].iter().any(|(_, later)| later.key == write.key)
+        let is_last_for_key = move |(position, write): &(usize, &Write)| {
+            !self.waiting[..*position].iter().any(|(_, later)| later.key == write.key)
         };
-        let latest = writes.enumerate().filter(is_latest).map(|(_, write)| write);
-        let is_new =
-            |write: &&Write| write.value.is_some() && self.applied(&write.key) == Some(None);
-        latest.filter(is_new).map(|write| &write.key)
+        let adds_key =
+            |write: &&Write| write.value.is_some() && self.applied_value(&write.key) == Some(None);
+
+        let writes = self.waiting.iter().map(|(_, write)| write);
+        let last_writes = writes.enumerate().filter(is_last_for_key).map(|(_, write)| write);
+        last_writes.filter(adds_key).map(|write| &write.key)
     }
 
-    /// The last unapplied write to the key, skipping any compare-and-set that will fail.
-    fn waiting(&self, key: &str) -> Option<((u64, u64), Option<String>)> {
-        let mut known_value = self.applied(key);
+    /// The last unapplied write to `key`, as `((index, term), value)`. This skips any
+    /// compare-and-set that's known to fail.
+    fn last_waiting_write(&self, key: &str) -> Option<((u64, u64), Option<String>)> {
+        let mut known_value = self.applied_value(key);
         let mut latest = None;
 
         for (entry, write) in self.waiting.iter().rev().filter(|(_, write)| write.key == key) {
@@ -303,11 +380,10 @@ impl<'a> NodeStore<'a> {
     }
 }
 
-/// A program or a real process need not tell how far it has applied its log. Then its committed
-/// entries count as applied.
+/// Whether a node has applied an entry. A program or a real process may not report `last_applied`,
+/// in which case its committed entries count as applied.
 pub(super) fn is_applied(node: &NodeView, entry: &EntryView) -> bool {
-    let is_own = node.program.is_none() && node.process.is_none();
-    if is_own || node.last_applied > 0 {
+    if is_built_in(node) || node.last_applied > 0 {
         entry.index <= node.last_applied
     } else {
         entry.safety == Safety::Committed

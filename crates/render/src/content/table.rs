@@ -1,4 +1,4 @@
-//! A page of the view *Data*: a row for each key, and a cell for each node.
+//! Builds one page of the *Data* view, which has a row for each key and a column for each node.
 //!
 //! The stores are merged in the order of their keys, so a page without a filter costs the same in a
 //! store of any size. Nodes with equal stores share one pass.
@@ -9,12 +9,13 @@ use kvorum_playground::view::{NodeView, Part, Status};
 use kvorum_raft::store::Store;
 use kvorum_sim::cluster::Cluster;
 
+use super::is_built_in;
 use super::rows::{Staleness, is_applied};
 use super::write::Write;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
-    /// A part of the wanted keys, in upper or lower case.
+    /// Keeps only the keys that contain this text, ignoring ASCII case.
     pub filter: String,
     /// Leaves out the keys on which all running nodes agree.
     pub only_differences: bool,
@@ -32,7 +33,7 @@ pub struct Table {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
     pub key: String,
-    /// The value on the node that has applied most.
+    /// The value on the node that has applied the most entries.
     pub latest: Option<String>,
     pub cells: Vec<Cell>,
 }
@@ -40,30 +41,32 @@ pub struct Row {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cell {
     Down,
-    /// A program or a real process has not shown this part of its store.
+    /// The node hasn't reported this part of its store.
     Unknown,
     Known {
         value: Option<String>,
         staleness: Staleness,
-        /// The last write that the node has in its log and has not applied; `Some(None)` is a
-        /// delete.
+        /// The value of the last write that's in the node's log but isn't applied yet. It's
+        /// `Some(None)` for a delete.
         waiting: Option<Option<String>>,
     },
 }
 
 type Entries<'a> = Peekable<Box<dyn Iterator<Item = (&'a str, &'a str)> + 'a>>;
 
-/// A pass over one store.
+/// Walks through one store in key order.
 struct Cursor<'a> {
     /// `None` if only the node's view is known, which may have only the first keys.
     store: Option<&'a Store>,
     entries: Entries<'a>,
-    is_whole: bool,
-    /// The value of the current key; `None` if that is unknown.
+    /// Whether `entries` continues to the end of the store.
+    is_complete: bool,
+    /// The current key's value. It's `Some(None)` if it has none, and `None` if that's unknown.
     current: Option<Option<&'a str>>,
 }
 
 impl<'a> Cursor<'a> {
+    /// Starts at the key `first`. Without a `store`, it walks through the keys in the node's view.
     fn new(node: &'a NodeView, store: Option<&'a Store>, first: &'a str) -> Self {
         let entries: Box<dyn Iterator<Item = _>> = match store {
             Some(store) => Box::new(
@@ -74,43 +77,53 @@ impl<'a> Cursor<'a> {
                 Box::new(head.filter(move |(key, _)| *key >= first))
             }
         };
-        let is_whole = store.is_some() || node.store.len() >= node.store_len;
-        Self { store, entries: entries.peekable(), is_whole, current: None }
+        let is_complete = store.is_some() || node.store.len() >= node.store_len;
+        Self { store, entries: entries.peekable(), is_complete, current: None }
     }
 
+    /// Makes `key` the current key. The caller must visit all keys in ascending order.
     fn advance(&mut self, key: &str) {
-        let is_known = self.is_whole || self.entries.peek().is_some();
+        // Once an incomplete store runs out of entries, it may or may not have the key.
+        let is_known = self.is_complete || self.entries.peek().is_some();
         let value = self.entries.next_if(|(next, _)| *next == key).map(|(_, value)| value);
         self.current = is_known.then_some(value);
     }
 }
 
+/// One node's column of the table.
 struct Column<'a> {
     node: &'a NodeView,
-    /// The place of its cursor, if it shows a store.
+    /// The index of the node's cursor, or `None` if the node is down or doesn't report a store.
     cursor: Option<usize>,
+    /// The writes that the node hasn't applied yet, oldest first.
     waiting: Vec<Write>,
 }
 
 impl Column<'_> {
+    /// The node's value for the current key, or `None` if that's unknown.
     fn value<'a>(&self, cursors: &[Cursor<'a>]) -> Option<Option<&'a str>> {
         cursors[self.cursor?].current
     }
 
-    fn cell(&self, key: &str, cursors: &[Cursor<'_>], ahead: &Self) -> Cell {
+    /// The node's cell for `key`, which must be the current key. Its value is compared with
+    /// that of `reference`, the node that has applied the most entries.
+    fn cell(&self, key: &str, cursors: &[Cursor<'_>], reference: &Self) -> Cell {
         let Some(value) = self.value(cursors) else {
             return if self.node.status == Status::Down { Cell::Down } else { Cell::Unknown };
         };
-        // Only our own nodes tell their store and their index at the same instant.
-        let is_exact = self.node.program.is_none() && self.node.process.is_none();
-        let staleness = if ahead.value(cursors).is_none_or(|latest| latest == value) {
+
+        // Only the built-in Raft reports its store and `last_applied` at the same instant.
+        let is_caught_up =
+            is_built_in(self.node) && self.node.last_applied == reference.node.last_applied;
+        let staleness = if reference.value(cursors).is_none_or(|latest| latest == value) {
             Staleness::Current
-        } else if is_exact && self.node.last_applied == ahead.node.last_applied {
+        } else if is_caught_up {
             Staleness::Differs
         } else {
             Staleness::OutOfDate
         };
 
+        // Replay the unapplied writes in order, to skip any compare-and-set that will fail.
         let mut current = value;
         let mut waiting = None;
         for write in self.waiting.iter().filter(|write| write.key == key) {
@@ -124,50 +137,55 @@ impl Column<'_> {
     }
 }
 
-/// `cluster` has the whole stores of simulated nodes.
+/// Builds the page that `query` asks for. `cluster` provides the simulated nodes' complete stores.
+/// Without it, only the keys in each node's view are known.
 pub fn table(
     nodes: &[&NodeView],
     cluster: Option<&Cluster>,
     query: &Query,
     max_rows: usize,
 ) -> Table {
-    let (columns, mut cursors) = columns(nodes, cluster, &query.first);
+    let (columns, mut cursors) = columns_and_cursors(nodes, cluster, &query.first);
     let with_store = columns.iter().filter(|column| column.cursor.is_some());
-    let ahead =
+    let reference =
         with_store.max_by_key(|column| (column.node.last_applied, column.node.commit_index));
-    let Some(ahead) = ahead else { return Table::default() };
-    let mut waiting: Vec<&str> =
-        columns.iter().flat_map(|column| &column.waiting).map(|write| &*write.key).collect();
-    tiny_sort::unstable::sort(&mut waiting);
-    waiting.dedup();
-    let mut waiting = waiting.into_iter().filter(|key| **key >= *query.first).peekable();
+    let Some(reference) = reference else { return Table::default() };
+
+    // A key gets a row even if it's only in a log so far.
+    let mut waiting_keys =
+        sorted_waiting_keys(&columns).into_iter().filter(|key| **key >= *query.first).peekable();
+
     let mut rows = Vec::new();
     loop {
-        let stored = cursors.iter_mut().filter_map(|cursor| Some(cursor.entries.peek()?.0));
-        let Some(key) = stored.chain(waiting.peek().copied()).min() else {
+        // Move on to the lowest key that any store or log has left.
+        let stored_keys = cursors.iter_mut().filter_map(|cursor| Some(cursor.entries.peek()?.0));
+        let Some(key) = stored_keys.chain(waiting_keys.peek().copied()).min() else {
             return Table { rows, next: None };
         };
-        let is_waiting = waiting.next_if_eq(&key).is_some();
+        let is_waiting = waiting_keys.next_if_eq(&key).is_some();
         for cursor in &mut cursors {
             cursor.advance(key);
         }
-        let latest = ahead.value(&cursors).flatten();
-        let differs = || {
-            is_waiting
-                || cursors.iter().any(|cursor| cursor.current.is_some_and(|value| value != latest))
-        };
-        if !contains(key, &query.filter) || query.only_differences && !differs() {
+
+        if !contains_ignoring_case(key, &query.filter) {
             continue;
         }
+        let latest = reference.value(&cursors).flatten();
+        let differs = |cursor: &Cursor<'_>| cursor.current.is_some_and(|value| value != latest);
+        if query.only_differences && !is_waiting && !cursors.iter().any(differs) {
+            continue;
+        }
+
         if rows.len() == max_rows {
             return Table { rows, next: Some(key.to_string()) };
         }
-        let cells = columns.iter().map(|column| column.cell(key, &cursors, ahead)).collect();
+        let cells = columns.iter().map(|column| column.cell(key, &cursors, reference)).collect();
         rows.push(Row { key: key.to_string(), latest: latest.map(str::to_string), cells });
     }
 }
 
-fn columns<'a>(
+/// Creates a column for each node, and a cursor at the key `first` for each distinct store.
+fn columns_and_cursors<'a>(
     nodes: &[&'a NodeView],
     cluster: Option<&'a Cluster>,
     first: &'a str,
@@ -179,27 +197,39 @@ fn columns<'a>(
             columns.push(Column { node, cursor: None, waiting: Vec::new() });
             continue;
         }
+
         let store = cluster.and_then(|cluster| cluster.server(node.id)?.store());
-        let is_equal = |cursor: &Cursor<'_>| {
+        let has_equal_store = |cursor: &Cursor<'_>| {
             cursor.store.zip(store).is_some_and(|(one, other)| one.digest() == other.digest())
         };
-        let place = cursors.iter().position(is_equal).unwrap_or(cursors.len());
-        if place == cursors.len() {
+        let cursor_index = cursors.iter().position(has_equal_store).unwrap_or(cursors.len());
+        if cursor_index == cursors.len() {
             cursors.push(Cursor::new(node, store, first));
         }
-        let open = node.log.iter().filter(|entry| !is_applied(node, entry));
-        let waiting = open.filter_map(|entry| Write::in_entry(&entry.what)).collect();
-        columns.push(Column { node, cursor: Some(place), waiting });
+
+        let unapplied = node.log.iter().filter(|entry| !is_applied(node, entry));
+        let waiting = unapplied.filter_map(|entry| Write::in_entry(&entry.what)).collect();
+        columns.push(Column { node, cursor: Some(cursor_index), waiting });
     }
     (columns, cursors)
 }
 
-fn contains(key: &str, part: &str) -> bool {
-    let Some(first) = part.as_bytes().first() else { return true };
-    let fits = |window: &[u8]| {
-        window[0].eq_ignore_ascii_case(first) && window.eq_ignore_ascii_case(part.as_bytes())
+/// The keys of all nodes' unapplied writes, without duplicates.
+fn sorted_waiting_keys<'a>(columns: &'a [Column<'_>]) -> Vec<&'a str> {
+    let mut keys: Vec<&str> =
+        columns.iter().flat_map(|column| &column.waiting).map(|write| &*write.key).collect();
+    tiny_sort::unstable::sort(&mut keys);
+    keys.dedup();
+    keys
+}
+
+/// Whether `key` contains `part`. Only the case of ASCII letters is ignored.
+fn contains_ignoring_case(key: &str, part: &str) -> bool {
+    let Some(first_byte) = part.as_bytes().first() else { return true };
+    let is_match = |window: &[u8]| {
+        window[0].eq_ignore_ascii_case(first_byte) && window.eq_ignore_ascii_case(part.as_bytes())
     };
-    key.as_bytes().windows(part.len()).any(fits)
+    key.as_bytes().windows(part.len()).any(is_match)
 }
 
 #[cfg(test)]

@@ -33,6 +33,7 @@ pub struct CardTally {
 }
 
 impl CardTally {
+    /// Fits a tally on a card. The count is shortened first, and the dots are dropped last.
     pub fn new(tally: Tally, density: Density, card_width: f64) -> Self {
         // The tally shares its line with the timer and the term, or with the role and the term.
         let reserved_width = match density {
@@ -86,7 +87,8 @@ fn dot(tally: Tally, number: usize) -> TallyDot {
     }
 }
 
-/// The dots already show the total, so a leader uses the room to say that these aren't votes.
+/// The count next to the dots. They already show the total, so a leader uses the room to say that
+/// it's counting copies rather than votes.
 fn label_beside_dots(tally: Tally, width: f64) -> String {
     const MIN_WIDTH_FOR_COPIES: f64 = 80.0;
 

@@ -1,9 +1,10 @@
-//! The change of the store that a log entry or a request stands for.
+//! Extracts the key and the value of a write from a log entry or a request.
 
 use kvorum_playground::view::{EntryText, MAX_EXCERPT_CHARS, excerpt};
 use kvorum_raft::Payload;
 use kvorum_raft::store::{Command, Request};
 
+/// A set, a delete, or a compare-and-set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Write {
     pub(super) key: String,
@@ -39,13 +40,18 @@ impl Write {
         self.expected.is_none() || self.expected.as_deref() == current
     }
 
-    /// Cuts the texts like those of a node's view, so that they can be compared.
-    pub(super) fn cut(self) -> Self {
-        let cut = |text: String| excerpt(&text, MAX_EXCERPT_CHARS);
-        Self { key: cut(self.key), value: self.value.map(cut), expected: self.expected.map(cut) }
+    /// Shortens the key and the values the same way as a node's view does, so that they can be
+    /// compared with the view's.
+    pub(super) fn shortened(self) -> Self {
+        let shorten = |text: String| excerpt(&text, MAX_EXCERPT_CHARS);
+        Self {
+            key: shorten(self.key),
+            value: self.value.map(shorten),
+            expected: self.expected.map(shorten),
+        }
     }
 
-    /// The write in an entry; `None` for other entries, and for those whose form is unknown.
+    /// The write in a log entry, or `None` if the entry isn't a write or has an unknown format.
     pub(super) fn in_entry(entry: &EntryText) -> Option<Self> {
         match entry {
             EntryText::Payload(Payload::Command(data)) => {
@@ -54,11 +60,11 @@ impl Write {
             EntryText::Payload(_) => None,
             EntryText::Told(line) => Self::in_line(line),
             EntryText::Program(entry) => {
-                let text = |name| entry.get("op")?.get(name)?.as_str();
-                match text("type")? {
-                    "delete" => Some(Self::delete(text("key")?)),
-                    "set" => Some(Self::set(text("key")?, text("value")?)),
-                    "cas" => Some(Self::cas(text("key")?, text("from")?, text("value")?)),
+                let field = |name| entry.get("op")?.get(name)?.as_str();
+                match field("type")? {
+                    "delete" => Some(Self::delete(field("key")?)),
+                    "set" => Some(Self::set(field("key")?, field("value")?)),
+                    "cas" => Some(Self::cas(field("key")?, field("from")?, field("value")?)),
                     _ => None,
                 }
             }
@@ -67,33 +73,44 @@ impl Write {
 
     /// The write in a line of the command language, such as `set city "New York"`.
     pub(super) fn in_line(line: &str) -> Option<Self> {
-        let (verb, rest) = word(line)?;
-        let (key, rest) = word(rest)?;
+        let (verb, rest) = split_first_word(line)?;
+        let (key, rest) = split_first_word(rest)?;
         match verb.as_str() {
             "delete" => Some(Self::delete(&key)),
-            "set" => Some(Self::set(&key, &word(rest)?.0)),
+            "set" => Some(Self::set(&key, &split_first_word(rest)?.0)),
             "cas" => {
-                let (expected, rest) = word(rest)?;
-                Some(Self::cas(&key, &expected, &word(rest)?.0))
+                let (expected, rest) = split_first_word(rest)?;
+                Some(Self::cas(&key, &expected, &split_first_word(rest)?.0))
             }
             _ => None,
         }
     }
 }
 
-/// The first word of a line without its quotes, and the rest. The lines of traces may be cut off
-/// within a word, which the language's parser would refuse. Of the escapes, only those of quotes
-/// and backslashes are resolved.
-pub(super) fn word(line: &str) -> Option<(String, &str)> {
+/// Splits a line into its first word, without any quotes, and the rest. Only `\"` and `\\` are
+/// unescaped.
+///
+/// This doesn't use the script parser, which would reject the lines of a trace that are cut off in
+/// the middle of a word.
+pub(super) fn split_first_word(line: &str) -> Option<(String, &str)> {
     let line = line.trim_start();
+    if line.is_empty() {
+        return None;
+    }
+
     let Some(quoted) = line.strip_prefix('"') else {
         let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
-        return (!word.is_empty()).then(|| (word.to_string(), rest));
+        return Some((word.to_string(), rest));
     };
-    let (mut word, mut letters) = (String::new(), quoted.chars());
-    while let Some(letter) = letters.next().filter(|letter| *letter != '"') {
-        let is_escape = letter == '\\' && letters.as_str().starts_with(['"', '\\']);
-        word.extend(if is_escape { letters.next() } else { Some(letter) });
+
+    let mut word = String::new();
+    let mut chars = quoted.chars();
+    while let Some(character) = chars.next() {
+        if character == '"' {
+            break;
+        }
+        let is_escape = character == '\\' && chars.as_str().starts_with(['"', '\\']);
+        word.extend(if is_escape { chars.next() } else { Some(character) });
     }
-    Some((word, letters.as_str()))
+    Some((word, chars.as_str()))
 }

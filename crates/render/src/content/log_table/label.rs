@@ -13,7 +13,8 @@ const MAX_LABEL_WIDTH: usize = 1_100;
 /// Keys and expected values are shortened separately, to leave room for the new value.
 const MAX_OPERAND_CHARS: usize = 10;
 
-/// `initial_size` is the number of nodes that the cluster started with, if that's known.
+/// The label of an entry in `node`'s log. `initial_size` is the number of nodes that the cluster
+/// started with, if that's known.
 pub fn entry_label(node: &NodeView, entry: &EntryView, initial_size: Option<u32>) -> String {
     // The other two functions aren't in the first download, which only ever shows no-ops.
     match &entry.what {
@@ -47,7 +48,7 @@ fn char_width(letter: char) -> usize {
 
 #[inline(never)]
 fn write_label(entry: &EntryText) -> String {
-    let Some(Write { key, value, expected }) = Write::in_entry(entry).map(Write::cut) else {
+    let Some(Write { key, value, expected }) = Write::in_entry(entry).map(Write::shortened) else {
         return truncated(entry.to_string());
     };
     let Some(value) = value else { return truncated(format!("delete {key}")) };
@@ -59,6 +60,7 @@ fn write_label(entry: &EntryText) -> String {
     })
 }
 
+/// Shortens a key or an expected value for use in a label.
 fn operand(text: &str) -> String {
     const LEFT_TO_RIGHT_MARK: char = '\u{200e}';
 
@@ -70,7 +72,8 @@ fn operand(text: &str) -> String {
     operand
 }
 
-/// CSS would cut off the label's right end, which is where an Arabic or Hebrew value begins.
+/// Shortens a label that's too wide for its cell. If this were left to CSS, it would cut off the
+/// label's right end, which is where an Arabic or Hebrew value begins.
 fn truncated(label: String) -> String {
     if text_width(&label) <= MAX_LABEL_WIDTH {
         return label;
@@ -112,6 +115,7 @@ fn membership_label(
     }
 }
 
+/// The configuration that was in effect before the entry at `index`, or `None` if that's unknown.
 fn config_before(node: &NodeView, index: u64, initial_size: Option<u32>) -> Option<Config> {
     for entry in node.log.iter().rev().filter(|entry| entry.index < index) {
         if let EntryText::Payload(Payload::Config(config)) = &entry.what {
@@ -126,6 +130,7 @@ fn config_before(node: &NodeView, index: u64, initial_size: Option<u32>) -> Opti
     Some(Config::new((1..=initial_size?).map(NodeId)))
 }
 
+/// Describes each node that was added, promoted, demoted, or removed, as in `+n6` or `n4 votes`.
 fn describe_changes(old: &Config, new: &Config) -> Vec<String> {
     let mut changes = Vec::new();
     for id in new.members() {
