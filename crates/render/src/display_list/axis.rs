@@ -6,6 +6,9 @@ use crate::geometry::axis::Axis;
 use crate::geometry::layout::Rect;
 use crate::geometry::signs::Color;
 
+/// The number of ticks across the width of the axis.
+const TICK_COUNT: u64 = 5;
+
 /// The width of a tick's label, in pixels.
 const TICK_LABEL_WIDTH: f64 = 56.0;
 
@@ -17,36 +20,40 @@ pub(super) struct Grid {
 }
 
 impl Grid {
-    /// Adds evenly spaced ticks, with their times below.
-    pub(super) fn ticks(&self, list: &mut DisplayList) {
+    /// Draws evenly spaced ticks, with their times below.
+    pub(super) fn draw_ticks(&self, list: &mut DisplayList) {
         let Self { axis, top, bottom } = *self;
-        let step = axis.span / 5;
-        let mut at = axis.from().round_down(step);
-        while at + step <= axis.now {
-            at += step;
-            let (x, fill) = (axis.x(at), Color::Faint);
-            let place = Rect::around(x + 0.5, top.midpoint(bottom), (1.0, bottom - top));
+        let step = axis.span / TICK_COUNT;
+
+        // The ticks are at multiples of the step, so that they scroll along with the diagram.
+        let mut time = axis.from().round_down(step);
+        while time + step <= axis.now {
+            time += step;
+            let x = axis.x(time);
             list.items.push(Item::Rect {
-                place,
+                place: Rect::around(x + 0.5, top.midpoint(bottom), (1.0, bottom - top)),
                 radius: 0.0,
-                fill: fill.into(),
+                fill: Color::Faint.into(),
                 edge: None,
                 opacity: 0.2,
             });
+
+            // Keep the label from being cut off at the left edge.
             let below = (x.max(TICK_LABEL_WIDTH / 2.0), bottom + 11.0);
-            list.text(below, clock_text(at), Font::Mono(Align::Center), Color::Faint);
+            list.text(below, clock_text(time), Font::Mono(Align::Center), Color::Faint);
         }
     }
 
-    /// Adds lines at the current instant and at the one under the pointer.
-    pub(super) fn instants(&self, list: &mut DisplayList, focus: Option<Focus>) {
+    /// Draws a vertical line at the current time, and a dashed one at the time under the pointer.
+    pub(super) fn draw_time_markers(&self, list: &mut DisplayList, focus: Option<Focus>) {
         let Self { axis, top, bottom } = *self;
-        let vertical = |at| [axis.x(at), top - 4.0, axis.x(at), bottom];
+        let vertical = |time| [axis.x(time), top - 4.0, axis.x(time), bottom];
         list.line(vertical(axis.now), Stroke::new(Color::Ink, 2.0), 1.0);
-        if let Some(Focus::Instant(at)) = focus {
-            list.line(vertical(at), Stroke::new(Color::Faint, 1.0).dashed([3.0, 3.0]), 1.0);
-            let above = (axis.x(at), top - 10.0);
-            list.text(above, clock_text(at), Font::Mono(Align::Center), Color::Ink);
+
+        if let Some(Focus::Instant(time)) = focus {
+            list.line(vertical(time), Stroke::new(Color::Faint, 1.0).dashed([3.0, 3.0]), 1.0);
+            let above = (axis.x(time), top - 10.0);
+            list.text(above, clock_text(time), Font::Mono(Align::Center), Color::Ink);
         }
     }
 

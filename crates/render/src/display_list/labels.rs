@@ -41,7 +41,7 @@ const OFFSETS: [Point; 9] = [
 const MAX_DETOUR: f64 = 60.0;
 
 /// Gives each distinct label to one of the messages that want it, if there's room.
-pub(super) fn place_labels(messages: &mut [FlyingMessage], layout: &Layout, fixed: &Obstacles) {
+pub(super) fn place_labels(messages: &mut [FlyingMessage], layout: &Layout, obstacles: &Obstacles) {
     let mut candidates: Vec<&mut FlyingMessage> =
         messages.iter_mut().filter(|flying| flying.wants_label).collect();
     tiny_sort::unstable::sort_by_key(&mut candidates, |flying| priority(flying.message));
@@ -59,9 +59,9 @@ pub(super) fn place_labels(messages: &mut [FlyingMessage], layout: &Layout, fixe
             break;
         }
 
-        let Some((progress, area)) = find_room(flying, layout, fixed) else { continue };
+        let Some((progress, area)) = find_room(flying, layout, obstacles) else { continue };
         let is_free = |area: &Rect| {
-            fixed.has_room_for(area) && !placed.iter().any(|(_, other)| area.crowds(other, 0.0))
+            obstacles.has_room_for(area) && !placed.iter().any(|(_, other)| area.crowds(other, 0.0))
         };
         // When two labels meet, the later one steps aside.
         let mut lanes = [0.0, -1.0, 1.0]
@@ -105,7 +105,11 @@ fn is_worth_adding(message: &MessageView, placed: &[(&MessageView, Rect)]) -> bo
 }
 
 /// Finds the area for a message's label, and the progress along its path that it stands for.
-fn find_room(flying: &FlyingMessage, layout: &Layout, fixed: &Obstacles) -> Option<(f64, Rect)> {
+fn find_room(
+    flying: &FlyingMessage,
+    layout: &Layout,
+    obstacles: &Obstacles,
+) -> Option<(f64, Rect)> {
     let message = flying.message;
     let size = sign_size(&message.label, layout);
 
@@ -113,7 +117,7 @@ fn find_room(flying: &FlyingMessage, layout: &Layout, fixed: &Obstacles) -> Opti
     let offsets = if is_crowded(layout) { &OFFSETS[..1] } else { &OFFSETS };
     for (dx, dy) in offsets {
         let area_at = |(x, y): Point| Rect::around(x + dx, y + dy, size);
-        let has_room = |point| fixed.has_room_for(&area_at(point));
+        let has_room = |point| obstacles.has_room_for(&area_at(point));
         let Some((first, last)) = longest_stretch(&flying.path, &has_room) else { continue };
 
         // A lost message has to end where its burst appears, so it keeps its own pace.
@@ -125,6 +129,7 @@ fn find_room(flying: &FlyingMessage, layout: &Layout, fixed: &Obstacles) -> Opti
         return Some((progress, area_at(flying.path.point(progress))));
     }
 
+    // The path has no room, so try a fixed place near its middle.
     let may_detour = matches!(
         message.shape,
         Shape::Request | Shape::Answer | Shape::Redirect | Shape::AppendRefused
@@ -134,7 +139,7 @@ fn find_room(flying: &FlyingMessage, layout: &Layout, fixed: &Obstacles) -> Opti
     }
 
     let (x, y) = flying.path.point(0.5);
-    let area = fixed.nearest_room(Rect::around(x, y, size), &[])?;
+    let area = obstacles.nearest_room(Rect::around(x, y, size), &[])?;
     let is_near = Rect::around(x, y, (0.0, 0.0)).crowds(&area, MAX_DETOUR);
     is_near.then_some((0.5, area))
 }

@@ -105,6 +105,7 @@ pub fn messages<'a>(
     }
     place_labels(&mut flying, layout, &obstacles);
 
+    // Sort the messages by layer, keeping their order within each one.
     let mut layers: [Vec<FlyingMessage>; 3] = Default::default();
     for mut message in flying {
         if message.layer == Layer::Faint {
@@ -194,6 +195,7 @@ impl<'a> FlyingMessage<'a> {
         self.callout.as_ref()?.place
     }
 
+    /// The point on the path where the tail ends, or `None` for an unlabeled heartbeat reply.
     fn tail_end(&self, layout: &Layout) -> Option<Point> {
         let is_heartbeat_reply = self.facts.is_routine && self.message.shape == Shape::AppendOk;
         if is_heartbeat_reply && self.label.is_empty() {

@@ -1,9 +1,9 @@
-//! Display lists: the diagrams that both the page and the exports show, as primitives with colors
-//! by meaning.
+//! Describes the diagrams that both the app and the exports show, as lists of lines, rectangles,
+//! text, and signs. Colors are named by their meaning, so that a list works in any theme.
 //!
-//! One function for each diagram fills a list. `src/ui/canvas/display.rs` draws it on a canvas in
-//! the current theme, and `drawing/display.rs` writes it as SVG. The network under the stage's
-//! cards is SVG on the page too (`src/cluster/network/links.rs`).
+//! Each diagram has one function that fills a list. `src/ui/canvas/display.rs` draws the list on a
+//! canvas, and `drawing/display.rs` writes it as SVG. The app also uses SVG for the network under
+//! the cards (`src/cluster/network/links.rs`).
 
 mod axis;
 pub mod callouts;
@@ -55,8 +55,8 @@ pub enum Paint {
     Color(Color),
     /// The color of this term.
     Term(u64),
-    /// The color with this name in the style sheets. Only for lists that become SVG: a canvas has
-    /// no such colors.
+    /// The color with this name in the style sheets. A canvas can't use these colors, so they're
+    /// only for lists that become SVG.
     Token(&'static str),
 }
 

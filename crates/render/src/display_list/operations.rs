@@ -33,42 +33,49 @@ pub struct OperationsPainter<'a> {
 }
 
 impl OperationsPainter<'_> {
+    /// Draws the time axis, and on it the operations of each key.
     pub fn draw(&self, operations: &Operations) -> DisplayList {
-        let (mut list, chart) = (DisplayList::default(), self.chart);
+        let mut list = DisplayList::default();
+        let chart = self.chart;
+
         let grid = Grid { axis: chart.axis, top: TOP - 12.0, bottom: chart.height - BOTTOM + 4.0 };
-        grid.ticks(&mut list);
-        grid.instants(&mut list, self.focus);
+        grid.draw_ticks(&mut list);
+        grid.draw_time_markers(&mut list, self.focus);
+
         grid.clip(&mut list);
         for (top, history) in chart.keys(operations) {
-            self.key(&mut list, top, history);
+            self.draw_key(&mut list, top, history);
         }
         list
     }
 
-    fn key(&self, list: &mut DisplayList, top: f64, history: &KeyHistory) {
-        let (contrary, order) = match &history.status {
+    /// Draws a key's title, its operations, and their linearization. `top` is the key's upper edge.
+    fn draw_key(&self, list: &mut DisplayList, top: f64, history: &KeyHistory) {
+        let (unorderable, order) = match &history.status {
             OperationStatus::Ordered(order) => (&[][..], &order[..]),
             OperationStatus::Contradictory { bars, others } => (&bars[..], &others[..]),
             OperationStatus::Undecided => (&[][..], &[][..]),
         };
-        let (color, mark) =
-            if contrary.is_empty() { (Color::Ink, "") } else { (Color::Fault, " ✕ no order") };
-        let title = format!("{}{mark}", shortened(&history.key));
+
+        let (color, suffix) =
+            if unorderable.is_empty() { (Color::Ink, "") } else { (Color::Fault, " ✕ no order") };
+        let title = format!("{}{suffix}", shortened(&history.key));
         list.text((LEFT + 2.0, top + TITLE / 2.0), title, Font::Name(Align::Left), color);
 
         let is_wrong = |index: usize| {
-            contrary.contains(&index) || self.stale_reads.contains(history.bars[index].id)
+            unorderable.contains(&index) || self.stale_reads.contains(history.bars[index].id)
         };
         for (index, bar) in history.bars.iter().enumerate() {
-            self.bar(list, top, bar, is_wrong(index));
+            self.draw_bar(list, top, bar, is_wrong(index));
         }
-        self.order(list, top, order.iter().map(|index| &history.bars[*index]));
+        self.draw_order(list, top, order.iter().map(|index| &history.bars[*index]));
         for (index, bar) in history.bars.iter().enumerate() {
-            self.label(list, top, history, bar, is_wrong(index));
+            self.draw_label(list, top, history, bar, is_wrong(index));
         }
     }
 
-    fn bar(&self, list: &mut DisplayList, top: f64, bar: &Bar, is_wrong: bool) {
+    /// Draws an operation's bar. `is_wrong` marks a stale read or an operation with no valid order.
+    fn draw_bar(&self, list: &mut DisplayList, top: f64, bar: &Bar, is_wrong: bool) {
         let (left, right, middle) = self.chart.bar(top, bar);
         let outline = Rect::around(left.midpoint(right), middle, (right - left, BAR_HEIGHT));
         let edge = match (self.focus == Some(Focus::Request(bar.id)), is_wrong) {
@@ -81,7 +88,7 @@ impl OperationsPainter<'_> {
 
         // Dashes that touched the fill would look like a ragged edge, so the fill keeps clear.
         let has_inset_fill = is_unacknowledged_write(bar);
-        let background = if has_inset_fill { Color::Surface } else { fill(bar, is_wrong) };
+        let background = if has_inset_fill { Color::Surface } else { fill_color(bar, is_wrong) };
         list.items.push(Item::Rect {
             place: outline,
             radius: 5.0,
@@ -91,7 +98,7 @@ impl OperationsPainter<'_> {
         });
         if has_inset_fill {
             let width = (outline.width - 2.0 * FILL_INSET).max(0.0);
-            list.items.push(patch((outline.x, middle), width, fill(bar, is_wrong)));
+            list.items.push(patch((outline.x, middle), width, fill_color(bar, is_wrong)));
         }
 
         if is_wrong {
@@ -99,10 +106,21 @@ impl OperationsPainter<'_> {
         }
     }
 
-    /// Adds the line through the bars, with a dot where each could have taken effect.
-    fn order<'a>(&self, list: &mut DisplayList, top: f64, order: impl Iterator<Item = &'a Bar>) {
-        let point = |bar: &Bar| Some((self.chart.axis.x(bar.effect?), self.chart.bar(top, bar).2));
-        let points: Vec<_> = order.filter_map(point).collect();
+    /// Draws the line through the bars, with a dot where each could have taken effect.
+    fn draw_order<'a>(
+        &self,
+        list: &mut DisplayList,
+        top: f64,
+        order: impl Iterator<Item = &'a Bar>,
+    ) {
+        let effect_point = |bar: &Bar| {
+            let x = self.chart.axis.x(bar.effect?);
+            let (_, _, middle) = self.chart.bar(top, bar);
+            Some((x, middle))
+        };
+        let points: Vec<_> = order.filter_map(effect_point).collect();
+
+        // A wider line in the background color sets the line apart from the bars that it crosses.
         for stroke in [Stroke::new(Color::Surface, 4.0), Stroke::new(Color::Commit, 2.0)] {
             list.items.push(Item::Line { points: points.clone(), stroke, opacity: 1.0 });
         }
@@ -111,8 +129,8 @@ impl OperationsPainter<'_> {
         }
     }
 
-    /// Adds an operation's label, on its bar or beside it. Crowded bars may get none.
-    fn label(
+    /// Draws an operation's label, on its bar or beside it. Crowded bars may get none.
+    fn draw_label(
         &self,
         list: &mut DisplayList,
         top: f64,
@@ -138,7 +156,7 @@ impl OperationsPainter<'_> {
             return;
         };
         let (color, background) = if x_inside.is_some() && bar.is_write {
-            (Color::OnClient, fill(bar, is_wrong))
+            (Color::OnClient, fill_color(bar, is_wrong))
         } else {
             (Color::Ink, Color::Surface)
         };
@@ -173,7 +191,7 @@ fn is_unacknowledged_write(bar: &Bar) -> bool {
     bar.is_write && (bar.ended.is_none() || bar.is_unknown)
 }
 
-fn fill(bar: &Bar, is_wrong: bool) -> Color {
+fn fill_color(bar: &Bar, is_wrong: bool) -> Color {
     if !bar.is_write {
         Color::Surface
     } else if is_wrong {

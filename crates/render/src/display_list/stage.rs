@@ -1,4 +1,4 @@
-//! The display list under the cards, which has the links and the grounds of a partition's sides.
+//! Draws what lies under the cards: the links, and the backgrounds of a partition's sides.
 //!
 //! The links show who is talking. Those of a leader or a candidate take its term's color, and the
 //! idle ones fade into the background.
@@ -42,7 +42,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// Takes the nodes from `nodes`, not from `view`.
+    /// Collects the network's state. The nodes are taken from `nodes`, not from `view`.
     pub fn of(view: &View, nodes: &[&NodeView]) -> Self {
         let down = nodes.iter().filter(|node| node.status == Status::Down);
         Self {
@@ -62,7 +62,8 @@ impl Network {
     /// links that a partition cuts.
     pub fn lines(&self, layout: &Layout) -> Vec<(NodeId, NodeId)> {
         let links = self.links.iter().map(|link| (link.from, link.to));
-        let cuts = self.cuts.iter().copied().filter(|_| self.sides.is_empty());
+        let cuts = if self.sides.is_empty() { &self.cuts[..] } else { &[] };
+        let cuts = cuts.iter().copied();
         let active = self.active.keys().copied();
         message_path::lines(layout, self.leader, active.chain(links).chain(cuts).chain(self.opened))
     }
@@ -89,6 +90,7 @@ fn active_links(nodes: &[&NodeView]) -> SortedMap<(NodeId, NodeId), u64> {
     let mut links = SortedMap::new();
     for sender in &senders[skipped..] {
         for peer in nodes {
+            // A joining node gets a link only once the sender tracks it as a follower.
             let is_known = peer.role != Some(RoleView::Joining)
                 || sender.followers.iter().any(|follower| follower.id == peer.id);
             if peer.id != sender.id && is_known {
@@ -99,49 +101,63 @@ fn active_links(nodes: &[&NodeView]) -> SortedMap<(NodeId, NodeId), u64> {
     links
 }
 
-/// Draws what lies under the cards. The faults of each direction of a link are on its own half of
-/// the line.
+/// Draws the partition, if there is one, and then the links.
 pub fn network(layout: &Layout, network: &Network) -> DisplayList {
     let mut list = DisplayList::default();
     if network.is_apart {
         partition::draw(&mut list, layout, &network.sides);
     }
+
     let cuts: SortedSet<(NodeId, NodeId)> = network.cuts.iter().copied().collect();
     for (a, b) in network.lines(layout) {
-        let Some((from, to)) = message_path::link(layout, a, b) else { continue };
-        let cut = [(a, b), (b, a)].map(|way| cuts.contains(&way));
-        // The crack explains the cuts between sides, so they stay in the background.
-        let is_parted = network.is_apart
-            && network.sides.iter().any(|side| side.contains(&a) != side.contains(&b));
-        let is_down = network.down.contains(&a) || network.down.contains(&b);
-        let (intact, intact_opacity) = intact_stroke(network.active.get(&(a, b)).copied());
-        let (stroke, opacity) = match cut {
-            _ if [Some((a, b)), Some((b, a))].contains(&network.opened) => {
-                (Stroke::new(Color::Accent, 4.0), 1.0)
-            }
-            [true, true] => {
-                let opacity = if is_parted { 0.3 } else { 0.55 };
-                (Stroke::new(Color::Fault, 1.25).dashed([6.0, 6.0]), opacity)
-            }
-            [false, false] if is_down => (intact.dashed([2.0, 6.0]), intact_opacity),
-            _ => (intact, intact_opacity),
-        };
-        list.segment((from, to), stroke, opacity);
-        for link in &network.links {
-            match (link.from, link.to) {
-                ends if ends == (a, b) => direction(&mut list, link, network.latency, (from, to)),
-                ends if ends == (b, a) => direction(&mut list, link, network.latency, (to, from)),
-                _ => {}
-            }
-        }
-        match cut {
-            [true, true] if !is_parted => list.mark(middle(from, to), signs::CUT),
-            [true, false] => barrier(&mut list, from, to),
-            [false, true] => barrier(&mut list, to, from),
-            _ => {}
-        }
+        let Some(ends) = message_path::link(layout, a, b) else { continue };
+        let is_cut = [(a, b), (b, a)].map(|way| cuts.contains(&way));
+        draw_link(&mut list, network, (a, b), ends, is_cut);
     }
     list
+}
+
+/// Draws the link between `a` and `b`. `is_cut` says whether it's cut from `a` to `b`, and whether
+/// it's cut from `b` to `a`. The faults of each direction appear on the sender's half of the line.
+fn draw_link(
+    list: &mut DisplayList,
+    network: &Network,
+    (a, b): (NodeId, NodeId),
+    (from, to): (Point, Point),
+    is_cut: [bool; 2],
+) {
+    let is_opened = [Some((a, b)), Some((b, a))].contains(&network.opened);
+    let has_down_node = network.down.contains(&a) || network.down.contains(&b);
+    let crosses_crack =
+        network.is_apart && network.sides.iter().any(|side| side.contains(&a) != side.contains(&b));
+
+    let (intact, intact_opacity) = intact_stroke(network.active.get(&(a, b)).copied());
+    let (stroke, opacity) = match is_cut {
+        _ if is_opened => (Stroke::new(Color::Accent, 4.0), 1.0),
+        [true, true] => {
+            // The crack explains the cuts between sides, so they stay in the background.
+            let opacity = if crosses_crack { 0.3 } else { 0.55 };
+            (Stroke::new(Color::Fault, 1.25).dashed([6.0, 6.0]), opacity)
+        }
+        [false, false] if has_down_node => (intact.dashed([2.0, 6.0]), intact_opacity),
+        _ => (intact, intact_opacity),
+    };
+    list.segment((from, to), stroke, opacity);
+
+    for link in &network.links {
+        if (link.from, link.to) == (a, b) {
+            direction(list, link, network.latency, (from, to));
+        } else if (link.from, link.to) == (b, a) {
+            direction(list, link, network.latency, (to, from));
+        }
+    }
+
+    match is_cut {
+        [true, true] if !crosses_crack => list.mark(middle(from, to), signs::CUT),
+        [true, false] => draw_one_way_cut(list, from, to),
+        [false, true] => draw_one_way_cut(list, to, from),
+        _ => {}
+    }
 }
 
 /// The stroke and opacity of a link that isn't cut, given its term if it's in use.
@@ -156,8 +172,9 @@ fn middle(from: Point, to: Point) -> Point {
     (from.0.midpoint(to.0), from.1.midpoint(to.1))
 }
 
-/// The first half of a line, dashed for a slow direction and dotted for a lossy one, with a clock
-/// or a drop.
+/// Draws a direction that has its own settings, on the sender's half of the link. If it loses
+/// messages, it's dotted and gets a drop. If it's slower than the default `latency`, it gets a
+/// clock, and it's dashed unless it's already dotted.
 #[inline(never)]
 fn direction(list: &mut DisplayList, link: &LinkView, latency: Duration, ends: (Point, Point)) {
     let stroke = if link.loss > 0 {
@@ -173,8 +190,8 @@ fn direction(list: &mut DisplayList, link: &LinkView, latency: Duration, ends: (
     }
 }
 
-/// The mark of a link that is cut in one direction: red up to a bar.
-fn barrier(list: &mut DisplayList, start: Point, end: Point) {
+/// Marks a link that's cut from `start` to `end` only, with a red line that stops at a crossbar.
+fn draw_one_way_cut(list: &mut DisplayList, start: Point, end: Point) {
     for ends in message_path::barrier_lines(start, end) {
         list.segment(ends, Stroke::new(Color::Fault, 2.25), 1.0);
     }
