@@ -1,30 +1,30 @@
-//! The status of the lab's build under `kvorum nodes FOLDER`. The page asks the hub over HTTP,
-//! since any tab may follow the lab, not only the host of the live run.
+//! The build status of a Go lab under `kvorum nodes FOLDER`. The app requests it over HTTP, because
+//! any tab can follow the lab, not just the host of the live run.
 
 use std::fmt;
 
 use kvorum_sim::program::module::{ModuleRef, Part};
 
-/// `GET /lab?after=VERSION` is answered with the [`LabStatus`] once it has another
-/// [version](LabStatus::version).
+/// `GET /lab?after=VERSION` responds with the [`LabStatus`] once its [version](LabStatus::version)
+/// differs from `VERSION`.
 pub const LAB_PATH: &str = "/lab";
 
-/// `GET /modules/DIGEST` is answered with the file of a module.
+/// `GET /modules/DIGEST` responds with a module's file.
 pub const MODULES_PATH: &str = "/modules";
 
-/// The host of a module keeps only a dozen nodes running. A larger cluster would start them again
-/// for each step.
+/// A module's runtime keeps only a dozen nodes running, so a larger cluster would have to restart
+/// them on every step.
 pub const MAX_MODULE_NODES: u32 = 9;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LabStatus {
-    /// A random number, by which a page notices that the command was started again.
+    /// A random number that lets a tab notice that the command was restarted.
     pub server: u64,
-    /// The number of changes of this status.
+    /// How many times the status has changed.
     pub changes: u64,
-    /// The size of the cluster, if the command has named one.
+    /// The cluster size, if the command specified one.
     pub nodes: Option<u32>,
-    /// The last build that has succeeded.
+    /// The latest successful build.
     pub program: ModuleRef,
     pub build: BuildState,
 }
@@ -33,27 +33,31 @@ pub struct LabStatus {
 pub enum BuildState {
     Done,
     Running,
-    /// With Go's own message.
+    /// Contains Go's error message.
     Failed(String),
 }
 
 impl LabStatus {
+    /// A string that changes whenever the status does, even across restarts.
     pub fn version(&self) -> String {
         format!("{}-{}", self.server, self.changes)
     }
 
-    /// How a run that has the module `own` continues with this build. `previous` is the build
-    /// before it. A run of another part than that build's, such as a finding of `kvorum test`,
-    /// keeps its part.
+    /// Returns the module that a run using `own` should switch to for this build. `previous` is the
+    /// build before this one. The run normally moves to the new build's part, but it keeps its own
+    /// if it was already on a different part than the lab, such as when it came from `kvorum test`.
     pub fn program_for(&self, own: ModuleRef, previous: Option<ModuleRef>) -> ModuleRef {
-        let keeps_part = previous.is_some_and(|previous| previous.part != own.part)
-            && ![own.part, self.program.part].contains(&Part::LinKv);
+        let has_own_part = previous.is_some_and(|previous| previous.part != own.part);
+        let involves_lin_kv = own.part == Part::LinKv || self.program.part == Part::LinKv;
+        let keeps_part = has_own_part && !involves_lin_kv;
+
         let part = if keeps_part { own.part } else { self.program.part };
         ModuleRef { part, is_strict: own.is_strict, ..self.program }
     }
 
     /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(text: &str) -> Option<Self> {
+        // The fifth piece is Go's error message, which can span several lines.
         let mut lines = text.splitn(5, '\n');
         let (server, changes) = lines.next()?.split_once('-')?;
         Some(Self {
@@ -71,8 +75,8 @@ impl LabStatus {
     }
 }
 
-/// One line each for the version, the number of nodes, the program and the state of the build. Go's
-/// message follows.
+/// Writes one line each for the version, the number of nodes, the program, and the build state. If
+/// the build failed, Go's error message follows.
 impl fmt::Display for LabStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let nodes = self.nodes.map(|nodes| nodes.to_string()).unwrap_or_default();

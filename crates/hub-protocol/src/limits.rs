@@ -1,8 +1,8 @@
-//! The limits of messages and requests, in one table for the page and the hub.
+//! The limits on messages and requests, which the app and the server share.
 
 use kvorum_determinism::time::RealTime;
 
-/// Limits on the traffic between pages, terminals and the hub.
+/// Limits on the traffic between tabs, HTTP clients, and the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// The size of a request body, in bytes.
@@ -29,9 +29,9 @@ pub struct Limits {
     pub look_bytes: usize,
 }
 
-/// The limits of every hub.
+/// The limits that every server uses.
 pub const LIMITS: Limits = Limits {
-    // Room for the longest value and an expected one, with each byte escaped in JSON.
+    // This fits a `cas` with two values of the maximum length, even if JSON escapes every byte.
     request_bytes: 800_000,
     waiting: 500,
     patience: RealTime::from_secs(30),

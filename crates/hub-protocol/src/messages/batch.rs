@@ -1,4 +1,5 @@
-//! Several messages in one body, each with its length before it: for pages that poll.
+//! Packs several messages into one HTTP body, for tabs that poll. Each message is prefixed with its
+//! length as a little-endian `u32`.
 
 /// Adds a message to a body.
 pub fn add(body: &mut Vec<u8>, message: &[u8]) {
@@ -13,7 +14,7 @@ pub enum BatchError {
     TooManyMessages,
 }
 
-/// The messages in a body; `None` where a length is wrong.
+/// Splits a body into its messages. Returns `None` if a length prefix doesn't match the data.
 pub fn split(body: &[u8]) -> Option<Vec<&[u8]>> {
     split_at_most(body, usize::MAX).ok()
 }

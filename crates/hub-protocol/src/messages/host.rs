@@ -1,5 +1,5 @@
-//! All messages at `/hub/page`. The library offers [`FromPage`] and [`FromHub`], so those can't
-//! grow, but the types around them can.
+//! The messages sent over `/hub/page`. The library exports [`FromPage`] and [`FromHub`], so they
+//! can't gain variants. New messages go in the types here, which wrap them.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -11,16 +11,20 @@ use crate::messages::{FromHub, FromPage, Message, MessageError, OfferedRun, read
 /// The version that introduced these types.
 const FIRST_VERSION: u16 = 4;
 
+/// The version that introduced the messages for following a store.
+const FOLLOWER_VERSION: u16 = 5;
+
+/// A message from a tab to the server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PageMessage {
-    /// Up to version 3, this is the whole message.
+    /// In version 3 and earlier, this was sent without a wrapper.
     Run(FromPage),
     /// Asks for [`HubMessage::Folder`].
     Hello,
-    /// The page shows another run than the store's. A class sends its requests to that one.
+    /// The tab is showing a different run than the store's. In a class, requests go to that run.
     StepAside,
-    /// An offer that makes the host leave, if there is one. A page of version 3 repeats its offer
-    /// instead.
+    /// An offer that replaces the current host, if there is one. A tab that uses version 3 repeats
+    /// its offer instead.
     TakeOver {
         brings: OfferedRun,
         token: String,
@@ -28,13 +32,14 @@ pub enum PageMessage {
     Follower(FromFollower),
 }
 
+/// A message from the server to a tab.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HubMessage {
-    /// Up to version 3, this is the whole message.
+    /// In version 3 and earlier, this was sent without a wrapper.
     Run(FromHub),
-    /// Where the store keeps its data; `None` if the hub isn't a store.
+    /// Where the store keeps its data, or `None` if the server isn't a store.
     Folder(Option<StoreLocation>),
-    /// A sentence for the host about a problem of the hub.
+    /// Describes a problem on the server to the host.
     Warning(String),
     Follower(ToFollower),
 }
@@ -65,13 +70,13 @@ impl From<StoreLocation> for String {
 
 impl Message for PageMessage {
     fn since(&self) -> u16 {
-        if matches!(self, Self::Follower(_)) { 5 } else { FIRST_VERSION }
+        if matches!(self, Self::Follower(_)) { FOLLOWER_VERSION } else { FIRST_VERSION }
     }
 }
 
 impl Message for HubMessage {
     fn since(&self) -> u16 {
-        if matches!(self, Self::Follower(_)) { 5 } else { FIRST_VERSION }
+        if matches!(self, Self::Follower(_)) { FOLLOWER_VERSION } else { FIRST_VERSION }
     }
 }
 
@@ -99,11 +104,13 @@ impl HubMessage {
     }
 }
 
+/// Decodes a message. One from before [`FIRST_VERSION`] has no wrapper, so `wrap` adds it.
 fn read_or_wrap<Old: DeserializeOwned, New: DeserializeOwned>(
     bytes: &[u8],
     wrap: fn(Old) -> New,
 ) -> Result<New, MessageError> {
-    if bytes.first_chunk().is_some_and(|version| u16::from_le_bytes(*version) < FIRST_VERSION) {
+    let version = bytes.first_chunk().copied().map(u16::from_le_bytes);
+    if version.is_some_and(|version| version < FIRST_VERSION) {
         return read(bytes, LIMITS.host_message_bytes).map(wrap);
     }
     read(bytes, LIMITS.host_message_bytes)

@@ -34,14 +34,17 @@ use super::requests::store::StoreRequest;
 use super::run::update::{Position, RunUpdate};
 use crate::requests::live::LiveRequest;
 
-/// The version of the messages. A new version adds variants to the types in `host.rs`, and
-/// changes none that exist.
+/// The protocol version. A new version may add variants to the types in `host.rs`, but it must not
+/// change existing ones.
 pub const VERSION: u16 = 5;
 
 /// The oldest version that can be read.
 const MIN_VERSION: u16 = 2;
 
-/// A message between a page and the hub.
+/// The version in which participants started sending requests as script lines.
+const SCRIPT_REQUEST_VERSION: u16 = 3;
+
+/// A message between a tab and the server.
 pub trait Message: Serialize {
     /// The version that introduced it.
     fn since(&self) -> u16 {
@@ -53,13 +56,13 @@ impl Message for FromPage {}
 
 impl Message for FromHub {
     fn since(&self) -> u16 {
-        if matches!(self, Self::Request { .. }) { 3 } else { MIN_VERSION }
+        if matches!(self, Self::Request { .. }) { SCRIPT_REQUEST_VERSION } else { MIN_VERSION }
     }
 }
 
 impl Message for FromParticipant {
     fn since(&self) -> u16 {
-        if matches!(self, Self::Request(_)) { 3 } else { MIN_VERSION }
+        if matches!(self, Self::Request(_)) { SCRIPT_REQUEST_VERSION } else { MIN_VERSION }
     }
 }
 
@@ -69,64 +72,65 @@ impl Message for ToParticipant {}
 impl Message for format::FromPage {}
 impl Message for format::FromObserver {}
 
-/// A message from a page to the hub.
+/// A message from a tab to the server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromPage {
-    /// The page can play the live run. The hub answers with [`FromHub::Host`] or
-    /// [`FromHub::Hosted`]. The token proves that the page may lead the class; it is empty if there
-    /// is no class.
+    /// The tab offers to host the live run. The server replies with [`FromHub::Host`] or
+    /// [`FromHub::Hosted`]. The token proves that the tab may lead the class, and it's empty if
+    /// there's no class.
     Offer { brings: OfferedRun, token: String },
-    /// Changes in the run that the host shows.
+    /// Changes to the run that the host is showing.
     Shows(RunUpdate),
-    /// The entry in which the host's browser saves the run, if it does.
+    /// The storage entry in which the host's browser is saving the run, if any.
     KeptAs(Option<StorageEntry>),
-    /// The host's current view, for the pages that follow it. The hub forwards it without reading
+    /// The host's current view, for the tabs that follow it. The server forwards it without reading
     /// it.
     Look(Vec<u8>),
     /// A command from the host for its class.
     Class(Command),
-    /// How a terminal's request ended.
+    /// The response to a request that the server forwarded.
     Answer { ticket: u64, status: u16, body: String },
-    /// The request came after the page had left the run, and was not executed.
+    /// The request arrived after the tab had left the run, so it wasn't executed.
     Declined { ticket: u64 },
-    /// The page no longer plays the live run. The hub continues from the last position.
+    /// The tab has stopped hosting the live run. The server continues from the last position.
     Leave,
 }
 
-/// The run that a page has when it offers to host.
+/// The run that a tab has when it offers to host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OfferedRun {
     /// No run worth keeping.
     Nothing,
-    /// A run that the page's browser saved. It replaces the live run only if nobody has used that,
-    /// or the hub is new and can repeat its writes.
+    /// A run that the browser had saved. It replaces the live run only if nobody has used that run,
+    /// or if the server is new and can repeat its writes.
     Kept,
-    /// A run of its own. It replaces the live run, unless that has acknowledged writes which the
-    /// hub can't repeat: then the page gets it, and keeps both.
+    /// The tab's own run. It replaces the live run, unless that has acknowledged writes that the
+    /// server can't repeat. In that case, the tab receives the live run and keeps both.
     Run,
-    /// The live run, which the page left at this position. The page continues there if no terminal
-    /// has changed the run since.
+    /// The live run, which the tab left at this position. The tab continues from there if no HTTP
+    /// client has changed the run since.
     Left(Position),
 }
 
-/// A message from the hub to a page that can host.
+/// A message from the server to a tab that can host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromHub {
-    /// The page is now the host: of this run or, without one, of the run that it shows.
+    /// The tab is now the host. It continues this run if there is one, or else the run that it's
+    /// showing.
     Host(Option<LiveRun>),
-    /// Another page is the host.
+    /// Another tab is the host.
     Hosted,
-    /// A request from a terminal, or from a participant with a page of version 2.
+    /// A request from an HTTP client, or from a participant whose tab uses version 2.
     Ask { ticket: u64, request: StoreRequest },
     /// The class, as its host sees it.
     Class(HostView),
-    /// A request from a participant, as a line of the script language with the participant's
-    /// client: `as c1 set city Oslo`.
+    /// A participant's request, as a script line that names the participant's client, such as `as
+    /// c1 set city Oslo`.
     Request { ticket: u64, line: String },
 }
 
 impl LiveRequest {
-    /// The message that forwards the request to the host's page.
+    /// The message that forwards the request to the host's tab.
     pub fn to_host(&self, ticket: u64) -> FromHub {
         match self.clone() {
             Self::Store(request) => FromHub::Ask { ticket, request },
@@ -135,16 +139,16 @@ impl LiveRequest {
     }
 }
 
-/// A run as it is handed over.
+/// A run that's being handed over to a new host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveRun {
     /// The text of its `SavedRun`.
     pub text: String,
-    /// The entry in which a browser saves it, if one does.
+    /// The storage entry in which a browser is saving it, if any.
     pub kept_as: Option<StorageEntry>,
 }
 
-/// An entry of a browser's storage.
+/// Identifies a saved run in the browser's storage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StorageEntry {
     pub id: String,
@@ -153,7 +157,7 @@ pub struct StorageEntry {
 }
 
 impl FromPage {
-    /// The answer to a terminal's request.
+    /// The message that responds to a forwarded request.
     pub fn answer(ticket: u64, answer: CurlAnswer) -> Self {
         let CurlAnswer { status, body } = answer;
         Self::Answer { ticket, status, body }
@@ -167,7 +171,7 @@ pub enum MessageError {
     TooLong,
     /// It has this unsupported version.
     Version(u16),
-    /// Some of it is missing, or was changed.
+    /// It's incomplete or malformed.
     Damaged,
 }
 
@@ -188,24 +192,27 @@ impl fmt::Display for MessageError {
 
 impl std::error::Error for MessageError {}
 
-/// Writes a message.
+/// Encodes a message, prefixed with the version that introduced it.
 pub fn write<T: Message>(message: &T) -> Vec<u8> {
     // Can't fail: postcard supports all types in messages.
     let content = postcard::to_allocvec(message).unwrap_or_default();
     [&message.since().to_le_bytes()[..], &content].concat()
 }
 
-/// Reads exactly one message of at most `max` bytes. The length is checked before anything is
+/// Decodes exactly one message of at most `max` bytes. The length is checked before anything is
 /// parsed.
 pub fn read<T: DeserializeOwned>(bytes: &[u8], max: usize) -> Result<T, MessageError> {
     if bytes.len() > max {
         return Err(MessageError::TooLong);
     }
+
     let (version, content) = bytes.split_first_chunk().ok_or(MessageError::Damaged)?;
-    match u16::from_le_bytes(*version) {
-        MIN_VERSION..=VERSION => {}
-        other => return Err(MessageError::Version(other)),
+    let version = u16::from_le_bytes(*version);
+    if !(MIN_VERSION..=VERSION).contains(&version) {
+        return Err(MessageError::Version(version));
     }
+
+    // Bytes left over after the message also count as damage.
     match postcard::take_from_bytes(content) {
         Ok((message, [])) => Ok(message),
         Ok(_) | Err(_) => Err(MessageError::Damaged),

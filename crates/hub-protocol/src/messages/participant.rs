@@ -1,5 +1,5 @@
-//! The messages between the hub and a participant of a class. The hub accepts no others from a
-//! participant, who can therefore only send requests to the cluster and answer questions.
+//! The messages between the server and a participant in a class. The server accepts no others from
+//! participants, so all they can do is send requests to the cluster and answer questions.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,36 +7,35 @@ use crate::class::ClassView;
 use crate::requests::store::StoreRequest;
 use crate::run::update::RunUpdate;
 
-/// A message from a participant to the hub.
+/// A message from a participant to the server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromParticipant {
-    /// The participant joins, or changes its name. The page chooses the id at random and uses it
-    /// again when it reconnects. `client` is the client number that it had before, if any: after a
-    /// restart of the hub, it gets the same number again if that is free.
+    /// Joins the class, or changes the participant's name. The tab picks a random `id` and reuses
+    /// it when it reconnects. `client` is its previous client number, if any, which it gets back
+    /// after a server restart as long as the number is free.
     Join { id: String, name: String, client: Option<u32> },
-    /// A request to the cluster of the class, as pages of version 2 send it: `set` or `get`.
+    /// A `set` or `get` request from a tab that uses protocol version 2.
     Ask(StoreRequest),
-    /// Its answer to the question with this number. Choices are counted from 0.
+    /// Answers the question with this number. Choices are numbered from 0.
     Answer { question: u32, choice: u8 },
-    /// A request to the cluster of the class: `set`, `get`, `delete` or `cas`, as a line of the
-    /// script language.
+    /// A `set`, `get`, `delete`, or `cas` request, as a line of the script language.
     Request(String),
 }
 
-/// A message from the hub to a participant.
+/// A message from the server to a participant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ToParticipant {
-    /// The participant has joined. It sends requests as the client with this number; `None` if all
-    /// numbers are taken.
+    /// The participant has joined. Its requests will use this client number, which is `None` if all
+    /// the numbers are taken.
     Welcome {
         client: Option<u32>,
     },
-    /// Changes in the run that the host shows.
+    /// Changes to the run that the host is showing.
     Shows(RunUpdate),
-    /// The host's current view, exactly as the host's page sent it.
+    /// The host's current view, exactly as the host's tab sent it.
     Look(Vec<u8>),
     Class(ClassView),
-    /// The answer to its last request, as over HTTP.
+    /// The HTTP-style response to the participant's last request.
     Answer {
         status: u16,
         body: String,
