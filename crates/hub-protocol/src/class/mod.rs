@@ -22,60 +22,61 @@ impl RequestPolicy {
     pub const REST_SECS: u64 = 10;
 }
 
-/// A question that is put to all.
+/// A question that the host has asked the class.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClassQuestion {
-    /// Counts the questions of the class.
+    /// Distinguishes this question from the class's earlier ones.
     pub number: u32,
     pub text: String,
     pub choices: Vec<String>,
-    /// How often each was chosen, once the host has revealed it.
+    /// How many participants picked each choice, once the host has revealed the results.
     pub tally: Option<Vec<u32>>,
-    /// The right choice, once it is known.
+    /// The index of the correct choice, once it's known.
     pub right: Option<u8>,
-    /// Why it is right.
+    /// The explanation of the correct choice.
     pub because: Option<String>,
-    /// Whether a lesson asks the question, and will also withdraw it.
+    /// Whether a lesson asked the question, in which case the lesson will also withdraw it.
     pub is_of_lesson: bool,
 }
 
 impl ClassQuestion {
-    /// Whether it equals another question, and its answers have not been revealed.
+    /// Whether this question asks the same thing as `other`, and its results are still hidden.
     pub fn is_same(&self, other: &Self) -> bool {
-        (&self.text, &self.choices) == (&other.text, &other.choices)
+        self.text == other.text
+            && self.choices == other.choices
             && self.is_of_lesson == other.is_of_lesson
             && self.tally.is_none()
     }
 }
 
-/// The class as everybody sees it.
+/// The class as everyone sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClassView {
     pub may_ask: RequestPolicy,
-    /// Whether the host's page is connected. Without it, the hub runs the cluster.
+    /// Whether the host's tab is connected. If it isn't, the server runs the cluster.
     pub has_host: bool,
     pub question: Option<ClassQuestion>,
-    /// The participants who gave a name, each with the client number and the name.
+    /// The client number and name of each participant who gave a name.
     pub names: Vec<(u32, String)>,
 }
 
 /// A participant, as the host sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Person {
-    /// Its client number; `None` if all numbers are taken.
+    /// The participant's client number, or `None` if all the numbers were taken.
     pub client: Option<u32>,
-    /// Empty if it gave none.
+    /// Empty if the participant didn't give a name.
     pub name: String,
-    /// Whether its page is connected.
+    /// Whether the participant's tab is connected.
     pub is_here: bool,
-    /// Whether it has answered the question.
+    /// Whether the participant has answered the current question.
     pub has_answered: bool,
 }
 
 /// The class as its host sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostView {
-    /// The addresses of the class for participants.
+    /// The addresses at which participants can join.
     pub addresses: Vec<String>,
     pub people: Vec<Person>,
     pub class: ClassView,
@@ -85,42 +86,36 @@ pub struct HostView {
 impl HostView {
     /// How many participants are connected, and how many of those have answered the question.
     pub fn counts(&self) -> (usize, usize) {
-        let here = || self.people.iter().filter(|person| person.is_here);
-        (here().count(), here().filter(|person| person.has_answered).count())
+        let connected = || self.people.iter().filter(|person| person.is_here);
+        (connected().count(), connected().filter(|person| person.has_answered).count())
     }
 }
 
 /// A command from the host for its class.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
+    /// Sets whether participants may send requests.
     MayAsk(RequestPolicy),
-    /// Asks everybody a question, in place of the previous one.
-    Put {
-        text: String,
-        choices: Vec<String>,
-        is_of_lesson: bool,
-    },
-    /// Shows everybody how often each choice was made.
+    /// Asks the class a question, replacing the previous one.
+    Put { text: String, choices: Vec<String>, is_of_lesson: bool },
+    /// Shows everyone how many participants picked each choice.
     Reveal,
-    /// The right choice, and why it is right.
-    Right {
-        choice: u8,
-        because: Option<String>,
-    },
+    /// Sets the correct choice and its explanation.
+    Right { choice: u8, because: Option<String> },
     /// Withdraws the question.
     Withdraw,
-    /// Ends the class for all.
+    /// Ends the class for everyone.
     End,
 }
 
 impl Command {
-    /// The command that puts a question; `None` without a text or two choices. Texts and choices
-    /// beyond the limits are cut off.
+    /// Builds the command that asks a question, truncating any text or choices beyond the limits.
+    /// Returns `None` if the text is blank or fewer than two choices remain.
     pub fn put(text: &str, choices: &[String], is_of_lesson: bool) -> Option<Self> {
-        let tidy = |text: &str| tidy(text, LIMITS.question_letters);
+        let shorten = |text: &str| tidy(text, LIMITS.question_letters);
         let choices: Vec<_> =
-            choices.iter().filter_map(|choice| tidy(choice)).take(LIMITS.choices).collect();
-        let text = tidy(text)?;
+            choices.iter().filter_map(|choice| shorten(choice)).take(LIMITS.choices).collect();
+        let text = shorten(text)?;
         (choices.len() >= 2).then_some(Self::Put { text, choices, is_of_lesson })
     }
 }

@@ -8,8 +8,8 @@
 //! ```
 //!
 //! The parser also accepts the variants that editors and other quiz programs produce: numbered
-//! questions, letters or other bullets before the answers, `ANSWER: B` below them, and empty lines
-//! anywhere or nowhere.
+//! questions, letters or other bullets before the choices, and `ANSWER: B` below them. Blank lines
+//! are optional.
 
 use std::fmt;
 
@@ -18,11 +18,11 @@ use kvorum_playground::tidy;
 use super::{ClassQuestion, Command};
 use crate::limits::LIMITS;
 
-/// The greatest length of the text, in characters.
+/// The maximum length of the whole text, in characters.
 pub const MAX_QUESTIONS_CHARS: usize = 20_000;
 
-/// The bullets that can begin an answer, and whether each marks it as right. A star has its own
-/// rules.
+/// The bullets that can start a choice, and whether each one marks it as correct. Asterisks are
+/// handled separately, because they can be either bullets or marks.
 const BULLETS: [(&str, bool); 14] = [
     ("- ", false),
     ("+ ", false),
@@ -31,7 +31,7 @@ const BULLETS: [(&str, bool); 14] = [
     ("•", false),
     ("◦", false),
     ("·", false),
-    // Word's bullet, in its font of symbols.
+    // The bullet in Microsoft Word's symbol font.
     ("\u{f0b7}", false),
     ("[ ]", false),
     ("[]", false),
@@ -41,23 +41,30 @@ const BULLETS: [(&str, bool); 14] = [
     ("✔", true),
 ];
 
-/// Suffixes that mark the right answer.
-const ENDINGS: [&str; 5] = [" *", "✓", "✔", "(right)", "(correct)"];
+/// Suffixes that mark a choice as correct.
+const CORRECT_SUFFIXES: [&str; 5] = [" *", "✓", "✔", "(right)", "(correct)"];
+
+/// Labels for the line that names the correct choice, as in `Answer: B`.
+const ANSWER_LABELS: [&str; 5] = ["answer", "right", "correct", "right answer", "correct answer"];
+const EXPLANATION_LABELS: [&str; 3] = ["because", "why", "explanation"];
+
+const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// A question that is ready to be asked.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PreparedQuestion {
     pub text: String,
     pub choices: Vec<String>,
-    /// From 0; `None` for a poll.
+    /// The index of the correct choice, or `None` for a poll.
     pub right: Option<u8>,
+    /// The explanation of the correct choice.
     pub because: Option<String>,
 }
 
-/// Why a text contains no questions that can be asked.
+/// Why a text couldn't be parsed as questions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadQuestions {
-    /// From 1; `None` if it is about the whole text.
+    /// The line number, starting at 1, or `None` if the problem is with the whole text.
     pub line: Option<usize>,
     pub why: String,
 }
@@ -87,190 +94,245 @@ struct RawQuestion {
 #[derive(Default)]
 struct RawChoice {
     label: String,
-    has_star: bool,
-    is_marked: bool,
+    /// Whether the line starts with an asterisk, which may be just a Markdown bullet.
+    starts_with_star: bool,
+    is_marked_correct: bool,
 }
 
 impl PreparedQuestion {
-    /// Reads all questions of a text. Fails at the first invalid question, or if the text is too
-    /// long or not plain text.
+    /// Parses all the questions in a text. Fails at the first invalid question, or if the text is
+    /// too long or isn't plain text.
     pub fn read_all(text: &str) -> Result<Vec<Self>, BadQuestions> {
-        let whole = |why: String| Err(BadQuestions { line: None, why });
-        if text.contains('\0') || ["{\\rtf", "%PDF"].iter().any(|mark| text.starts_with(mark)) {
-            return whole("this isn't plain text; save the questions as a .txt file".to_string());
+        let is_rtf_or_pdf = text.starts_with("{\\rtf") || text.starts_with("%PDF");
+        if is_rtf_or_pdf || text.contains('\0') {
+            let why = "this isn't plain text; save the questions as a .txt file".to_string();
+            return Err(BadQuestions { line: None, why });
         }
         if text.chars().count() > MAX_QUESTIONS_CHARS {
-            return whole(format!(
-                "the questions exceed the limit of {MAX_QUESTIONS_CHARS} characters"
-            ));
+            let why = format!("the questions exceed the limit of {MAX_QUESTIONS_CHARS} characters");
+            return Err(BadQuestions { line: None, why });
         }
-        let finish = |raw: RawQuestion| {
-            let line = Some(raw.line);
-            raw.finish().map_err(|why| BadQuestions { line, why })
+
+        let validate = |question: RawQuestion| {
+            let line = Some(question.line);
+            question.validate().map_err(|why| BadQuestions { line, why })
         };
-        raw_questions(text)?.into_iter().map(finish).collect()
+        parse_questions(text)?.into_iter().map(validate).collect()
     }
 
-    /// Reads a question from the two fields of a form. Each line of `answers` is one, with or
-    /// without a bullet, or the reason.
+    /// Parses a question from the two fields of a form. Each line of `answers` is either a choice,
+    /// with or without a bullet, or an explanation that starts with `Because:`.
     pub fn of_form(text: &str, answers: &str) -> Result<Self, String> {
         let text = tidy(text, usize::MAX).unwrap_or_default();
         let mut question = RawQuestion { text, ..RawQuestion::default() };
+
         for line in answers.lines().filter_map(|line| tidy(line, usize::MAX)) {
-            match (labeled(&line, &["because"]), choice(&line)) {
-                (Some(because), _) => question.because = Some(because),
-                (None, Some(choice)) if !choice.label.is_empty() => question.choices.push(choice),
-                _ => question.choices.push(RawChoice { label: line, ..RawChoice::default() }),
+            if let Some(because) = text_after_label(&line, &["because"]) {
+                question.because = Some(because);
+            } else if let Some(choice) = parse_choice(&line)
+                && !choice.label.is_empty()
+            {
+                question.choices.push(choice);
+            } else {
+                question.choices.push(RawChoice { label: line, ..RawChoice::default() });
             }
         }
+
         if question.text.is_empty() || question.choices.len() < 2 {
             return Err("enter a question and at least two answers, each on its own line".into());
         }
-        question.finish()
+        question.validate()
     }
 
-    /// The commands that put this question. The hub keeps the right answer secret until the host
-    /// reveals the answers.
+    /// The commands that ask the class this question. The server keeps the correct choice secret
+    /// until the host reveals the results.
     pub fn commands(&self) -> Vec<Command> {
+        let is_of_lesson = false;
+        let ask = Command::put(&self.text, &self.choices, is_of_lesson);
+
         let because = self.because.clone();
-        let right = self.right.map(|choice| Command::Right { choice, because });
-        Command::put(&self.text, &self.choices, false).into_iter().chain(right).collect()
+        let mark_correct = self.right.map(|choice| Command::Right { choice, because });
+        ask.into_iter().chain(mark_correct).collect()
     }
 
-    /// Whether the class was asked this question.
+    /// Whether `asked` has the same text and choices as this question.
     pub fn is(&self, asked: &ClassQuestion) -> bool {
-        (&self.text, &self.choices) == (&asked.text, &asked.choices)
+        self.text == asked.text && self.choices == asked.choices
     }
 }
 
-fn raw_questions(text: &str) -> Result<Vec<RawQuestion>, BadQuestions> {
+/// Groups the lines of a text into questions, without validating them.
+fn parse_questions(text: &str) -> Result<Vec<RawQuestion>, BadQuestions> {
     let mut questions: Vec<RawQuestion> = Vec::new();
-    let mut follows_gap = true;
-    for (number, whole) in (1..).zip(text.lines()) {
-        let line = tidy(whole.trim_start_matches('\u{feff}'), usize::MAX).unwrap_or_default();
-        let is_gap = line.starts_with('#') || line.chars().all(|c| "-=_".contains(c));
-        let is_next = !std::mem::replace(&mut follows_gap, is_gap);
-        if is_gap {
+    let mut follows_separator = true;
+
+    for (line_number, raw_line) in (1..).zip(text.lines()) {
+        let line =
+            tidy(raw_line.trim_start_matches(BYTE_ORDER_MARK), usize::MAX).unwrap_or_default();
+        if is_separator(&line) {
+            follows_separator = true;
             continue;
         }
-        let answer =
-            labeled(&line, &["answer", "right", "correct", "right answer", "correct answer"]);
-        let because = labeled(&line, &["because", "why", "explanation"]);
-        match (questions.last_mut(), answer, because, choice(&line)) {
-            (Some(last), Some(answer), ..) => last.answer = Some(answer),
-            (Some(last), _, Some(because), _) => last.because = Some(because),
-            (Some(last), _, _, Some(choice)) => last.choices.push(choice),
-            (None, _, _, Some(_)) => {
+        let may_be_wrapped = !follows_separator;
+        follows_separator = false;
+
+        let Some(question) = questions.last_mut() else {
+            if parse_choice(&line).is_some() {
                 let why = "this answer appears before the first question".to_string();
-                return Err(BadQuestions { line: Some(number), why });
+                return Err(BadQuestions { line: Some(line_number), why });
             }
-            (Some(last), ..)
-                if is_next && (last.choices.is_empty() || is_continued(whole, &line)) =>
-            {
-                let label = last.choices.last_mut().map(|choice| &mut choice.label);
-                *last.because.as_mut().or(label).unwrap_or(&mut last.text) += &format!(" {line}");
-            }
-            _ => {
-                let text = unnumbered(&line).to_string();
-                questions.push(RawQuestion { line: number, text, ..RawQuestion::default() });
-            }
+            questions.push(RawQuestion::new(line_number, &line));
+            continue;
+        };
+
+        if let Some(answer) = text_after_label(&line, &ANSWER_LABELS) {
+            question.answer = Some(answer);
+        } else if let Some(because) = text_after_label(&line, &EXPLANATION_LABELS) {
+            question.because = Some(because);
+        } else if let Some(choice) = parse_choice(&line) {
+            question.choices.push(choice);
+        } else if may_be_wrapped && (question.choices.is_empty() || looks_wrapped(raw_line, &line))
+        {
+            question.append_wrapped_line(&line);
+        } else {
+            questions.push(RawQuestion::new(line_number, &line));
         }
     }
     Ok(questions)
 }
 
-/// Whether a line continues the one above: an editor has wrapped it, or it is indented.
-fn is_continued(whole: &str, line: &str) -> bool {
-    let is_numbered = unnumbered(line) != line;
-    !is_numbered && (whole.starts_with(char::is_whitespace) || line.starts_with(char::is_lowercase))
+/// Whether a line is blank, a title, or a horizontal rule.
+fn is_separator(line: &str) -> bool {
+    line.starts_with('#') || line.chars().all(|c| "-=_".contains(c))
 }
 
-/// The text after one of these words and a colon.
-fn labeled(line: &str, words: &[&str]) -> Option<String> {
-    let (word, rest) = line.split_once(':')?;
-    words.contains(&&*word.trim().to_lowercase()).then(|| rest.trim().to_string())
+/// Whether a line seems to continue the one above, because it's indented or starts in lowercase.
+/// `line` is `raw_line` with its whitespace tidied.
+fn looks_wrapped(raw_line: &str, line: &str) -> bool {
+    let is_numbered = strip_number(line) != line;
+    if is_numbered {
+        return false;
+    }
+    raw_line.starts_with(char::is_whitespace) || line.starts_with(char::is_lowercase)
 }
 
-/// A question without the number before it.
-fn unnumbered(line: &str) -> &str {
-    let rest = line.trim_start_matches(|c: char| c.is_ascii_digit());
-    let text = rest.strip_prefix(". ").or_else(|| rest.strip_prefix(") "));
-    text.filter(|_| rest != line).unwrap_or(line)
+/// Returns the text after the colon, if the line starts with one of `labels` in any case.
+fn text_after_label(line: &str, labels: &[&str]) -> Option<String> {
+    let (label, text) = line.split_once(':')?;
+    let label = label.trim().to_lowercase();
+    labels.contains(&label.as_str()).then(|| text.trim().to_string())
 }
 
-/// Parses a leading letter, as in `b) `, `B. ` and `(b) `. Returns its position in the alphabet,
-/// and the rest.
-fn lettered(line: &str) -> Option<(usize, &str)> {
-    let mut letters = line.strip_prefix('(').unwrap_or(line).chars();
-    let letter = letters.next()?.to_ascii_lowercase();
-    let place = ('a'..='z').position(|known| known == letter)?;
-    let rest = letters.as_str();
-    let after_point =
-        || rest.strip_prefix(". ").or_else(|| ["", "."].contains(&rest).then_some(""));
-    Some((place, rest.strip_prefix(')').or_else(after_point)?))
+/// Removes a leading question number, such as `1. ` or `1) `.
+fn strip_number(line: &str) -> &str {
+    let after_digits = line.trim_start_matches(|c: char| c.is_ascii_digit());
+    if after_digits == line {
+        return line;
+    }
+    after_digits.strip_prefix(". ").or_else(|| after_digits.strip_prefix(") ")).unwrap_or(line)
 }
 
-/// Parses a line as an answer, if it begins like one.
-fn choice(line: &str) -> Option<RawChoice> {
-    let (mut rest, mut choice) = (line, RawChoice::default());
+/// Parses a leading letter, as in `b) `, `B. `, or `(b) `. Returns the letter's index in the
+/// alphabet, and the rest of the text.
+fn split_letter(text: &str) -> Option<(usize, &str)> {
+    let mut chars = text.strip_prefix('(').unwrap_or(text).chars();
+    let letter = chars.next()?.to_ascii_lowercase();
+    let index = ('a'..='z').position(|candidate| candidate == letter)?;
+
+    let rest = match chars.as_str() {
+        // The letter stands alone, as in `Answer: B`.
+        "" | "." => "",
+        after => after.strip_prefix(')').or_else(|| after.strip_prefix(". "))?,
+    };
+    Some((index, rest))
+}
+
+/// Parses a leading bullet. Returns whether it marks a choice as correct, and the rest of the text.
+fn split_bullet(text: &str) -> Option<(bool, &str)> {
+    BULLETS.iter().find_map(|&(bullet, is_correct)| Some((is_correct, text.strip_prefix(bullet)?)))
+}
+
+/// Parses a line as a choice if it starts with a bullet, an asterisk, or a letter. These can be
+/// combined, as in `- [x] b) Two`.
+fn parse_choice(line: &str) -> Option<RawChoice> {
+    let mut choice = RawChoice::default();
     let mut has_letter = false;
+    let mut rest = line;
+
     loop {
-        let bullet =
-            BULLETS.iter().find_map(|(bullet, marks)| Some((rest.strip_prefix(bullet)?, *marks)));
-        // Two stars begin bold text.
-        let starred = rest.strip_prefix('*').filter(|after| !after.starts_with('*'));
-        let letter = lettered(rest).filter(|(_, after)| !has_letter && !after.is_empty());
-        rest = match (bullet, starred, letter) {
-            (Some((after, marks)), ..) => {
-                choice.is_marked |= marks;
-                after
+        // Two asterisks start bold text, so they belong to the label.
+        let after_star = rest.strip_prefix('*').filter(|after| !after.starts_with('*'));
+
+        if let Some((is_correct, after)) = split_bullet(rest) {
+            if is_correct {
+                choice.is_marked_correct = true;
             }
-            (_, Some(after), _) => {
-                // Only the first sign of a line can be a bullet.
-                *if rest == line { &mut choice.has_star } else { &mut choice.is_marked } = true;
-                after
+            rest = after;
+        } else if let Some(after) = after_star {
+            // An asterisk can only be a bullet at the very start of the line.
+            if rest == line {
+                choice.starts_with_star = true;
+            } else {
+                choice.is_marked_correct = true;
             }
-            (.., Some((_, after))) => {
-                has_letter = true;
-                after
-            }
-            _ => break,
+            rest = after;
+        } else if !has_letter
+            && let Some((_, after)) = split_letter(rest)
+            && !after.is_empty()
+        {
+            has_letter = true;
+            rest = after;
+        } else {
+            break;
         }
-        .trim_start();
+        rest = rest.trim_start();
+    }
+
+    if rest == line {
+        return None;
     }
     choice.label = rest.to_string();
-    (rest != line).then_some(choice)
+    Some(choice)
 }
 
 impl RawQuestion {
-    fn finish(mut self) -> Result<PreparedQuestion, String> {
+    fn new(line_number: usize, line: &str) -> Self {
+        Self { line: line_number, text: strip_number(line).to_string(), ..Self::default() }
+    }
+
+    /// Adds a wrapped line to the explanation if there is one, or else to the last choice, or else
+    /// to the question's text.
+    fn append_wrapped_line(&mut self, line: &str) {
+        let last_choice = self.choices.last_mut().map(|choice| &mut choice.label);
+        let target = self.because.as_mut().or(last_choice).unwrap_or(&mut self.text);
+        target.push(' ');
+        target.push_str(line);
+    }
+
+    /// Checks that the question can be asked, and works out which choice is correct.
+    fn validate(mut self) -> Result<PreparedQuestion, String> {
         for choice in &mut self.choices {
-            if let Some(label) = ENDINGS.iter().find_map(|end| choice.label.strip_suffix(end)) {
-                (choice.label, choice.is_marked) = (label.trim_end().to_string(), true);
+            let label = CORRECT_SUFFIXES.iter().find_map(|end| choice.label.strip_suffix(end));
+            if let Some(label) = label {
+                choice.label = label.trim_end().to_string();
+                choice.is_marked_correct = true;
             }
         }
+
         let choices: Vec<String> = self.choices.iter().map(|choice| choice.label.clone()).collect();
-        let (max, longest) = (LIMITS.choices, LIMITS.question_letters);
+        check_choices(&choices)?;
+
+        let max_chars = LIMITS.question_letters;
         let texts = choices.iter().chain([&self.text]).chain(&self.because);
-        let is_long = texts.map(|text| text.chars().count()).max() > Some(longest);
-        let is_double = |place: usize| choices[..place].contains(&choices[place]);
-        if choices.len() < 2 {
-            return Err(
-                "this question needs at least two answers, each on a line that starts with “-” or \
-                 “a)”; if it's a title, start it with “#”"
-                    .to_string(),
-            );
-        } else if choices.len() > max {
-            return Err(format!("this question has more than {max} answers"));
-        } else if choices.iter().any(String::is_empty) || (0..choices.len()).any(is_double) {
-            return Err("this question has an empty or duplicate answer".to_string());
-        } else if is_long {
+        let longest = texts.map(|text| text.chars().count()).max();
+        if longest.is_some_and(|chars| chars > max_chars) {
             return Err(format!(
-                "this question, one of its answers, or its explanation is longer than {longest} \
+                "this question, one of its answers, or its explanation is longer than {max_chars} \
                  characters"
             ));
         }
-        let right = self.right()?.and_then(|right| u8::try_from(right).ok());
+
+        let right = self.correct_choice()?.and_then(|index| u8::try_from(index).ok());
         let because = self.because.filter(|because| !because.is_empty());
         if because.is_some() && right.is_none() {
             return Err(
@@ -281,24 +343,55 @@ impl RawQuestion {
         Ok(PreparedQuestion { text: self.text, choices, right, because })
     }
 
-    fn right(&self) -> Result<Option<usize>, String> {
-        // In Markdown every answer may begin with a star.
-        let are_bullets = self.choices.iter().all(|choice| choice.has_star);
-        let named = self.answer.as_ref().map(|answer| {
-            let same = |choice: &RawChoice| choice.label.to_lowercase() == answer.to_lowercase();
-            let by_letter = lettered(answer).map(|(place, _)| place);
-            let place = self.choices.iter().position(same).or(by_letter);
-            let place = place.filter(|place| *place < self.choices.len());
-            place.ok_or_else(|| format!("“{answer}” isn't one of this question's answers"))
+    /// Returns the index of the correct choice, or `None` for a poll.
+    fn correct_choice(&self) -> Result<Option<usize>, String> {
+        let named = self.answer.as_deref().map(|answer| self.find_choice(answer)).transpose()?;
+
+        // If every choice starts with an asterisk, they're just Markdown bullets.
+        let stars_are_bullets = self.choices.iter().all(|choice| choice.starts_with_star);
+        let mut correct = (0..self.choices.len()).filter(|&index| {
+            let choice = &self.choices[index];
+            let is_starred = choice.starts_with_star && !stars_are_bullets;
+            choice.is_marked_correct || is_starred || named == Some(index)
         });
-        let named = named.transpose()?;
-        let is_right = |(place, choice): &(usize, &RawChoice)| {
-            choice.is_marked || (choice.has_star && !are_bullets) || named == Some(*place)
-        };
-        let mut right = self.choices.iter().enumerate().filter(is_right);
-        match (right.next(), right.next()) {
-            (right, None) => Ok(right.map(|(place, _)| place)),
-            _ => Err("this question has more than one correct answer".to_string()),
+
+        let first = correct.next();
+        if correct.next().is_some() {
+            return Err("this question has more than one correct answer".to_string());
+        }
+        Ok(first)
+    }
+
+    /// Finds the choice that an `Answer:` line refers to, by its text or else by its letter.
+    fn find_choice(&self, answer: &str) -> Result<usize, String> {
+        let lowercase = answer.to_lowercase();
+        let by_text =
+            self.choices.iter().position(|choice| choice.label.to_lowercase() == lowercase);
+        let by_letter = split_letter(answer).map(|(index, _)| index);
+
+        match by_text.or(by_letter) {
+            Some(index) if index < self.choices.len() => Ok(index),
+            _ => Err(format!("“{answer}” isn't one of this question's answers")),
         }
     }
+}
+
+/// Checks the number of choices, and that none of them is empty or repeated.
+fn check_choices(choices: &[String]) -> Result<(), String> {
+    if choices.len() < 2 {
+        return Err(
+            "this question needs at least two answers, each on a line that starts with “-” or \
+             “a)”; if it's a title, start it with “#”"
+                .to_string(),
+        );
+    }
+    if choices.len() > LIMITS.choices {
+        return Err(format!("this question has more than {} answers", LIMITS.choices));
+    }
+
+    let has_duplicate = (0..choices.len()).any(|index| choices[..index].contains(&choices[index]));
+    if has_duplicate || choices.iter().any(String::is_empty) {
+        return Err("this question has an empty or duplicate answer".to_string());
+    }
+    Ok(())
 }
