@@ -1,12 +1,12 @@
-//! An update whose run is parsed, and may have a base. A large base takes long to write and to
-//! read, so the hub does either only once.
+//! A [`RunUpdate`] whose run has been parsed, and may start from a checkpoint (its *base*). A large
+//! base is slow to convert to and from text, so the server does each conversion only once.
 
 use kvorum_playground::{Chain, Input, Playground, SavedRun};
 use kvorum_script::recording::RecordingError;
 
 use crate::run::update::{Position, RunUpdate, UpdateTracker, add_lines};
 
-/// The content of a [`RunUpdate`].
+/// The parsed content of a [`RunUpdate`].
 #[derive(Clone, Debug)]
 pub struct RunChange {
     pub run: Option<SavedRun>,
@@ -15,7 +15,7 @@ pub struct RunChange {
 }
 
 impl RunChange {
-    /// Like [`UpdateTracker::news`].
+    /// Like [`UpdateTracker::news`], but doesn't convert the run to text.
     pub fn since(tracker: &mut UpdateTracker, playground: &Playground) -> Option<Self> {
         tracker.change(playground)
     }
@@ -40,7 +40,7 @@ impl RunChange {
         Ok(())
     }
 
-    /// Adds the change that follows this one.
+    /// Merges in the change that follows this one. A new run supersedes everything before it.
     pub fn extend(&mut self, next: Self) {
         if next.run.is_some() {
             *self = next;
@@ -51,14 +51,15 @@ impl RunChange {
     }
 }
 
-/// Like [`RunUpdate::for_mirror`]. No input can carry a base, so the mirror gets that at once.
+/// Like [`RunUpdate::for_mirror`], but also supports runs that have a base. An [`Input`] can't
+/// carry a base, so this loads it into the mirror directly.
 pub fn follow(update: &RunUpdate, mirror: &mut Playground) -> Result<Vec<Input>, RecordingError> {
     if !update.run.as_deref().is_some_and(SavedRun::has_base) {
         return update.for_mirror(mirror);
     }
+
     let mut run = SavedRun::default();
     RunChange::parse(update)?.apply_to(&mut run)?;
-    let actions = mirror.mirror_from_base(run).map(Input::Mirror);
-    let position = RunUpdate { run: None, lines: String::new(), position: update.position };
-    Ok(actions.into_iter().chain(position.for_mirror(mirror)?).collect())
+    let add_actions = mirror.mirror_from_base(run).map(Input::Mirror);
+    Ok(add_actions.into_iter().chain([Input::Mirror(update.position.to_mirror_update())]).collect())
 }

@@ -1,31 +1,37 @@
-//! Compares two runs that meet: the hub's and a page's.
+//! Works out how two runs are related, such as the server's run and the one that a tab brings.
 
 use kvorum_playground::{ArchivedBranch, SavedRun};
 use kvorum_script::recording::Recording;
 
-fn shown(run: &SavedRun) -> Option<&Recording> {
+fn current_recording(run: &SavedRun) -> Option<&Recording> {
     run.archive.branches.get(run.archive.current).map(|branch| &branch.recording)
 }
 
-/// Whether nothing was ever done to the cluster that a run shows.
+/// Whether nobody has done anything to the cluster on the run's current branch.
 pub fn is_untouched(run: &SavedRun) -> bool {
-    run.base.is_none() && shown(run).is_none_or(|recording| recording.actions.is_empty())
+    run.base.is_none()
+        && current_recording(run).is_none_or(|recording| recording.actions.is_empty())
 }
 
-/// Whether `run` has the base of `other`, and a branch that begins with all actions of the one that
-/// `other` shows. Then `run` can take the place of `other`, and no write is lost.
+/// Whether `run` can replace `other` without losing a write. Unless `other` is untouched, they must
+/// have the same base, and a branch of `run` must start with all of `other`'s current actions.
 pub fn contains_actions(run: &SavedRun, other: &SavedRun) -> bool {
-    let Some(shown) = shown(other) else { return true };
-    let continues = |ArchivedBranch { recording, .. }: &ArchivedBranch| {
-        recording.cluster_config == shown.cluster_config
-            && recording.actions.starts_with(&shown.actions)
+    let Some(required) = current_recording(other) else { return true };
+    if is_untouched(other) {
+        return true;
+    }
+
+    let continues_other = |ArchivedBranch { recording, .. }: &ArchivedBranch| {
+        recording.cluster_config == required.cluster_config
+            && recording.actions.starts_with(&required.actions)
     };
-    is_untouched(other) || run.base == other.base && run.archive.branches.iter().any(continues)
+    run.base == other.base && run.archive.branches.iter().any(continues_other)
 }
 
-/// Whether the player of `previous` has dropped its history, and continues in `run`. Only ask this
-/// of the current player: a stale page may have continued from fewer actions.
+/// Whether `run` continues `previous` after its history was dropped. Only use this for a run from
+/// whoever is currently running the cluster, because a stale tab may have continued from fewer
+/// actions.
 pub fn is_successor(run: &SavedRun, previous: &SavedRun) -> bool {
-    let config = |run| shown(run).map(|recording| recording.cluster_config);
+    let config = |run| current_recording(run).map(|recording| recording.cluster_config);
     run.earlier_runs() == previous.earlier_runs() + 1 && config(run) == config(previous)
 }

@@ -1,5 +1,5 @@
-//! Changes of a run that others follow. A page sends them to the hub or to its second window, the
-//! hub to participants.
+//! Updates that let others follow a run. A tab sends them to the server or to its second window,
+//! and the server sends them to participants.
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
@@ -13,9 +13,9 @@ use crate::run::change::RunChange;
 /// The changes since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunUpdate {
-    /// The text of a `SavedRun`, if the host now shows another run or another branch.
+    /// The text of a `SavedRun`, if the host has switched to another run or branch.
     pub run: Option<String>,
-    /// The actions that were added to the branch that is shown, as lines of a recording.
+    /// The actions that were added to the current branch, as lines of a recording.
     pub lines: String,
     pub position: Position,
 }
@@ -41,24 +41,19 @@ impl RunUpdate {
             // `current` is a valid index in every parsed archive.
             let mut recording = branches.swap_remove(current).recording;
             recording.actions.extend(recording.parse_more(&self.lines)?);
-            // The sender omits the behavior only if it is the first.
+
+            // The sender omits the simulation version only if it's the first one.
             updates.push(MirrorUpdate::Run(recording, behavior.unwrap_or(Behavior::FIRST)));
         } else if !self.lines.is_empty() {
             updates.push(MirrorUpdate::Actions(mirror.recording().parse_more(&self.lines)?));
         }
-        let Position { events, at, done, digest, playing, speed } = self.position;
-        updates.push(MirrorUpdate::Position {
-            instant: Instant { events, at: Time::from_micros(at) },
-            done: done.and_then(|done| usize::try_from(done).ok()),
-            digest: Digest(digest),
-            playing,
-            speed: Speed::new(speed),
-        });
+
+        updates.push(self.position.to_mirror_update());
         Ok(updates.into_iter().map(Input::Mirror).collect())
     }
 }
 
-/// Adds actions to the branch that is shown.
+/// Parses lines of a recording, and adds their actions to the archive's current branch.
 pub(crate) fn add_lines(archive: &mut Archive, lines: &str) -> Result<(), RecordingError> {
     if let Some(branch) = archive.branches.get_mut(archive.current) {
         let more = branch.recording.parse_more(lines)?;
@@ -67,12 +62,17 @@ pub(crate) fn add_lines(archive: &mut Archive, lines: &str) -> Result<(), Record
     Ok(())
 }
 
+/// Formats actions as lines of a recording.
+pub(crate) fn to_lines(actions: &[TimedAction]) -> String {
+    actions.iter().map(|action| format!("{action}\n")).collect()
+}
+
 /// How much of a run is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
     /// All branches, so that the receiver can take over the run.
     Run,
-    /// The branch that is shown.
+    /// Only the current branch.
     Branch,
 }
 
@@ -80,18 +80,46 @@ pub enum Extent {
 #[derive(Debug)]
 pub struct UpdateTracker {
     extent: Extent,
-    sent: Option<LastUpdate>,
+    /// The playground's state at the last update.
+    sent: Option<RunSummary>,
 }
 
-/// The state at the last update.
+/// Enough about a playground to tell what has changed since.
 #[derive(Debug)]
-struct LastUpdate {
+struct RunSummary {
     run: RunId,
     branch: usize,
-    branches: usize,
-    actions: usize,
+    branch_count: usize,
+    action_count: usize,
     last_action: Option<TimedAction>,
     position: Position,
+}
+
+impl RunSummary {
+    fn of(playground: &Playground) -> Self {
+        let actions = &playground.recording().actions;
+        Self {
+            run: playground.run_id(),
+            branch: playground.branch(),
+            branch_count: playground.ends().len(),
+            action_count: actions.len(),
+            last_action: actions.last().cloned(),
+            position: Position::of(playground),
+        }
+    }
+
+    fn has_same_branches(&self, other: &Self) -> bool {
+        self.run == other.run
+            && self.branch == other.branch
+            && self.branch_count == other.branch_count
+    }
+
+    /// Returns the actions that were added after this summary was taken, or `None` if the action
+    /// that was last at the time has since been removed or replaced.
+    fn added_actions<'a>(&self, actions: &'a [TimedAction]) -> Option<&'a [TimedAction]> {
+        let (known, added) = actions.split_at_checked(self.action_count)?;
+        if known.last() == self.last_action.as_ref() { Some(added) } else { None }
+    }
 }
 
 impl UpdateTracker {
@@ -99,52 +127,45 @@ impl UpdateTracker {
         Self { extent, sent: None }
     }
 
-    /// Makes the next update contain everything, for a new listener.
+    /// Makes the next update contain the whole run, as a new receiver needs.
     pub fn begin_anew(&mut self) {
         self.sent = None;
     }
 
-    /// The changes since the last call; `None` if there are none, or while another run is being
-    /// opened.
+    /// Returns the changes since the last call. Returns `None` if there aren't any, or while
+    /// another run is being opened.
     pub fn news(&mut self, playground: &Playground) -> Option<RunUpdate> {
         self.change(playground).map(|change| change.to_update())
     }
 
+    /// Like [`Self::news`], but doesn't convert the run to text.
     pub(crate) fn change(&mut self, playground: &Playground) -> Option<RunChange> {
         if playground.opening_id().is_some() {
             return None;
         }
-        let actions = &playground.recording().actions;
-        let now = LastUpdate {
-            run: playground.run_id(),
-            branch: playground.branch(),
-            branches: playground.ends().len(),
-            actions: actions.len(),
-            last_action: actions.last().cloned(),
-            position: Position::of(playground),
+
+        let current = RunSummary::of(playground);
+        let added_actions = match &self.sent {
+            Some(sent) if sent.has_same_branches(&current) => {
+                sent.added_actions(&playground.recording().actions)
+            }
+            _ => None,
         };
-        let has_grown = self.sent.as_ref().filter(|sent| {
-            let last = sent.actions.checked_sub(1).and_then(|last| actions.get(last));
-            (sent.run, sent.branch, sent.branches) == (now.run, now.branch, now.branches)
-                && sent.actions <= now.actions
-                && last == sent.last_action.as_ref()
-        });
-        let (run, lines) = match has_grown {
-            Some(sent) if sent.actions == now.actions && sent.position == now.position => {
-                return None;
-            }
-            Some(sent) => {
-                let lines = actions[sent.actions..].iter().map(|action| format!("{action}\n"));
-                (None, lines.collect())
-            }
+        let has_moved = self.sent.as_ref().is_none_or(|sent| sent.position != current.position);
+
+        let (run, lines) = match added_actions {
+            Some([]) if !has_moved => return None,
+            Some(actions) => (None, to_lines(actions)),
+            // New lines can't describe the change, so the receiver needs the run again.
             None => {
                 let run = playground.saved_run();
                 let run = if self.extent == Extent::Run { run } else { run.shown_alone() };
                 (Some(run), String::new())
             }
         };
-        let position = now.position;
-        self.sent = Some(now);
+
+        let position = current.position;
+        self.sent = Some(current);
         Some(RunChange { run, lines, position })
     }
 }
@@ -167,7 +188,6 @@ pub struct Position {
 }
 
 impl Position {
-    /// The position of a playground.
     pub fn of(playground: &Playground) -> Self {
         let Instant { events, at } = playground.instant();
         Self {
@@ -180,14 +200,34 @@ impl Position {
         }
     }
 
+    pub(crate) fn instant(&self) -> Instant {
+        Instant { events: self.events, at: Time::from_micros(self.at) }
+    }
+
+    fn done_count(&self) -> Option<usize> {
+        self.done.and_then(|done| usize::try_from(done).ok())
+    }
+
+    /// The update that moves a mirror to this position.
+    pub(crate) fn to_mirror_update(self) -> MirrorUpdate {
+        MirrorUpdate::Position {
+            instant: self.instant(),
+            done: self.done_count(),
+            digest: Digest(self.digest),
+            playing: self.playing,
+            speed: Speed::new(self.speed),
+        }
+    }
+
     /// Stores the position in the archive of its run.
     pub fn note_in(&self, archive: &mut Archive) {
-        let shown = Instant { events: self.events, at: Time::from_micros(self.at) };
-        (archive.speed, archive.playing) = (Speed::new(self.speed), self.playing);
+        archive.speed = Speed::new(self.speed);
+        archive.playing = self.playing;
+
         if let Some(branch) = archive.branches.get_mut(archive.current) {
-            branch.shown = shown;
-            branch.played = branch.played.max(shown);
-            branch.done = self.done.and_then(|done| usize::try_from(done).ok());
+            branch.shown = self.instant();
+            branch.played = branch.played.max(self.instant());
+            branch.done = self.done_count();
             branch.digest = Some(Digest(self.digest));
         }
     }
