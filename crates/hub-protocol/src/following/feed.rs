@@ -1,4 +1,5 @@
-//! The server's side: gives pages the store's actions, and performs theirs.
+//! The server's side of following a store. It sends the store's actions to the tabs, and performs
+//! the actions that they send.
 
 use std::collections::VecDeque;
 
@@ -8,40 +9,51 @@ use kvorum_script::recording::{Instant, RunPosition, TimedAction};
 use kvorum_script::{Command, parse_recorded};
 use kvorum_sim::cluster::Action;
 
+use super::follower::MAX_LEAD;
 use super::{Cursor, Seen, ToFollower, is_experiment};
 use crate::requests::capacity;
-use crate::run::update::Position;
+use crate::run::update::{Position, to_lines};
 
-/// A page that lags by more runs begins again from the latest base.
+/// How many ended runs to keep. A tab that falls further behind has to request the whole run again.
 const MAX_ENDED_RUNS: usize = 2;
 
-/// Ending a run blocks the clients while its history is freed and its changed keys are written to
-/// the journal. That takes longer the more requests the run has and the more keys the store has,
-/// so a large store has shorter runs, and keeps more of them for the pages.
+// Ending a run blocks the clients while its history is freed and its changed keys are written to
+// the journal. That takes longer with more requests and more keys, so a large store uses shorter
+// runs, and keeps more of them for the tabs.
 const MIN_LARGE_STORE_KEYS: usize = 10_000;
 const MAX_LARGE_STORE_ACTIONS: usize = 100;
 const MAX_LARGE_STORE_ENDED_RUNS: usize = 36;
 
-/// The most events that one message of a page makes the server play, while clients may wait.
+/// The most events to simulate at once to keep up with a tab, since clients may be waiting.
 const MAX_PACED_EVENTS: u32 = 2_000;
 
+/// Publishes a store's actions to the tabs that follow it.
 #[derive(Debug, Default)]
 pub struct Feed {
+    /// The current run's number.
     run: u64,
-    /// The runs before the current one, the latest last.
+    /// The most recent runs before the current one, oldest first.
     ended: VecDeque<EndedRun>,
-    /// The latest time that a page may have reached, and that page's number.
-    lead: Option<(Time, u64)>,
+    /// The tab that may be furthest ahead.
+    lead: Option<Lead>,
+}
+
+/// How far a tab may have played. Leads are ordered by time first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Lead {
+    until: Time,
+    page: u64,
 }
 
 #[derive(Debug)]
 struct EndedRun {
     run: u64,
     actions: Vec<TimedAction>,
-    position: Position,
+    end: Position,
 }
 
-/// [`ToFollower::Run`] before its text is written, which takes long for a large store.
+/// A [`ToFollower::Run`] whose run hasn't been converted to text yet, because that's slow for a
+/// large store.
 #[derive(Debug)]
 pub struct WholeRun {
     run: u64,
@@ -56,16 +68,19 @@ impl From<WholeRun> for ToFollower {
 }
 
 impl Feed {
+    /// Prepares the current run for a tab that's starting to follow it.
     pub fn whole(&self, saved: SavedRun, has_previous: bool) -> WholeRun {
         WholeRun { run: self.run, saved, has_previous }
     }
 
-    /// A run that isn't the current one. The page is told to begin again at its first update.
+    /// Prepares a run that isn't the current one. Its number matches no real run, so the tab is
+    /// told to start over when it requests its first update.
     pub fn detached(saved: SavedRun) -> WholeRun {
         WholeRun { run: u64::MAX, saved, has_previous: false }
     }
 
-    /// `None` if nothing has happened after this place.
+    /// Returns the message that brings a tab up to date, or `None` if there are no actions after
+    /// `from` yet.
     pub fn update(&self, from: Cursor, playground: &Playground) -> Option<ToFollower> {
         let ended = self.ended.iter().find(|ended| ended.run == from.run);
         let actions = match ended {
@@ -74,30 +89,35 @@ impl Feed {
             None => None,
         };
         let Some(actions) = actions else { return Some(ToFollower::Lost(from)) };
-        (ended.is_some() || !actions.is_empty()).then(|| ToFollower::Update {
-            from,
-            lines: actions.iter().map(|action| format!("{action}\n")).collect(),
-            position: ended.map_or_else(|| Position::of(playground), |ended| ended.position),
-            is_last: ended.is_some(),
-        })
+
+        // The end of a run is reported even if there are no new actions.
+        let is_last = ended.is_some();
+        if actions.is_empty() && !is_last {
+            return None;
+        }
+
+        let position = ended.map_or_else(|| Position::of(playground), |ended| ended.end);
+        Some(ToFollower::Update { from, lines: to_lines(actions), position, is_last })
     }
 
-    /// Plays up to the instant that a page shows.
+    /// Advances the store to the instant that a tab is showing, and notes how far the tab may get.
     pub fn pace(&mut self, page: u64, seen: Seen, playground: &mut Playground) {
         if seen.run == self.run {
             play_to(playground, seen.instant());
-            self.lead = self.lead.max(Some((Time::from_micros(seen.until), page)));
+            self.lead = self.lead.max(Some(Lead { until: Time::from_micros(seen.until), page }));
         }
     }
 
-    /// Passes the instants that pages may show. Call it before a client acts.
+    /// Advances the store past anything that the tabs may have shown. Call this before a client
+    /// acts, or the tabs would have to rewind to include its action.
     pub fn overtake_pages(&mut self, playground: &mut Playground) {
-        if let Some((at, _)) = self.lead.take() {
-            play_to(playground, Instant { events: u64::MAX, at });
+        if let Some(lead) = self.lead.take() {
+            play_to(playground, Instant { events: u64::MAX, at: lead.until });
         }
     }
 
-    /// Performs a page's actions at the instant that it shows, or else as soon after as possible.
+    /// Performs a tab's actions at the instant that it's showing, or as soon after that as
+    /// possible. Returns where the first action was recorded, or why the actions were rejected.
     pub fn act(
         &mut self,
         page: u64,
@@ -105,49 +125,65 @@ impl Feed {
         lines: &[String],
         playground: &mut Playground,
     ) -> Result<Cursor, String> {
-        self.lead.take_if(|(_, leading)| *leading == page);
+        // This tab holds still while it waits for our response, so we needn't overtake it.
+        self.lead.take_if(|lead| lead.page == page);
         self.overtake_pages(playground);
         self.pace(page, seen, playground);
-        let actions = lines.iter().map(|line| admit(line, playground)).collect::<Result<_, _>>()?;
-        let place = Cursor { run: self.run, actions: playground.recording().actions.len() };
+
+        let actions = lines
+            .iter()
+            .map(|line| parse_allowed_action(line, playground))
+            .collect::<Result<_, _>>()?;
+        let recorded_at = Cursor { run: self.run, actions: playground.recording().actions.len() };
         playground.apply(Input::Together(actions)).map_err(|problem| problem.to_string())?;
-        // The page plays on from the action, which may be later than the instant that it showed.
+
+        // The tab continues from its action, which may be later than the instant that it showed.
         let ahead = Time::from_micros(seen.until).since(seen.instant().at);
-        self.lead = Some((playground.now() + ahead.min(super::follower::MAX_LEAD), page));
-        Ok(place)
+        self.lead = Some(Lead { until: playground.now() + ahead.min(MAX_LEAD), page });
+        Ok(recorded_at)
     }
 
-    /// Whether the run has grown enough to be finished.
+    /// Whether the run is long enough that it's time to call [`Self::finish_run`].
     pub fn is_run_complete(playground: &Playground) -> bool {
-        playground.is_outgrown()
-            || playground.recording().actions.len() >= MAX_LARGE_STORE_ACTIONS
-                && is_large(playground)
+        if playground.is_outgrown() {
+            return true;
+        }
+        let action_count = playground.recording().actions.len();
+        action_count >= MAX_LARGE_STORE_ACTIONS && is_large_store(playground)
     }
 
-    /// Finishes the run. The caller must begin the next one at this instant.
+    /// Finishes the run, and keeps its actions for the tabs that haven't received them yet. The
+    /// caller must begin the next run at this instant.
     pub fn finish_run(&mut self, playground: &mut Playground) {
         self.overtake_pages(playground);
         playground.finish_run();
+
         let actions = playground.recording().actions.clone();
-        let ended = EndedRun { run: self.run, actions, position: Position::of(playground) };
-        let kept = if is_large(playground) { MAX_LARGE_STORE_ENDED_RUNS } else { MAX_ENDED_RUNS };
-        self.ended.push_back(ended);
-        self.ended.drain(..self.ended.len().saturating_sub(kept));
+        self.ended.push_back(EndedRun { run: self.run, actions, end: Position::of(playground) });
         self.run += 1;
+
+        let max_ended =
+            if is_large_store(playground) { MAX_LARGE_STORE_ENDED_RUNS } else { MAX_ENDED_RUNS };
+        self.ended.drain(..self.ended.len().saturating_sub(max_ended));
     }
 
-    /// Makes all pages begin again, since another cluster takes the place of this one.
+    /// Makes every tab request the whole run again. Call this after replacing the cluster.
     pub fn forget_cluster(&mut self) {
         *self = Self { run: self.run + 1, ..Self::default() };
     }
 }
 
-/// A cluster that runs a program never counts, because it can't drop its history.
-fn is_large(playground: &Playground) -> bool {
-    let store = playground.cluster().latest_store().filter(|_| !playground.has_programs());
+/// Whether the store has so many keys that its runs should be kept short.
+fn is_large_store(playground: &Playground) -> bool {
+    // A cluster that runs a custom program can't drop its history.
+    if playground.has_programs() {
+        return false;
+    }
+    let store = playground.cluster().latest_store();
     store.is_some_and(|(_, store)| store.entries().len() >= MIN_LARGE_STORE_KEYS)
 }
 
+/// Plays toward `instant` if it's still ahead, stopping after [`MAX_PACED_EVENTS`].
 fn play_to(playground: &mut Playground, instant: Instant) {
     if playground.instant() < instant && playground.now() <= instant.at {
         let done = playground.recording().actions.len();
@@ -155,7 +191,8 @@ fn play_to(playground: &mut Playground, instant: Instant) {
     }
 }
 
-fn admit(line: &str, playground: &Playground) -> Result<Action, String> {
+/// Parses an action from a tab, and checks that the store may perform it.
+fn parse_allowed_action(line: &str, playground: &Playground) -> Result<Action, String> {
     let Some(Command::Act { action, .. }) = parse_recorded(line) else {
         return Err("the server doesn't recognize this action".to_string());
     };

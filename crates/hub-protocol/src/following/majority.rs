@@ -15,8 +15,8 @@ pub(super) fn is_lost_by(cluster: &Cluster, earlier: &[Action], new: &[Action]) 
     had_majority && !forecast.has_majority()
 }
 
-/// The actions that restore the majority that the cluster lacks after the `earlier` actions. The
-/// faults in `history` are repaired in the given order, and only until there's a majority.
+/// Returns the actions that would restore a majority after the `earlier` actions. The faults in
+/// `history` are repaired in the given order, stopping as soon as there's a majority.
 pub(super) fn repairs<'a>(
     cluster: &Cluster,
     earlier: &[Action],
@@ -40,6 +40,7 @@ pub(super) fn repairs<'a>(
     repairs
 }
 
+/// The action that undoes `fault`, if it's one that can cost the cluster its majority.
 fn repair_for(fault: &Action) -> Option<Action> {
     match *fault {
         Action::Kill(node) | Action::KillTorn(node) => Some(Action::Restart(node)),
@@ -60,6 +61,7 @@ struct Forecast {
 }
 
 impl Forecast {
+    /// Predicts the cluster's state after `actions`.
     fn after(cluster: &Cluster, actions: &[Action]) -> Self {
         let voters = cluster.members().voters().to_vec();
         let mut forecast = Self { cluster: cluster.clone(), voters };
@@ -78,10 +80,16 @@ impl Forecast {
         }
     }
 
+    /// Applies an action to the copy, and updates the voters if it's a membership change.
     fn apply(&mut self, action: &Action) {
-        if is_read_or_write(action) || self.cluster.apply(action).is_err() {
+        // Reads and writes can't affect the majority.
+        if is_read_or_write(action) {
             return;
         }
+        if self.cluster.apply(action).is_err() {
+            return;
+        }
+
         match action {
             Action::Remove(node)
             | Action::Demote(node)
@@ -103,10 +111,11 @@ impl Forecast {
         let is_running =
             |node: &NodeId| self.cluster.server(*node).map(Server::status) == Some(Status::Running);
         let running: Vec<NodeId> = self.voters.iter().copied().filter(is_running).collect();
+
+        let is_linked = |a: NodeId, b: NodeId| !network.is_cut(a, b) && !network.is_cut(b, a);
         running.iter().any(|&node| {
-            let is_linked =
-                |&&other: &&NodeId| !network.is_cut(node, other) && !network.is_cut(other, node);
-            running.iter().filter(is_linked).count() >= majority(&self.voters)
+            let reachable = running.iter().filter(|&&other| is_linked(node, other)).count();
+            reachable >= majority(&self.voters)
         })
     }
 }

@@ -1,4 +1,4 @@
-//! The messages between a store and the pages that follow it.
+//! The messages between a store and the tabs that follow it.
 
 use kvorum_determinism::time::Time;
 use kvorum_script::recording::Instant;
@@ -6,23 +6,23 @@ use serde::{Deserialize, Serialize};
 
 use crate::run::update::Position;
 
-/// A place among the store's actions.
+/// A position in the store's sequence of actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Cursor {
-    /// Counts the runs since the server's start.
+    /// The run's number, counted from when the server started.
     pub run: u64,
-    /// The number of that run's actions before the place.
+    /// How many of that run's actions come before this position.
     pub actions: usize,
 }
 
-/// The instant that a page shows.
+/// The instant that a tab is showing, and how far ahead it might get.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seen {
     pub run: u64,
     pub events: u64,
-    /// Microseconds of cluster time.
+    /// The simulated time, in microseconds.
     pub at: u64,
-    /// The time that the page may reach before its next message.
+    /// The simulated time that the tab may reach before its next message, in microseconds.
     pub until: u64,
 }
 
@@ -32,45 +32,49 @@ impl Seen {
     }
 }
 
+/// The cluster that should replace the store's current one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Replacement {
     New {
         nodes: u32,
         seed: u64,
     },
-    /// The cluster that the last new one has replaced.
+    /// The cluster that was there before the user started over.
     Previous,
 }
 
+/// A message from a tab to the store that it follows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromFollower {
-    /// The first message, and the one after `FromPage::Leave`. In a class it needs the host's
-    /// token, and the page that is to lead the class gets `FromHub::Host`.
-    Join {
-        token: String,
-    },
+    /// Sent first, and again after `FromPage::Leave`. In a class, it must include the host's token,
+    /// and the tab that will lead the class receives `FromHub::Host`.
+    Join { token: String },
     /// Asks for [`ToFollower::Run`].
     Begin,
-    /// Asks for one update, as soon as there is anything after this place.
+    /// Asks for one update, to be sent as soon as there's anything after this cursor.
     Next(Cursor),
+    /// Reports the tab's progress, so that the server can keep up with it.
     Pace(Seen),
-    /// The user's actions, as lines of the script language.
+    /// Asks the server to perform the user's actions, given as script lines.
     Act(Seen, Vec<String>),
     /// Replaces the cluster, and asks for [`ToFollower::Run`].
     Replace(Replacement),
 }
 
+/// A message from a store to a tab that follows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ToFollower {
-    /// The token is not the host's.
+    /// The tab's token isn't the host's.
     NotHost,
-    /// The text of a `SavedRun`. `has_previous` says that [`Replacement::Previous`] is possible.
+    /// The whole run, as the text of a `SavedRun`. `has_previous` says whether
+    /// [`Replacement::Previous`] is available.
     Run { run: u64, text: String, has_previous: bool },
-    /// Lines of a recording, and the server's position after them. With `is_last`, the next run
-    /// begins at that position.
+    /// New lines of the recording, and the server's position after them. If `is_last` is set, the
+    /// next run begins at that position.
     Update { from: Cursor, lines: String, position: Position, is_last: bool },
-    /// The server no longer has the actions after this place.
+    /// The server no longer has the actions after this cursor.
     Lost(Cursor),
-    /// The place of the first action of [`FromFollower::Act`], or the reason for its refusal.
+    /// The response to [`FromFollower::Act`]: where its first action was recorded, or why it was
+    /// rejected.
     Acted(Result<Cursor, String>),
 }

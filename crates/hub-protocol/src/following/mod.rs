@@ -19,14 +19,14 @@ mod messages;
 use kvorum_playground::Playground;
 use kvorum_sim::cluster::{Action, Hold};
 
-use crate::requests::repair::repairs;
+use crate::requests::repair::repair_actions;
 
 pub use feed::{Feed, WholeRun};
 pub use follower::Follower;
 pub use messages::{Cursor, FromFollower, Replacement, Seen, ToFollower};
 
-/// Whether an action may only happen on a copy. A store takes requests, changes of its members,
-/// repairs, and the single faults that Raft is made to survive.
+/// Whether an action may only run on a local copy. The store itself accepts requests, membership
+/// changes, repairs, and the individual faults that Raft is designed to survive.
 fn is_experiment(action: &Action, playground: &Playground) -> bool {
     use Action::{
         Add, Cut, Demote, Heal, Kill, KillTorn, Learn, Mail, Members, Mend, Partition, Pause,
@@ -38,6 +38,6 @@ fn is_experiment(action: &Action, playground: &Playground) -> bool {
         Partition(_) | Heal | Cut { .. } | Mend { .. } => false,
         Transfer(_) | Snapshot(_) | Timeout(_) => false,
         Mail { .. } if Hold::of(action).is_none() => false,
-        _ => !repairs(playground).contains(action),
+        _ => !repair_actions(playground).contains(action),
     }
 }

@@ -1,4 +1,4 @@
-//! The limits of the store. At a limit, only writes that add data are refused.
+//! The limits on a store's size. Once it reaches one, only writes that add data are rejected.
 
 use kvorum_determinism::text::counts::grouped;
 use kvorum_raft::store::{Command, Store};
@@ -7,10 +7,10 @@ use kvorum_sim::cluster::{Cluster, Operation};
 
 pub const MAX_STORE_KEYS: usize = 200_000;
 
-/// The limit of all keys and values together.
+/// The limit on the total size of all keys and values.
 pub const MAX_STORE_BYTES: usize = 40_000_000;
 
-const MAX: Size = Size { keys: MAX_STORE_KEYS, bytes: MAX_STORE_BYTES };
+const MAX_SIZE: Size = Size { keys: MAX_STORE_KEYS, bytes: MAX_STORE_BYTES };
 
 #[derive(Clone, Copy, Default)]
 struct Size {
@@ -24,42 +24,52 @@ impl Size {
     }
 }
 
-/// Fails with status 507 if the store has no room for this operation after those under way.
+/// Fails with status 507 if the store won't have room for `operation` once the requests in progress
+/// have finished.
 pub(crate) fn check(cluster: &Cluster, operation: &Operation) -> Result<(), CurlAnswer> {
     let Some((_, store)) = served_store(cluster) else { return Ok(()) };
-    let under_way = || cluster.request_traces().map(|request| &request.operation);
-    // As if all keys were new, which needs no lookups.
-    if exceeded_limit(store, &Store::new(), operation, under_way(), MAX).is_none() {
+    let in_progress = || cluster.request_traces().map(|request| &request.operation);
+
+    // First assume that every key is new. That overestimates the growth, but needs no lookups.
+    if exceeded_limit(store, &Store::new(), operation, in_progress(), MAX_SIZE).is_none() {
         return Ok(());
     }
-    let Some(limit) = exceeded_limit(store, store, operation, under_way(), MAX) else {
+
+    let Some(limit) = exceeded_limit(store, store, operation, in_progress(), MAX_SIZE) else {
         return Ok(());
     };
     let body = format!("the store has reached its limit of {limit}; delete keys to make room");
     Err(CurlAnswer { status: 507, body })
 }
 
-/// Operations add data unless they overwrite as much of `replaced`.
+/// Describes the limit that `operation` would exceed, if any. A write to a key in `overwritable`
+/// counts only for the amount by which the value grows.
 fn exceeded_limit<'a>(
     store: &Store,
-    replaced: &Store,
+    overwritable: &Store,
     operation: &Operation,
-    under_way: impl Iterator<Item = &'a Operation>,
+    in_progress: impl Iterator<Item = &'a Operation>,
     max: Size,
 ) -> Option<String> {
-    let own = growth(replaced, operation);
-    if own.bytes == 0 {
+    let added = growth(overwritable, operation);
+    if added.bytes == 0 {
         return None;
     }
+
     let stored = Size { keys: store.entries().len(), bytes: store.bytes() };
-    let total = under_way.map(|other| growth(replaced, other)).fold(stored.plus(own), Size::plus);
-    if own.keys > 0 && total.keys > max.keys {
+    let added_by_others = in_progress.map(|other| growth(overwritable, other));
+    let total = added_by_others.fold(stored.plus(added), Size::plus);
+
+    if added.keys > 0 && total.keys > max.keys {
         return Some(format!("{} keys", grouped(max.keys as u64)));
     }
-    (total.bytes > max.bytes)
-        .then(|| format!("{} bytes of keys and values", grouped(max.bytes as u64)))
+    if total.bytes > max.bytes {
+        return Some(format!("{} bytes of keys and values", grouped(max.bytes as u64)));
+    }
+    None
 }
 
+/// How much an operation could add to `store`. It gets no credit for space that it frees.
 fn growth(store: &Store, operation: &Operation) -> Size {
     let Operation::Write(Command::Set { key, value } | Command::Cas { key, new: value, .. }) =
         operation

@@ -1,5 +1,5 @@
-//! A participant's request: a line of the script language. Participants are not trusted, so a line
-//! is bounded, read by the parser of the language, and checked to be a request about a key.
+//! A participant's request, written as one line of the script language. Participants aren't
+//! trusted, so the line's length is limited, and it must parse as a request about a key.
 
 use std::fmt;
 
@@ -12,29 +12,29 @@ use kvorum_sim::cluster::{Action, Operation};
 use super::gateway::{self, Submission};
 use crate::limits::LIMITS;
 
-/// The longest line: the limit of a participant's message, plus room for the client's name.
+/// The limit on a participant's message, plus room for the server to add the client's name.
 const MAX_LINE_BYTES: usize = LIMITS.participant_message_bytes + 16;
 
-/// A client's request about a key. Its `Display` is the line that [`ClientRequest::parse`] reads:
-/// `cas city Oslo Rome`.
+/// A client's request about a key. It's displayed as a line that [`ClientRequest::parse`] accepts,
+/// such as `cas city Oslo Rome`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientRequest {
-    /// [`ClientId::YOU`] until the hub says which client the participant is.
+    /// This is [`ClientId::YOU`] until the server assigns the participant's client.
     client: ClientId,
     pub(crate) operation: Operation,
     pub(crate) via: Option<NodeId>,
 }
 
-/// Why a line is not the request of a participant.
+/// Why a line isn't a valid request from a participant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientRequestError {
     TooLong,
     SeveralLines,
-    /// The line does not parse.
+    /// The line has a syntax error.
     Mistake(Mistake),
-    /// It is another command.
+    /// The line isn't a request about a key.
     Other,
-    /// It names a client.
+    /// The line chooses its own client, as in `as c7 get city`.
     NamesClient,
 }
 
@@ -57,15 +57,15 @@ impl fmt::Display for ClientRequestError {
 impl std::error::Error for ClientRequestError {}
 
 impl ClientRequest {
-    /// The request for an operation; `None` for a change of the members, which is no request about
-    /// a key.
+    /// Creates a request for `operation`. Returns `None` for a membership change, since that isn't
+    /// about a key.
     pub fn new(operation: &Operation, via: Option<NodeId>) -> Option<Self> {
         let is_about_key = !matches!(operation, Operation::Change(_));
         is_about_key.then(|| Self { client: ClientId::YOU, operation: operation.clone(), via })
     }
 
-    /// Parses a line. Fails if it is too long (checked before parsing), has a syntax error, or is
-    /// another command.
+    /// Parses a line. Fails if it's too long, has a syntax error, or isn't a request about a key.
+    /// The length is checked before anything is parsed.
     pub fn parse(line: &str) -> Result<Self, ClientRequestError> {
         if line.len() > MAX_LINE_BYTES {
             return Err(ClientRequestError::TooLong);
@@ -73,6 +73,7 @@ impl ClientRequest {
         if line.contains(['\n', '\r']) {
             return Err(ClientRequestError::SeveralLines);
         }
+
         match parse_statement(line).map_err(ClientRequestError::Mistake)? {
             Some(Statement::Command(Command::Act {
                 action: Action::Request { client, operation, via },
@@ -85,7 +86,7 @@ impl ClientRequest {
         }
     }
 
-    /// The same request, sent by a participant's client. Fails if the line already names a client.
+    /// Assigns the request to a participant's client. Fails if the line already names a client.
     pub fn sent_by(self, client: ClientId) -> Result<Self, ClientRequestError> {
         match self.client {
             ClientId::YOU => Ok(Self { client, ..self }),
@@ -93,8 +94,8 @@ impl ClientRequest {
         }
     }
 
-    /// Asks a cluster. Returns the answer if there is one at once; else
-    /// [`Playground::take_outside_answers`] returns it, under this ticket.
+    /// Sends the request to the cluster. Returns the response if it's available immediately.
+    /// Otherwise, [`Playground::take_outside_answers`] returns it later with this ticket.
     pub fn ask(&self, ticket: Ticket, playground: &mut Playground) -> Option<CurlAnswer> {
         gateway::send(playground, ticket, self.to_submission()).err()
     }

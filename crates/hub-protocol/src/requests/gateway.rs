@@ -1,5 +1,5 @@
-//! Passes requests to a playground, and turns their ends into answers. The hub and the host's page
-//! both use it, whichever plays the live run.
+//! Passes requests to a playground, and turns their outcomes into responses. It's used by whichever
+//! side is running the live run: the server or the host's tab.
 
 use std::collections::BTreeMap;
 
@@ -19,6 +19,7 @@ use crate::requests::store::outside_answer;
 const MIN_SESSION_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_CLOCK_ERROR: Duration = Duration::from_secs(5);
 
+/// Tracks the requests in progress, and builds their responses.
 #[derive(Debug, Default)]
 pub struct Gateway {
     /// The requests that the cluster is working on, by ticket.
@@ -50,7 +51,8 @@ pub enum Completion {
 }
 
 impl Gateway {
-    /// Returns the answer if there is one at once; else [`Self::take_answers`] returns it later.
+    /// Sends a request to the cluster. Returns the response if it's available immediately.
+    /// Otherwise, [`Self::take_answers`] returns it later.
     pub fn ask(
         &mut self,
         ticket: u64,
@@ -69,6 +71,7 @@ impl Gateway {
         self.submit(ticket, pending, playground).err()
     }
 
+    /// Sends a request, and tracks it unless it's rejected.
     fn submit(
         &mut self,
         ticket: u64,
@@ -80,7 +83,7 @@ impl Gateway {
         Ok(())
     }
 
-    /// Whether a terminal waits for an answer.
+    /// Whether an HTTP client is waiting for a response.
     pub fn is_busy(&self) -> bool {
         self.pending.values().any(|pending| pending.is_http)
     }
@@ -119,6 +122,7 @@ impl Gateway {
     }
 }
 
+/// Builds a finished request's response. For an HTTP request, its form depends on the operation.
 fn to_response(request: Option<PendingRequest>, answer: Option<&Answer>) -> CurlAnswer {
     match (request, answer) {
         (Some(request), Some(answer)) if request.is_http && answer.has_come() => {
@@ -158,29 +162,37 @@ fn can_session_expire_during_request(playground: &Playground) -> bool {
     has_wrong_clock || had_experiment
 }
 
-/// Lets a client send an operation. The error is the answer to one that is refused.
+/// Has a simulated client send an operation. If it's rejected, the error is the response.
 pub(crate) fn send(
     playground: &mut Playground,
     ticket: Ticket,
     Submission { operation, via, client }: Submission,
 ) -> Result<(), CurlAnswer> {
     capacity::check(playground.cluster(), &operation)?;
-    let is_change = matches!(operation, Operation::Change(_));
-    playground.apply(Input::Outside { ticket, operation, via, client }).map_err(|problem| {
-        let (status, advice) = match problem {
-            Problem::Refused(ActionError::Unknown(_)) if is_change => {
-                (404, "; see /cluster for a list of nodes")
-            }
-            Problem::Refused(ActionError::Last(_)) => (409, ": add another node first"),
-            Problem::Refused(_) | Problem::NotPermitted(_) if is_change => (409, ""),
-            Problem::Full(_) if playground.has_programs() => (
-                503,
-                ". The history can't be dropped because the nodes are running a custom program",
-            ),
-            _ => (503, ""),
-        };
-        CurlAnswer { status, body: format!("{problem}{advice}") }
-    })
+
+    let is_membership_change = matches!(operation, Operation::Change(_));
+    let result = playground.apply(Input::Outside { ticket, operation, via, client });
+    result.map_err(|problem| to_rejection(&problem, is_membership_change, playground))
+}
+
+/// Builds the response to a request that the playground rejected, with advice if there is any.
+fn to_rejection(
+    problem: &Problem,
+    is_membership_change: bool,
+    playground: &Playground,
+) -> CurlAnswer {
+    let (status, advice) = match problem {
+        Problem::Refused(ActionError::Unknown(_)) if is_membership_change => {
+            (404, "; see /cluster for a list of nodes")
+        }
+        Problem::Refused(ActionError::Last(_)) => (409, ": add another node first"),
+        Problem::Refused(_) | Problem::NotPermitted(_) if is_membership_change => (409, ""),
+        Problem::Full(_) if playground.has_programs() => {
+            (503, ". The history can't be dropped because the nodes are running a custom program")
+        }
+        _ => (503, ""),
+    };
+    CurlAnswer { status, body: format!("{problem}{advice}") }
 }
 
 #[cfg(test)]

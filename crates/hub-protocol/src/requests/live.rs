@@ -1,4 +1,4 @@
-//! A request to the live run, by a terminal or by a participant of a class.
+//! Requests to the live run, from either an HTTP client or a participant in a class.
 
 use kvorum_playground::{Playground, Ticket};
 use kvorum_raft::store::{ClientId, Command};
@@ -11,32 +11,32 @@ use super::store::StoreRequest;
 /// A request to the live run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LiveRequest {
-    /// An HTTP request from a terminal. Pages of version 2 use this for participants, too.
+    /// An HTTP request. Tabs that use protocol version 2 also send participants' requests this way.
     Store(StoreRequest),
-    /// As a line of the script language.
+    /// A participant's request, written in the script language.
     Client(ClientRequest),
 }
 
 impl LiveRequest {
-    /// The same request, sent by a participant's client. Fails with a 403 answer if participants
-    /// may not send it.
+    /// Assigns the request to a participant's client. Fails with a 403 response if participants
+    /// aren't allowed to send it.
     pub fn sent_by(self, client: u32) -> Result<Self, CurlAnswer> {
-        let refuse = |body: String| CurlAnswer { status: 403, body };
+        let forbidden = |body: String| CurlAnswer { status: 403, body };
         match self {
             Self::Store(request) if matches!(request.path.as_str(), "set" | "get") => {
                 Ok(Self::Store(StoreRequest { client: Some(client), ..request }))
             }
-            Self::Store(_) => Err(refuse("participants can only set and get keys".to_string())),
+            Self::Store(_) => Err(forbidden("participants can only set and get keys".to_string())),
             Self::Client(request) => {
                 let client = ClientId::named(client).unwrap_or(ClientId::YOU);
-                let request = request.sent_by(client).map_err(|why| refuse(why.to_string()))?;
+                let request = request.sent_by(client).map_err(|why| forbidden(why.to_string()))?;
                 Ok(Self::Client(request))
             }
         }
     }
 
-    /// Asks a cluster. Returns the answer if there is one at once; else
-    /// [`Playground::take_outside_answers`] returns it, under this ticket.
+    /// Sends the request to the cluster. Returns the response if it's available immediately.
+    /// Otherwise, [`Playground::take_outside_answers`] returns it later with this ticket.
     pub fn ask(&self, ticket: Ticket, playground: &mut Playground) -> Option<CurlAnswer> {
         match self {
             Self::Store(request) => request.ask(ticket, playground),
@@ -44,7 +44,7 @@ impl LiveRequest {
         }
     }
 
-    /// The write that the request asks for, if it is one.
+    /// Returns the request's command if it's a write.
     pub fn write(&self) -> Option<Command> {
         match Route::try_from(self) {
             Ok(Route::Request(Operation::Write(command), _)) => Some(command),

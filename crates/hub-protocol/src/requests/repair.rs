@@ -1,4 +1,5 @@
-//! `POST /repair`, which ends all faults and experiments of a simulated cluster without a page.
+//! `POST /repair`, which ends all of a simulated cluster's faults and experiments without needing
+//! the app.
 
 use kvorum_playground::{Input, Playground, Problem, ServedStore};
 use kvorum_raft::{Rule, Settings};
@@ -6,20 +7,29 @@ use kvorum_script::CurlAnswer;
 use kvorum_sim::cluster::{Action, Cluster, Hold, Link, Timing};
 use serde_json::json;
 
-/// The actions that end a workload, random faults, a hold, and switched rules.
-fn ends_of_experiments(cluster: &Cluster) -> Vec<Action> {
-    let ends = [
-        cluster.workload().map(|_| Action::Clients(None)),
-        cluster.chaos().map(|_| Action::Chaos(None)),
-        (cluster.hold() != Hold::Off).then(|| Hold::Off.action()),
-    ];
-    let rules = Rule::TABLE.into_iter().map(|about| about.rule);
-    let switched = rules.filter(|rule| cluster.settings().rules.on(*rule) != rule.on_by_default());
-    let resets = switched.map(|rule| Action::Rule { rule, on: rule.on_by_default() });
-    ends.into_iter().flatten().chain(resets).collect()
+/// The actions that stop the workload, random faults, and held messages, and reset Raft's rules.
+fn actions_to_end_experiments(cluster: &Cluster) -> Vec<Action> {
+    let mut actions = Vec::new();
+    if cluster.workload().is_some() {
+        actions.push(Action::Clients(None));
+    }
+    if cluster.chaos().is_some() {
+        actions.push(Action::Chaos(None));
+    }
+    if cluster.hold() != Hold::Off {
+        actions.push(Hold::Off.action());
+    }
+
+    for rule in Rule::TABLE.into_iter().map(|about| about.rule) {
+        if cluster.settings().rules.on(rule) != rule.on_by_default() {
+            actions.push(Action::Rule { rule, on: rule.on_by_default() });
+        }
+    }
+    actions
 }
 
-fn timing(settings: &Settings) -> Timing {
+/// The election timeout and heartbeat interval in `settings`.
+fn timing_of(settings: &Settings) -> Timing {
     Timing {
         election: Some((settings.election_timeout_min, settings.election_timeout_max)),
         heartbeat: Some(settings.heartbeat_interval),
@@ -27,42 +37,50 @@ fn timing(settings: &Settings) -> Timing {
     }
 }
 
-/// The actions after which the cluster works like a new one. No lost data comes back.
-pub(crate) fn repairs(playground: &Playground) -> Vec<Action> {
+/// The actions that make the cluster work like a new one. They don't bring back any lost data.
+pub(crate) fn repair_actions(playground: &Playground) -> Vec<Action> {
     let cluster = playground.cluster();
-    let mut actions = ends_of_experiments(cluster);
+    let mut actions = actions_to_end_experiments(cluster);
     actions.extend(playground.repairs());
+
     if *cluster.network().default_link() != Link::default() {
         actions.push(Action::Network(Link::default().into()));
     }
-    let usual = timing(&Settings::of(cluster.behavior()));
-    if timing(cluster.settings()) != usual {
-        actions.push(Action::Timing(usual));
+
+    let default_timing = timing_of(&Settings::of(cluster.behavior()));
+    if timing_of(cluster.settings()) != default_timing {
+        actions.push(Action::Timing(default_timing));
     }
     actions
 }
 
-/// Whether an experiment goes on that can change or lose keys.
+/// Whether an experiment that can change or lose keys is in progress.
 pub fn has_experiment(playground: &Playground) -> bool {
-    !ends_of_experiments(playground.cluster()).is_empty()
+    !actions_to_end_experiments(playground.cluster()).is_empty()
 }
 
-/// A sentence that names the request and its effect; `None` if there is nothing to repair.
+/// Returns a sentence that suggests `POST /repair` and lists what it would do, or `None` if there's
+/// nothing to repair.
 pub fn repair_advice(playground: &Playground) -> Option<String> {
-    let lines: Vec<String> = repairs(playground).iter().map(Action::to_string).collect();
-    (!lines.is_empty())
-        .then(|| format!("To fix this, send POST /repair, which will run: {}.", lines.join(", ")))
+    let lines: Vec<String> = repair_actions(playground).iter().map(Action::to_string).collect();
+    if lines.is_empty() {
+        return None;
+    }
+    Some(format!("To fix this, send POST /repair, which will run: {}.", lines.join(", ")))
 }
 
+/// Repairs the cluster, and responds with the actions that were performed.
 pub(crate) fn repair(playground: &mut Playground) -> CurlAnswer {
     if playground.is_past() {
         return CurlAnswer::unavailable(Problem::ShowsPast.to_string());
     }
-    let before = playground.recording().actions.len();
-    if let Err(problem) = playground.apply(Input::Together(repairs(playground))) {
+
+    let count_before = playground.recording().actions.len();
+    if let Err(problem) = playground.apply(Input::Together(repair_actions(playground))) {
         return CurlAnswer::unavailable(problem.to_string());
     }
-    let done = playground.recording().actions.iter().skip(before);
-    let done: Vec<String> = done.map(|timed| timed.action.to_string()).collect();
+
+    let performed = playground.recording().actions.iter().skip(count_before);
+    let done: Vec<String> = performed.map(|timed| timed.action.to_string()).collect();
     CurlAnswer { status: 200, body: json!({ "status": "success", "done": done }).to_string() }
 }

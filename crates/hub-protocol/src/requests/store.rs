@@ -1,5 +1,5 @@
-//! HTTP requests from terminals: `set` and `get`, and the other endpoints. The hub and the host's
-//! page answer them with the same function, whichever plays the live run.
+//! Requests from HTTP clients, such as `/set` and `/get`. The server and the host's tab both use
+//! this code to respond, depending on which of them is running the live run.
 
 use kvorum_playground::{Playground, Problem, ServedStore, Ticket};
 use kvorum_raft::store::{ClientId, Command};
@@ -14,23 +14,23 @@ use crate::requests::{repair, status};
 /// A request over HTTP.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreRequest {
-    /// Without its first slash: `set`.
+    /// The path without its leading slash, such as `set`.
     pub path: String,
-    /// The parameters, of the query and of the body.
+    /// The parameters from both the query and the body.
     pub parameters: Vec<(String, String)>,
-    /// The number of the client that sends the request; `None` for a terminal, which uses any free
-    /// client.
+    /// The number of the simulated client that should send the request. It's `None` for an HTTP
+    /// client, which uses any free one.
     pub client: Option<u32>,
 }
 
 impl StoreRequest {
-    /// The request for an operation, if the HTTP interface has it.
+    /// Creates the request for a `set` or a `get`. Returns `None` for any other operation.
     #[deprecated(
         since = "0.3.0",
         note = "participants send a `ClientRequest`, which supports every request about a key"
     )]
     pub fn of(operation: &Operation, via: Option<NodeId>) -> Option<Self> {
-        let (path, mut parameters, whom) = match operation {
+        let (path, mut parameters, node_parameter) = match operation {
             Operation::Write(Command::Set { key, value }) => (
                 "set",
                 vec![("key", key.as_str().to_string()), ("value", value.as_str().to_string())],
@@ -42,13 +42,13 @@ impl StoreRequest {
             }
             _ => return None,
         };
-        parameters.extend(via.map(|node| (whom, node.to_string())));
+        parameters.extend(via.map(|node| (node_parameter, node.to_string())));
         let parameters = parameters.into_iter().map(|(name, value)| (name.to_string(), value));
         Some(Self { path: path.to_string(), parameters: parameters.collect(), client: None })
     }
 
-    /// Asks a cluster. Returns the answer if there is one at once; else
-    /// [`Playground::take_outside_answers`] returns it, under this ticket.
+    /// Sends the request to the cluster. Returns the response if it's available immediately.
+    /// Otherwise, [`Playground::take_outside_answers`] returns it later with this ticket.
     pub fn ask(&self, ticket: Ticket, playground: &mut Playground) -> Option<CurlAnswer> {
         let submission = self.to_submission(playground);
         submission.and_then(|submission| gateway::send(playground, ticket, submission)).err()
@@ -64,7 +64,7 @@ impl StoreRequest {
             Route::Cluster => return Err(status::simulated_state(playground)),
             Route::Health => return Err(status::health_answer(playground.check_health())),
             Route::Repair => return Err(repair::repair(playground)),
-            // The listing would silently lack the later writes.
+            // A listing of a past state would silently omit the later writes.
             Route::List(_) if playground.is_past() => {
                 return Err(CurlAnswer::unavailable(Problem::ShowsPast.to_string()));
             }
@@ -79,7 +79,8 @@ impl StoreRequest {
     }
 }
 
-/// The HTTP answer for a finished request from outside.
+/// Builds the HTTP response to a finished request from outside the simulation. `answer` is `None`
+/// if playback jumped away from the request.
 pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
     let body = match answer {
         None => "the app jumped to a different point in time before the cluster responded, so \
