@@ -1,5 +1,5 @@
-//! The parts of a search in simulated time that `kvorum swarm` and `kvorum test` share: threads,
-//! shrinking and recordings.
+//! What `kvorum swarm` and `kvorum test` share when they search in simulated time: running on
+//! several threads, shrinking a failing run, and describing the result.
 
 use std::sync::Arc;
 use std::{panic, thread};
@@ -24,43 +24,46 @@ use serde_json::{Value, json};
 
 use super::output::Progress;
 
-/// A search that is ready to run. Its methods fail if a process breaks the protocol, or is not
-/// deterministic.
+/// A search that's ready to run, along with the program that it tests.
 pub(super) struct Plan {
     pub(super) search: Search,
+    /// The faults that are injected in addition to the ones in `search`.
     pub(super) background: Background,
-    /// The nodes' program; `None` for the built-in Raft.
+    /// The program that the nodes run, or `None` for the built-in Raft.
     pub(super) program: Option<Source>,
-    /// The engine of a program's processes.
+    /// Manages the program's processes, if it runs outside the simulator.
     pub(super) engine: Option<Arc<ProcessEngine>>,
 }
 
-/// The number of threads of a search.
+/// How many threads a search uses, which is one per core.
 pub(super) fn threads() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// The action that makes all nodes run a program.
-pub(super) fn on_all_nodes(source: Source) -> Action {
+pub(super) fn install_program(source: Source) -> Action {
     Action::Program { nodes: Vec::new(), source }
 }
 
 impl Plan {
-    /// Calls `work` on so many threads, each with its number and a plan that has its own processes.
+    /// Calls `work` on `thread_count` threads and collects the results. Each call receives the
+    /// thread's index and its own copy of the plan. If a thread panics, so does this function.
     pub(super) fn in_parallel<T: Send>(
         &self,
-        count: usize,
+        thread_count: usize,
         work: impl Fn(usize, &Self) -> T + Sync,
     ) -> Vec<T> {
         let work = &work;
         thread::scope(|scope| {
-            let start = |number| {
-                let work = move || work(number, &self.fork());
+            let spawn = |index| {
+                let work = move || work(index, &self.fork());
                 platform::thread_builder()
                     .spawn_scoped(scope, work)
                     .expect("a thread for each core")
             };
-            let threads: Vec<_> = (0..count).map(start).collect();
+
+            // Start every thread before waiting for any of them.
+            let threads: Vec<_> = (0..thread_count).map(spawn).collect();
             let results = threads.into_iter().map(|thread| thread.join());
             results
                 .map(|result| result.unwrap_or_else(|payload| panic::resume_unwind(payload)))
@@ -68,6 +71,7 @@ impl Plan {
         })
     }
 
+    /// Copies the plan for another thread. The copy starts its own processes.
     fn fork(&self) -> Self {
         let engine = self.engine.as_ref().map(|engine| engine.fork());
         let program = engine.as_ref().map(ProcessEngine::source).or(self.program.clone());
@@ -76,14 +80,15 @@ impl Plan {
 
     /// The first actions of every run, which install the nodes' program.
     pub(super) fn first_actions(&self) -> Vec<Action> {
-        Vec::from_iter(self.program.clone().map(on_all_nodes))
+        Vec::from_iter(self.program.clone().map(install_program))
     }
 
-    /// Plays the trial of a seed.
+    /// Runs the trial for `seed` and records its actions.
     pub(super) fn record(&self, seed: u64) -> (Report, Recording) {
         record_trial(&self.search, self.background, seed, &self.first_actions())
     }
 
+    /// Fails if one of the program's processes has violated the protocol.
     pub(super) fn check_protocol(&self) -> Result<()> {
         match self.engine.as_ref().and_then(|engine| engine.protocol_error()) {
             Some(why) => bail!(why),
@@ -91,62 +96,73 @@ impl Plan {
         }
     }
 
-    /// Fails unless a trial of processes repeats: in fresh processes, in reused ones, and in fresh
-    /// ones again. Meanwhile the engine compares their output, and reports any difference as a
-    /// protocol error.
+    /// Fails if the program's processes behave differently when `trial` is repeated. It's repeated
+    /// twice in this plan's processes, and once more after restarting them. The engine also
+    /// compares their output, and reports any difference as a protocol error.
     pub(super) fn check_determinism(&self, trial: &Report) -> Result<()> {
         let Some(engine) = &self.engine else { return Ok(()) };
-        let events = || self.record(trial.seed).0.events;
-        let (new, used) = (events(), events());
+
+        let count_events = || self.record(trial.seed).0.events;
+        let first = count_events();
+        let second = count_events();
         engine.end_processes();
-        let is_repeated = [new, used, events()] == [trial.events; 3];
+        let after_restart = count_events();
+
         self.check_protocol()?;
         ensure!(
-            is_repeated,
+            [first, second, after_restart] == [trial.events; 3],
             "The program is not deterministic. It behaved differently in runs that used the same \
              seed."
         );
         Ok(())
     }
 
-    /// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no
-    /// property. When the time is over, returns the smallest run so far.
+    /// Replays a failing run up to its violation, and shrinks it if `should_shrink` is set. Ctrl-C
+    /// or the time limit ends shrinking early, with the smallest run so far. Returns `None` if the
+    /// run or its replay doesn't violate a property.
     pub(super) fn shrink(
         &self,
         report: &Report,
         recording: &Recording,
-        is_wanted: bool,
+        should_shrink: bool,
         time_limit: Option<RealTime>,
     ) -> Result<Option<ShrunkRun>> {
         let Some(Finding::Broken(_, violation)) = report.finding else { return Ok(None) };
-        let effort = match (is_wanted, &self.program) {
+
+        let effort = match (should_shrink, &self.program) {
             (false, _) => Effort(0),
             (true, None) => Effort::default(),
             // A module's runs are slower to start.
             (true, Some(source)) if source.module().is_some() => Effort(2 * Effort::FOR_PROGRAMS.0),
-            // The CLI can afford more time than the page.
+            // The CLI can afford more time than the app.
             (true, Some(_)) => Effort(5 * Effort::FOR_PROGRAMS.0),
         };
+
         let progress = Progress::begin();
-        let show = |size| progress.say(format_args!("shrinking: {}", size_in_words(size)));
-        let (recording, began) = (self.adopt(recording), tokio::time::Instant::now());
+        let show_size = |size| progress.say(format_args!("shrinking: {}", format_size(size)));
+        let recording = self.with_own_processes(recording);
+        let began = tokio::time::Instant::now();
         let is_stopped = &|| {
             interrupt::is_requested() || time_limit.is_some_and(|limit| began.elapsed() > limit)
         };
-        let small = shrink_until(&recording, violation.property, effort, is_stopped, show);
-        self.check_protocol().map(|()| small)
+        let shrunk = shrink_until(&recording, violation.property, effort, is_stopped, show_size);
+
+        self.check_protocol()?;
+        Ok(shrunk)
     }
 
-    /// The trace of a run up to a bookmark; `None` unless the nodes are processes.
+    /// Replays a run up to `end` and returns its trace, or `None` if the nodes aren't processes.
     pub(super) fn trace(&self, end: &Bookmark) -> Result<Option<String>> {
         let Some(engine) = &self.engine else { return Ok(None) };
-        let trace =
-            simulated_time::trace(engine, &self.adopt(&end.recording), Behavior::NEWEST, end.shown);
-        self.check_protocol().map(|()| Some(trace))
+        let recording = self.with_own_processes(&end.recording);
+        let trace = simulated_time::trace(engine, &recording, Behavior::NEWEST, end.shown);
+        self.check_protocol()?;
+        Ok(Some(trace))
     }
 
-    /// The same recording for this plan's processes, instead of those of the thread that made it.
-    fn adopt(&self, recording: &Recording) -> Recording {
+    /// Copies a recording so that it replays on this plan's processes. The original refers to the
+    /// processes of the thread that recorded it.
+    fn with_own_processes(&self, recording: &Recording) -> Recording {
         let mut recording = recording.clone();
         for timed in &mut recording.actions {
             if let (Action::Program { source, .. }, Some(own)) = (&mut timed.action, &self.program)
@@ -157,14 +173,17 @@ impl Plan {
         recording
     }
 
+    /// The program's WebAssembly module, if it has one.
     pub(super) fn module(&self) -> Option<ModuleRef> {
         self.program.as_ref()?.module()
     }
 
-    /// The meanings that were found for a JavaScript program's fields.
+    /// Which fields of a JavaScript program hold Raft's state. Returns `None` for any other kind of
+    /// program.
     pub(super) fn layout(&self) -> Option<Layout> {
-        let program = self.program.as_ref().filter(|program| program.module().is_none());
-        program.filter(|_| self.engine.is_none()).map(|program| program.layout().clone())
+        let program = self.program.as_ref()?;
+        let is_javascript = program.module().is_none() && self.engine.is_none();
+        is_javascript.then(|| program.layout().clone())
     }
 }
 
@@ -177,12 +196,16 @@ impl Drop for Plan {
     }
 }
 
-/// The instant at which a shrunk run breaks its property.
-pub(super) fn end_of_shrunk(small: &ShrunkRun) -> Bookmark {
-    Bookmark { digest: Some(small.digest), ..Bookmark::new(small.recording.clone(), small.shown) }
+/// Bookmarks the moment at which a shrunk run violates its property.
+pub(super) fn bookmark_at_violation(shrunk: &ShrunkRun) -> Bookmark {
+    Bookmark {
+        digest: Some(shrunk.digest),
+        ..Bookmark::new(shrunk.recording.clone(), shrunk.shown)
+    }
 }
 
-pub(super) fn end_of_run((report, recording): (Report, Recording)) -> Bookmark {
+/// Bookmarks the last moment of a recorded run.
+pub(super) fn bookmark_at_end((report, recording): (Report, Recording)) -> Bookmark {
     let end = Instant { events: report.events, at: Time::ZERO + report.lasted };
     Bookmark { digest: Some(report.digest), ..Bookmark::new(recording, end) }
 }
@@ -191,9 +214,10 @@ pub(super) fn whole_seconds(span: Duration) -> u64 {
     span.as_micros() / 1_000_000
 }
 
-/// `3 runs, 9,100 events, 31s of cluster time`.
-pub(super) fn extent_in_words(runs: u64, events: u64, lasted: Duration) -> String {
-    let (runs, events) = (counted(runs, "run", "runs"), counted(events, "event", "events"));
+/// Describes how much was tested, as in `3 runs, 9,100 events, 31s of cluster time`.
+pub(super) fn format_extent(runs: u64, events: u64, lasted: Duration) -> String {
+    let runs = counted(runs, "run", "runs");
+    let events = counted(events, "event", "events");
     let lasted = match whole_seconds(lasted) {
         0 => Duration::from_millis(lasted.as_micros() / 1_000),
         seconds => Duration::from_secs(seconds),
@@ -201,16 +225,19 @@ pub(super) fn extent_in_words(runs: u64, events: u64, lasted: Duration) -> Strin
     format!("{runs}, {events}, {lasted} of cluster time")
 }
 
-/// A note on the runs in which the judge of linearizability gave up, if there are any.
+/// Returns a note if the linearizability checker gave up on any runs.
 pub(super) fn undecided_note(judged: &SearchJudgments) -> Option<String> {
-    let runs = Some(judged.undecided_runs).filter(|runs| *runs > 0)?;
+    if judged.undecided_runs == 0 {
+        return None;
+    }
     Some(format!(
         "in {}, too many requests overlapped for Kvorum to check linearizability",
-        counted(runs, "run", "runs")
+        counted(judged.undecided_runs, "run", "runs")
     ))
 }
 
-pub(super) fn size_in_words(Size { nodes, actions, events }: Size) -> String {
+/// Describes the size of a run, as in `3 nodes, 5 actions, 120 events`.
+pub(super) fn format_size(Size { nodes, actions, events }: Size) -> String {
     let nodes = counted(nodes.into(), "node", "nodes");
     let actions = counted(actions as u64, "action", "actions");
     format!("{nodes}, {actions}, {}", counted(events, "event", "events"))

@@ -14,7 +14,7 @@ use kvorum_sim::check::Property;
 use kvorum_sim::program::module::Part;
 
 use super::maelstrom::MaelstromArgs;
-use crate::commands::swarm::read_property;
+use crate::commands::swarm::parse_property;
 use crate::files::lab::{self, read_part};
 use crate::files::output::inputs_of_command;
 use crate::real_cluster::fault_injection::WorkloadParser;
@@ -61,7 +61,7 @@ pub(crate) struct TestArgs {
     #[arg(long, value_name = "LETTER", value_parser = read_part)]
     pub(super) part: Option<Part>,
     /// Search only for violations of this property. Requires simulated time
-    #[arg(long, value_name = "NAME", value_parser = read_property)]
+    #[arg(long, value_name = "NAME", value_parser = parse_property)]
     pub(super) property: Option<Property>,
     /// Fail the test if the program takes a step that Raft forbids, even if no property is
     /// violated. Requires simulated time
@@ -93,61 +93,75 @@ pub(crate) struct TestArgs {
 impl TestArgs {
     /// The program and its arguments.
     pub(super) fn words(&self) -> Vec<String> {
-        // Maelstrom takes a bare name for a file in this folder.
+        // Maelstrom treats a bare name as a file in the current folder.
         let is_bare = |file: &Path| file.is_file() && file.parent() == Some(Path::new(""));
-        let bin = self
-            .maelstrom
-            .bin
-            .iter()
-            .map(|bin| if is_bare(Path::new(bin)) { format!("./{bin}") } else { bin.clone() });
+        let to_command =
+            |bin: &String| if is_bare(Path::new(bin)) { format!("./{bin}") } else { bin.clone() };
+        let bin = self.maelstrom.bin.iter().map(to_command);
         bin.chain(self.target.iter().cloned()).collect()
     }
 
-    /// The files that the test may read.
+    /// The files that the test may read, which its output must not overwrite.
     pub(super) fn inputs(&self) -> Vec<PathBuf> {
         let words = self.words().into_iter().flat_map(|word| inputs_of_command(&word));
         let lab = self.lab().and_then(|folder| Lab::find(folder).ok());
-        let of_lab = lab.iter().flat_map(Lab::paths);
-        words.chain(of_lab).chain(self.setup.mapping.clone()).collect()
+        let lab_files = lab.iter().flat_map(Lab::paths);
+        words.chain(lab_files).chain(self.setup.mapping.clone()).collect()
     }
 
     pub(super) fn target_name(&self) -> String {
         self.words().join(" ")
     }
 
-    /// The target, if it is a folder of Go or a module.
+    /// Returns the target if it's a folder of Go code or a compiled module.
     pub(super) fn lab(&self) -> Option<&Path> {
-        lab::target(&self.target).filter(|_| self.maelstrom.bin.is_none())
+        if self.maelstrom.bin.is_some() {
+            return None;
+        }
+        lab::target(&self.target)
     }
 
-    /// The target's file, if it is a program in JavaScript for Kvorum's own engine.
+    /// Returns the target if it's a JavaScript file for Kvorum's own engine. A file that starts
+    /// with `#!` runs as a process instead.
     pub(super) fn javascript_file(&self) -> Option<&Path> {
-        let word = self.target.first().filter(|_| self.maelstrom.bin.is_none())?;
+        if self.maelstrom.bin.is_some() {
+            return None;
+        }
+
+        let word = self.target.first()?;
         let file = Path::new(word);
-        // `"node raft.js"` is a command in one word.
-        let is_named =
+        // `"node raft.js"` ends in `.js` too, but it's a command.
+        let is_js_name =
             file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("js"))
                 && (file.is_file() || !word.contains(' '));
-        let is_executable = || std::fs::read(file).is_ok_and(|bytes| bytes.starts_with(b"#!"));
-        (is_named && !is_executable()).then_some(file)
+        let has_shebang = || std::fs::read(file).is_ok_and(|bytes| bytes.starts_with(b"#!"));
+        (is_js_name && !has_shebang()).then_some(file)
     }
 
-    /// Unknown flags go to the target. If that takes none, this names the flag that was meant.
+    /// Returns an error if a lab or JavaScript file is followed by something that looks like a
+    /// flag. Unknown flags are passed to the target, but these targets take no arguments.
     pub(super) fn misspelled_flag(&self) -> Option<Error> {
         let [first, word, ..] = &self.target[..] else { return None };
         let is_go = |path: &Path| path.is_file() || Lab::find(path).is_ok();
         let is_lab =
             self.maelstrom.bin.is_none() && lab::target(&self.target[..1]).is_some_and(is_go);
-        if !word.starts_with('-') || !is_lab && self.javascript_file().is_none() {
+        if !word.starts_with('-') {
             return None;
         }
-        // With one dash too many, the parser also suggests the flag that `-runs` spells correctly.
+        if !is_lab && self.javascript_file().is_none() {
+            return None;
+        }
+
+        // Ask clap for a suggestion. The trailing dash makes the flag unknown, so that we get one
+        // even if the name is spelled correctly, as in `-runs`.
         let name = word.trim_start_matches('-').split('=').next().unwrap_or_default();
         let parser = Self::augment_args(Command::new("test"));
         let error = parser.try_get_matches_from(["test", &format!("--{name}-")]).err();
         Some(match error.as_ref().and_then(|error| error.get(ContextKind::SuggestedArg)) {
-            Some(meant) if meant.to_string() == *word => anyhow!("Put `{word}` before {first}."),
-            Some(meant) => anyhow!("Unknown flag `{word}`. Did you mean `{meant}`?"),
+            Some(suggestion) if suggestion.to_string() == *word => {
+                anyhow!("Put `{word}` before {first}.")
+            }
+            Some(suggestion) => anyhow!("Unknown flag `{word}`. Did you mean `{suggestion}`?"),
             None if is_lab => anyhow!(
                 "Unknown flag `{word}`. Run `kvorum test --help` to see the available flags."
             ),
@@ -155,9 +169,11 @@ impl TestArgs {
         })
     }
 
+    /// The faults from `--faults`, or else the ones that Maelstrom's flags imply.
     pub(super) fn faults(&self) -> FaultChoice {
-        let implied = self.maelstrom.faults().filter(|_| self.faults.is_empty());
-        self.faults.iter().cloned().chain(implied.and_then(|list| list.parse().ok())).collect()
+        let implied = if self.faults.is_empty() { self.maelstrom.faults() } else { None };
+        let implied = implied.and_then(|list| list.parse().ok());
+        self.faults.iter().cloned().chain(implied).collect()
     }
 
     /// The seed of a search's first thread.
@@ -165,22 +181,22 @@ impl TestArgs {
         self.seed.unwrap_or(0)
     }
 
-    /// The length of a storm, or of a search without `--runs`.
+    /// The value of `--time-limit`, or its default.
     pub(super) fn duration(&self) -> Duration {
         self.time_limit.unwrap_or(DEFAULT_TIME_LIMIT)
     }
 
-    /// The time limit of a search.
+    /// The time limit for a search. With `--runs`, there's no limit by default.
     pub(super) fn time_limit(&self) -> Option<Duration> {
-        (self.runs.is_none() || self.time_limit.is_some()).then(|| self.duration())
+        if self.runs.is_some() { self.time_limit } else { Some(self.duration()) }
     }
 
     /// The first flag that only works in real time, if any.
     pub(super) fn real_time_flag(&self) -> Option<&'static str> {
         let is_simulated_size = |nodes| (3..=MAX_SWARM_NODES).contains(&nodes);
-        let of_maelstrom =
-            first_given(self.maelstrom.flags()).or(first_given(self.maelstrom.idle_flags()));
-        of_maelstrom.or(first_given([
+        let maelstrom_flag =
+            first_given(self.maelstrom.flags()).or(first_given(self.maelstrom.ignored_flags()));
+        maelstrom_flag.or(first_given([
             (self.real_time, "--real-time"),
             (self.workload != Workload::LinKv, "--workload"),
             (self.setup.node_count.is_some() && self.lab().is_none(), "--node-count"),
@@ -210,6 +226,7 @@ impl TestArgs {
     }
 }
 
+/// Takes pairs of whether a flag was given and its name, and returns the first name that was given.
 fn first_given<const N: usize>(flags: [(bool, &'static str); N]) -> Option<&'static str> {
     flags.into_iter().find(|(is_given, _)| *is_given).map(|(_, flag)| flag)
 }

@@ -1,8 +1,8 @@
-//! Finds the earliest part of a lab that a failure needs. Each part includes those before it, so
-//! the search of part D can find a mistake in elections.
+//! Finds the earliest part of a lab in which a failure occurs. Each part includes the earlier ones,
+//! so the search for part D can find a bug in elections.
 //!
-//! The witness is the same run, played as an earlier part. In C the service takes no snapshot, in
-//! B no node restarts, and in A no command reaches `Start`.
+//! To find out, we replay the failing run as each earlier part. In part C, the service takes no
+//! snapshots. In part B, no node restarts either, and in part A, no command reaches `Start`.
 
 use std::mem::discriminant;
 
@@ -14,51 +14,60 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, Server};
 use kvorum_sim::program::module::{ModuleRef, Part};
 
-use crate::bug_search::on_all_nodes;
+use crate::bug_search::install_program;
 
-/// How much later the run may fail as an earlier part.
-const GRACE: Duration = Duration::from_secs(1);
+/// How much later than the original a replay may fail.
+const GRACE_PERIOD: Duration = Duration::from_secs(1);
 
-/// The first part before its own in which a run fails in the same way. `failed` is that run at its
-/// violation.
-pub(super) fn of(small: &ShrunkRun, failed: &Run) -> Option<Part> {
-    let module = failed.cluster().module().filter(|module| module.part != Part::LinKv)?;
+/// Returns the first earlier part in which the run fails with the same kind of evidence, and with a
+/// crash in the same place if there was one. `failed` is the original run at its violation.
+pub(super) fn find(shrunk: &ShrunkRun, failed: &Run) -> Option<Part> {
+    let module = failed.cluster().module()?;
+    if module.part == Part::LinKv {
+        return None;
+    }
+
     let symptom = |run: &Run| {
-        let (_, violation) = run.violation_of(small.violation.property)?;
+        let (_, violation) = run.violation_of(shrunk.violation.property)?;
         let crash = run.cluster().servers().find_map(Server::failure);
         Some((discriminant(&violation.evidence), crash.map(|failure| failure.place)))
     };
-    let wanted = Some(symptom(failed)?);
+    let original = Some(symptom(failed)?);
+
     Part::OF_LAB.into_iter().filter(|part| *part < module.part).find(|&part| {
-        let fails =
-            |placing| symptom(&play(small, ModuleRef { part, ..module }, placing)) == wanted;
-        fails(Placing::ByEvents) || fails(Placing::ByTime)
+        let fails_the_same_way =
+            |timing| symptom(&replay_as(shrunk, ModuleRef { part, ..module }, timing)) == original;
+        fails_the_same_way(Timing::ByEvents) || fails_the_same_way(Timing::ByTime)
     })
 }
 
-/// Where a replay puts the actions. Events repeat a race exactly, unless the earlier part has other
-/// events.
+/// How a replay decides when to apply each action. Counting events reproduces a race exactly, but
+/// only if the earlier part has the same events.
 #[derive(Clone, Copy)]
-enum Placing {
+enum Timing {
     ByEvents,
     ByTime,
 }
 
-fn play(small: &ShrunkRun, module: ModuleRef, placing: Placing) -> Run {
-    let property = small.violation.property;
-    let mut run = Run::about(small.recording.cluster_config, Some(property));
-    for TimedAction { when, action } in &small.recording.actions {
-        match placing {
-            Placing::ByTime if when.events > 0 => while step_to_time(&mut run, when.at) {},
+/// Replays the run's actions on `module`, until the property is violated or the grace period ends.
+fn replay_as(shrunk: &ShrunkRun, module: ModuleRef, timing: Timing) -> Run {
+    let property = shrunk.violation.property;
+    let mut run = Run::about(shrunk.recording.cluster_config, Some(property));
+    for TimedAction { when, action } in &shrunk.recording.actions {
+        match timing {
+            Timing::ByTime if when.events > 0 => while step_to_time(&mut run, when.at) {},
             _ => while step_to_instant(&mut run, *when) {},
         }
-        // An action is refused if its message does not exist in this run.
+        // An action is rejected if its message doesn't exist in this run, and that's fine.
         let _ = match action {
-            Action::Program { .. } => run.apply(&on_all_nodes(module.source())),
+            Action::Program { .. } => run.apply(&install_program(module.source())),
             Action::Restart(_) if !module.part.needs_disk() => continue,
             _ => run.apply(action),
         };
     }
-    while run.violation_of(property).is_none() && step_to_time(&mut run, small.shown.at + GRACE) {}
+
+    while run.violation_of(property).is_none()
+        && step_to_time(&mut run, shrunk.shown.at + GRACE_PERIOD)
+    {}
     run
 }

@@ -9,7 +9,7 @@ use crate::real_cluster::fault_injection::performance_to_json;
 use crate::report::checks;
 use crate::report::wrong_step::{ExplainedStep, SourceLine, with_explanation};
 
-pub(super) fn of_report(report: &TestReport) -> Value {
+pub(super) fn report_to_json(report: &TestReport) -> Value {
     let outcome = match (report.has_failed(), &report.inconclusive) {
         (true, _) => "failed",
         (false, Some(_)) => "inconclusive",
@@ -22,11 +22,11 @@ pub(super) fn of_report(report: &TestReport) -> Value {
         "outcome": outcome,
         "time": report.clock.to_string(),
         "seed": report.seed,
-        "tested": report.extent.1,
+        "tested": report.extent.json,
         "faults": faults.collect::<Value>(),
         "performance": report.performance.as_ref().map(performance_to_json),
         "judgments": checks::to_json(&report.judgments),
-        "failure": report.failure.as_ref().map(of_failure),
+        "failure": report.failure.as_ref().map(failure_to_json),
         "inconclusive": report.inconclusive.as_ref().map(checks::missing_to_json),
         "wrong_step": report.wrong_step.as_ref().map(ExplainedStep::to_json),
         "fields": report.layout.as_ref().map(layout_to_json),
@@ -40,13 +40,13 @@ pub(super) fn of_report(report: &TestReport) -> Value {
     })
 }
 
-/// The object for a test that could not be carried out.
-pub(super) fn of_error(target: &str, why: &str) -> Value {
+/// Builds the output for a test that couldn't run.
+pub(super) fn error_to_json(target: &str, why: &str) -> Value {
     json!({ "target": target, "outcome": "error", "error": why })
 }
 
-fn of_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -> Value {
-    let message = |RepeatedMessage { times, from, to, text }: &RepeatedMessage| {
+fn stall_to_json(Stall { nodes, repeated, split_votes, explanation }: &Stall) -> Value {
+    let message_to_json = |RepeatedMessage { times, from, to, text }: &RepeatedMessage| {
         json!({
             "times": times,
             "from": from.to_string(),
@@ -57,14 +57,14 @@ fn of_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -> Valu
     let object = json!({
         "nodes": nodes.iter().map(|(node, state)| (node.to_string(), &**state)).collect::<Value>(),
         "split_votes": split_votes,
-        "repeated": repeated.iter().map(message).collect::<Vec<_>>(),
+        "repeated": repeated.iter().map(message_to_json).collect::<Vec<_>>(),
     });
     with_explanation(object, explanation)
 }
 
-fn of_failure(failure: &Failure) -> Value {
+fn failure_to_json(failure: &Failure) -> Value {
     let Failure { property, at, how, events, earlier_actions, sizes, stall } = failure;
-    let event = |KeyEvent { at, text }: &KeyEvent| {
+    let event_to_json = |KeyEvent { at, text }: &KeyEvent| {
         let at = at.map(|at| at.as_micros());
         json!({ "at_us": at, "text": text })
     };
@@ -72,9 +72,9 @@ fn of_failure(failure: &Failure) -> Value {
         "property": property,
         "at_us": at.as_micros(),
         "how": how,
-        "events": events.iter().map(event).collect::<Vec<_>>(),
+        "events": events.iter().map(event_to_json).collect::<Vec<_>>(),
         "earlier_actions": earlier_actions,
-        "stall": stall.as_ref().map(of_stall),
+        "stall": stall.as_ref().map(stall_to_json),
         "before": sizes.map(|(before, _)| size_to_json(before)),
         "after": sizes.map(|(_, after)| size_to_json(after)),
     })

@@ -25,46 +25,62 @@ struct Problem {
     details: String,
 }
 
-pub(super) fn write_report(args: &TestArgs, report: &TestReport) -> Result<()> {
-    let whole = text::plain(report);
-    let problem = |kind, message: &str, details: &str| {
-        Some(Problem { kind, message: message.to_owned(), details: details.to_owned() })
-    };
-    let case = |(name, judgment): &(&'static str, Judgment)| Case {
-        name,
-        problem: match judgment {
-            Judgment::Holds { .. } => None,
-            Judgment::Broken { how, .. } => problem("failure", how, &whole),
-            Judgment::NotJudged(missing) => problem("skipped", &missing.reason, missing.advice),
-        },
-    };
-    let inconclusive = report.inconclusive.iter().map(|missing| Case {
-        name: WHOLE_TEST,
-        problem: problem("error", &format!("inconclusive: {}", missing.reason), &whole),
-    });
-    let forbidden = report.warning().filter(|_| report.is_strict).map(|step| Case {
-        name: "strict",
-        problem: problem("failure", &step.to_headline(), &whole),
-    });
-    let cases = report.judgments.iter().map(case).chain(forbidden).chain(inconclusive);
-    write(args, &cases.collect::<Vec<_>>(), &whole)
+impl Problem {
+    fn new(kind: &'static str, message: &str, details: &str) -> Self {
+        Self { kind, message: message.to_owned(), details: details.to_owned() }
+    }
 }
 
-/// Writes the file for a test that could not be carried out.
+/// Writes a case for each property. An extra case is added if `--strict` fails the test or the
+/// result is inconclusive.
+pub(super) fn write_report(args: &TestArgs, report: &TestReport) -> Result<()> {
+    let full_text = text::plain(report);
+
+    let mut cases = Vec::new();
+    for (name, judgment) in &report.judgments {
+        let problem = match judgment {
+            Judgment::Holds { .. } => None,
+            Judgment::Broken { how, .. } => Some(Problem::new("failure", how, &full_text)),
+            Judgment::NotJudged(missing) => {
+                Some(Problem::new("skipped", &missing.reason, missing.advice))
+            }
+        };
+        cases.push(Case { name, problem });
+    }
+
+    if report.is_strict
+        && let Some(step) = report.warning()
+    {
+        let problem = Problem::new("failure", &step.to_headline(), &full_text);
+        cases.push(Case { name: "strict", problem: Some(problem) });
+    }
+    if let Some(missing) = &report.inconclusive {
+        let message = format!("inconclusive: {}", missing.reason);
+        let problem = Problem::new("error", &message, &full_text);
+        cases.push(Case { name: WHOLE_TEST, problem: Some(problem) });
+    }
+    write(args, &cases, &full_text)
+}
+
+/// Writes a single case for a test that couldn't run.
 pub(super) fn write_error(args: &TestArgs, why: &str) -> Result<()> {
-    let message = why.lines().next().unwrap_or_default().to_owned();
-    let problem = Some(Problem { kind: "error", message, details: why.to_owned() });
+    let first_line = why.lines().next().unwrap_or_default();
+    let problem = Some(Problem::new("error", first_line, why));
     write(args, &[Case { name: WHOLE_TEST, problem }], why)
 }
 
+/// Writes the file for `--junit`, if the user asked for one. `output` goes in `<system-out>`.
 fn write(args: &TestArgs, cases: &[Case<'_>], output: &str) -> Result<()> {
     let Some(file) = &args.junit else { return Ok(()) };
     let xml = |text: &str| escape(printable(text)).into_owned();
+
     let count = |kind| {
         cases.iter().flat_map(|case| &case.problem).filter(|problem| problem.kind == kind).count()
     };
     let [failures, errors, skipped] = ["failure", "error", "skipped"].map(count);
-    let (suite, tests) = (xml(&args.target_name()), cases.len());
+    let tests = cases.len();
+    let suite = xml(&args.target_name());
+
     let mut lines = vec![
         r#"<?xml version="1.0" encoding="UTF-8"?>"#.to_owned(),
         "<testsuites>".to_owned(),
@@ -76,11 +92,13 @@ fn write(args: &TestArgs, cases: &[Case<'_>], output: &str) -> Result<()> {
         let inner = problem.iter().map(|Problem { kind, message, details }| {
             format!(r#"<{kind} message="{}">{}</{kind}>"#, xml(message), xml(details))
         });
-        let (name, inner) = (xml(name), inner.collect::<String>());
+        let inner: String = inner.collect();
+        let name = xml(name);
         lines
             .push(format!(r#"    <testcase classname="{suite}" name="{name}">{inner}</testcase>"#));
     }
     lines.push(format!("    <system-out>{}</system-out>", xml(output)));
     lines.push("  </testsuite>\n</testsuites>\n".to_owned());
+
     OutputOption::Junit.write(file, [lines.join("\n")])
 }

@@ -14,7 +14,7 @@ const DEFAULT_RATE: f64 = 5.0;
 const DEFAULT_NEMESIS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// How long Maelstrom waits before its one round of final reads.
-const RECOVERY: Duration = Duration::from_secs(10);
+const RECOVERY_PERIOD: Duration = Duration::from_secs(10);
 
 const MAX_CONCURRENCY: u32 = 10_000;
 
@@ -27,10 +27,10 @@ pub(super) struct MaelstromArgs {
     #[arg(long, value_name = "FILE")]
     pub(super) bin: Option<String>,
     /// The average number of requests per second
-    #[arg(long, value_parser = read_rate)]
+    #[arg(long, value_parser = parse_rate)]
     rate: Option<f64>,
     /// The number of clients. Add the suffix `n`, as in 2n, to set the number of clients per node
-    #[arg(long, value_name = "COUNT", value_parser = read_concurrency)]
+    #[arg(long, value_name = "COUNT", value_parser = parse_concurrency)]
     concurrency: Option<Concurrency>,
     /// Partition the network the way Maelstrom does, without injecting any other faults
     #[arg(long, value_enum, value_name = "FAULT", conflicts_with = "faults")]
@@ -43,7 +43,7 @@ pub(super) struct MaelstromArgs {
     topology: Option<Topology>,
     /// The fraction of requests that must be answered, from 0 to 1. Use `total` to require all of
     /// them
-    #[arg(long, value_name = "SHARE", value_parser = read_availability)]
+    #[arg(long, value_name = "SHARE", value_parser = parse_availability)]
     availability: Option<f64>,
     /// How message delays are distributed around --latency. By default, the delay is constant
     #[arg(long, value_enum, value_name = "SHAPE")]
@@ -105,7 +105,7 @@ impl MaelstromArgs {
     }
 
     /// The flags that Maelstrom accepts and ignores with every workload that Kvorum has.
-    pub(super) fn idle_flags(&self) -> [(bool, &'static str); 4] {
+    pub(super) fn ignored_flags(&self) -> [(bool, &'static str); 4] {
         [
             (self.consistency_models.is_some(), "--consistency-models"),
             (self.key_count.is_some(), "--key-count"),
@@ -114,9 +114,9 @@ impl MaelstromArgs {
         ]
     }
 
-    /// A sentence for each flag that was given in vain.
+    /// Returns a note for each ignored flag that the user gave.
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
-        self.idle_flags().into_iter().filter(|(is_given, _)| *is_given).map(|(_, flag)| {
+        self.ignored_flags().into_iter().filter(|(is_given, _)| *is_given).map(|(_, flag)| {
             format!(
                 "{flag} has no effect. Maelstrom uses it only for other workloads, such as \
                  txn-list-append."
@@ -130,60 +130,68 @@ impl MaelstromArgs {
 
     /// The value for `--faults` that these flags imply, if any.
     pub(super) fn faults(&self) -> Option<&'static str> {
-        self.nemesis.map(|Nemesis::Partition| "partition").or(self.bin.as_ref().map(|_| "none"))
+        match self.nemesis {
+            Some(Nemesis::Partition) => Some("partition"),
+            None if self.bin.is_some() => Some("none"),
+            None => None,
+        }
     }
 
-    /// Applies these flags to the settings of the processes.
-    pub(super) fn setup(&self, own: &ProcessArgs, workload: Workload) -> ProcessArgs {
+    /// Applies these flags to the process settings. With `--bin`, Maelstrom's defaults fill in
+    /// whatever the user didn't set.
+    pub(super) fn setup(&self, base: &ProcessArgs, workload: Workload) -> ProcessArgs {
         let distribution = self.latency_dist.unwrap_or_default();
-        let setup = ProcessArgs { distribution, message_log: self.message_log(), ..own.clone() };
+        let setup = ProcessArgs { distribution, message_log: self.message_log(), ..base.clone() };
         if self.bin.is_none() {
             return setup;
         }
-        let latency = own.latency.unwrap_or(0);
-        // Maelstrom's clients of lin-kv give up sooner than all others.
+
+        let latency = base.latency.unwrap_or(0);
+        // Maelstrom's lin-kv clients time out sooner than its other clients.
         let patience = (workload == Workload::LinKv).then_some((10 * latency).max(1_000));
         ProcessArgs {
             latency: Some(latency),
-            patience: own.patience.or(patience),
+            patience: base.patience.or(patience),
             conventions: Conventions::Maelstrom,
             ..setup
         }
     }
 
-    /// Applies these flags to a storm on this many nodes.
-    pub(super) fn plan(&self, own: Plan, nodes: u32) -> Plan {
-        let usual = match self.bin {
+    /// Applies these flags to the plan for a fault-injection run on `nodes` nodes. With `--bin`,
+    /// Maelstrom's defaults replace Kvorum's.
+    pub(super) fn plan(&self, base: Plan, nodes: u32) -> Plan {
+        let defaults = match self.bin {
             Some(_) => Plan {
                 rate: Some(DEFAULT_RATE),
                 concurrency: nodes,
-                recovery: RECOVERY,
+                recovery: RECOVERY_PERIOD,
                 convergence: 0,
-                ..own
+                ..base
             },
-            None => own,
+            None => base,
         };
-        let clients = |concurrency: Concurrency| {
+
+        let client_count = |concurrency: Concurrency| {
             concurrency.clients * if concurrency.is_per_node { nodes } else { 1 }
         };
         let interval = self.nemesis_interval.unwrap_or(DEFAULT_NEMESIS_INTERVAL);
         Plan {
-            rate: self.rate.or(usual.rate),
-            concurrency: self.concurrency.map_or(usual.concurrency, clients),
+            rate: self.rate.or(defaults.rate),
+            concurrency: self.concurrency.map_or(defaults.concurrency, client_count),
             topology: self.topology.unwrap_or_default(),
             nemesis_interval: self.nemesis.map(|_| interval),
             availability: self.availability,
-            ..usual
+            ..defaults
         }
     }
 }
 
-fn read_rate(text: &str) -> Result<f64> {
+fn parse_rate(text: &str) -> Result<f64> {
     let rate = text.parse().ok().filter(|rate| *rate == 0.0 || (0.01..=100_000.0).contains(rate));
     rate.context("expected a number from 0.01 to 100000, or 0 to send no requests")
 }
 
-fn read_concurrency(text: &str) -> Result<Concurrency> {
+fn parse_concurrency(text: &str) -> Result<Concurrency> {
     let per_node = text.strip_suffix('n');
     match per_node.unwrap_or(text).parse() {
         Ok(clients @ 1..=MAX_CONCURRENCY) => {
@@ -196,7 +204,7 @@ fn read_concurrency(text: &str) -> Result<Concurrency> {
     }
 }
 
-fn read_availability(text: &str) -> Result<f64> {
+fn parse_availability(text: &str) -> Result<f64> {
     let share = if text == "total" { Some(1.0) } else { text.parse().ok() };
     share
         .filter(|share| (0.0..=1.0).contains(share))

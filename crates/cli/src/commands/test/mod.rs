@@ -1,13 +1,17 @@
-//! `kvorum test`: the one command that tests a program. It chooses between a search in simulated
-//! time (`simulated.rs`) and a storm in real time (`real_time.rs`); a Go lab gets one search for
-//! each part (`lab.rs`). All end with the same [`TestReport`], which `text.rs`, `json.rs` and
-//! `junit.rs` write.
+//! `kvorum test` tests a program in one of three ways:
+//!
+//! * `simulated.rs` searches for a failure in simulated time.
+//! * `lab.rs` runs one such search for each part of a Go lab.
+//! * `real_time.rs` injects faults into processes that keep their own clocks.
+//!
+//! All three produce a [`TestReport`], which `text.rs`, `json.rs`, and `junit.rs` format.
 
 mod arguments;
 mod first_failing_part;
 mod json;
 mod junit;
 mod lab;
+mod lab_failure;
 mod maelstrom;
 mod narration;
 mod real_time;
@@ -16,7 +20,7 @@ mod simulated;
 mod steering;
 mod text;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Error, Result, anyhow, bail};
@@ -27,7 +31,7 @@ use kvorum_process::system::{interrupt, platform};
 use self::report::TestReport;
 use crate::files::hints::{FileKind, tested_folders, wrong_files};
 use crate::files::output::OutputOption;
-use crate::output::exit::EXIT_ERROR;
+use crate::output::exit::{CommandResult, EXIT_ERROR};
 use crate::output::{Progress, note, print, report_error, say};
 use crate::real_cluster::fault_injection::StormTarget;
 use crate::real_cluster::nodes;
@@ -39,45 +43,68 @@ pub(crate) use self::arguments::TestArgs;
 const NO_TICKS: &str =
     "the program doesn't ask for ticks (see docs/test-your-system/nodes.md#simulated-time)";
 
+/// Runs the test, reports its result or error, and returns the exit status.
 pub(crate) fn test(args: &TestArgs) -> ExitCode {
     let inputs = args.inputs();
-    let check_junit = |file| {
-        OutputOption::Junit.check(file, inputs.iter().chain(&args.save))?;
-        args.save.iter().try_for_each(|run| OutputOption::Junit.check_apart(file, run))
-    };
-    let checked = args.junit.as_deref().map_or(Ok(()), check_junit);
-    // A test that is killed must not leave the result of an earlier one behind.
-    let unfinished = "The test didn't finish.";
-    if let Err(why) = checked.and_then(|()| junit::write_error(args, unfinished)) {
+    if let Err(why) = prepare_junit_file(args, &inputs) {
         report_error(why);
         return ExitCode::from(EXIT_ERROR);
     }
-    let check_save = |file| OutputOption::Save.check(file, &inputs);
-    let no_program = || wrong_files(&args.words(), FileKind::Program).map(Error::msg);
-    let advise = |why| args.misspelled_flag().or_else(no_program).unwrap_or(why);
-    let about_folders = |why| tested_folders(&args.words(), why);
-    let done = args.save.as_deref().map_or(Ok(()), check_save).and_then(|()| {
-        if let Some(folder) = args.lab() {
-            return Ok(conclude(args, lab::test(args, folder).map_err(about_folders)));
-        }
-        crate::files::lab::refuse_part(&args.words(), args.part).map_err(advise)?;
-        let Some(file) = args.javascript_file() else {
-            let result = test_command(args).map_err(advise);
-            // A single word is a command here, even if a folder has the same name.
-            let result =
-                if args.words().len() > 1 { result.map_err(about_folders) } else { result };
-            return Ok(conclude(args, result));
-        };
-        interrupt::catch()?;
-        isolate(bug_search::threads(), || {
-            conclude(args, test_javascript(args, file).map_err(advise))
-        })
-    });
-    done.unwrap_or_else(|why| conclude(args, Err(why)))
+
+    test_target(args, &inputs).unwrap_or_else(|why| conclude(args, Err(why)))
 }
 
+/// Checks that the file for `--junit` is safe to overwrite, and writes a placeholder error to it.
+/// Otherwise, a test that gets killed would leave an earlier test's result behind.
+fn prepare_junit_file(args: &TestArgs, inputs: &[PathBuf]) -> Result<()> {
+    let Some(file) = &args.junit else { return Ok(()) };
+
+    OutputOption::Junit.check(file, inputs.iter().chain(&args.save))?;
+    if let Some(saved_run) = &args.save {
+        OutputOption::Junit.check_apart(file, saved_run)?;
+    }
+    junit::write_error(args, "The test didn't finish.")
+}
+
+/// Picks the kind of test that fits the target, runs it, and reports the result. Returns an error,
+/// which hasn't been reported yet, if it can't get that far.
+fn test_target(args: &TestArgs, inputs: &[PathBuf]) -> CommandResult {
+    if let Some(file) = &args.save {
+        OutputOption::Save.check(file, inputs)?;
+    }
+
+    let add_folder_hint = |why| tested_folders(&args.words(), why);
+    if let Some(folder) = args.lab() {
+        return Ok(conclude(args, lab::test(args, folder).map_err(add_folder_hint)));
+    }
+
+    let prefer_usage_error = |why| usage_error(args).unwrap_or(why);
+    files::lab::refuse_part(&args.words(), args.part).map_err(prefer_usage_error)?;
+    if let Some(file) = args.javascript_file() {
+        interrupt::catch()?;
+        return isolate(bug_search::threads(), || {
+            conclude(args, test_javascript(args, file).map_err(prefer_usage_error))
+        });
+    }
+
+    let mut result = test_command(args).map_err(prefer_usage_error);
+    // A single word is a command here, even if a folder has the same name.
+    if args.words().len() > 1 {
+        result = result.map_err(add_folder_hint);
+    }
+    Ok(conclude(args, result))
+}
+
+/// Looks for a mistake on the command line that would explain why the test couldn't run: a
+/// misspelled flag, or a file that isn't a program.
+fn usage_error(args: &TestArgs) -> Option<Error> {
+    args.misspelled_flag().or_else(|| wrong_files(&args.words(), FileKind::Program).map(Error::msg))
+}
+
+/// Tests a JavaScript file inside the simulator. The file could also be a Node.js program, so the
+/// errors explain how to test one of those.
 fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
-    let for_node = || {
+    let node_js_hint = || {
         let command = format!("kvorum test node {}", args.target_name());
         format!("If this is a Node.js program that speaks Maelstrom's protocol, run: {command}")
     };
@@ -85,26 +112,33 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
         bail!(
             "`{word}` isn't a known flag, and Kvorum can't pass arguments to a JavaScript \
              program.\n{}",
-            for_node()
+            node_js_hint()
         );
     }
     if let Some(flag) = args.process_flag() {
-        bail!("{flag} only applies to programs that run as separate processes.\n{}", for_node());
+        bail!(
+            "{flag} only applies to programs that run as separate processes.\n{}",
+            node_js_hint()
+        );
     }
+
     let program = files::program(file)
-        .map_err(|why| if file.is_file() { anyhow!("{why:#}\n{}", for_node()) } else { why })?;
+        .map_err(|why| if file.is_file() { anyhow!("{why:#}\n{}", node_js_hint()) } else { why })?;
     Ok(TestReport { is_javascript: true, ..simulated::test(args, program, None)? })
 }
 
+/// Tests etcd or a program that runs as separate processes. The test uses simulated time if the
+/// program asks for ticks and no flag requires real time.
 fn test_command(args: &TestArgs) -> Result<TestReport> {
     platform::check_processes()?;
-    let subject = match args.words().as_slice() {
+    let target = match args.words().as_slice() {
         [word] if word == "etcd" && args.maelstrom.bin.is_none() => StormTarget::Etcd,
         words => StormTarget::Program(NodeCommand::new(words)?),
     };
-    let obstacle = match (&subject, args.real_time_flag()) {
+
+    let why_real_time = match (&target, args.real_time_flag()) {
         (_, Some(flag)) => format!("{flag} requires real time"),
-        (StormTarget::Program(program), None) => match probe(program)? {
+        (StormTarget::Program(program), None) => match probe_tick_support(program)? {
             TickSupport::Requested => {
                 let dialect = nodes::dialect(args.setup.mapping.as_deref())?;
                 let engine = ProcessEngine::new(program.clone(), dialect);
@@ -118,19 +152,21 @@ fn test_command(args: &TestArgs) -> Result<TestReport> {
         },
         (StormTarget::Etcd, None) => NO_TICKS.into(),
     };
+
     if let Some(flag) = args.simulated_time_flag() {
-        bail!("{flag} requires simulated time, but {obstacle}.");
+        bail!("{flag} requires simulated time, but {why_real_time}.");
     }
-    real_time::test(args, &subject)
+    real_time::test(args, &target)
 }
 
-fn probe(program: &NodeCommand) -> Result<TickSupport> {
+/// Sends the program an `init` message to find out whether it asks for ticks.
+fn probe_tick_support(program: &NodeCommand) -> Result<TickSupport> {
     let progress = Progress::begin();
     progress.say(format_args!("waiting for a response to `init`"));
     simulated_time::probe(program)
 }
 
-/// Says on stderr which test begins. `extent` is how long it lasts: `for 60s`.
+/// Prints to stderr that the test is starting. `extent` says how long it lasts, as in `for 60s`.
 fn announce(args: &TestArgs, clock: report::Clock, extent: &str) {
     let target = args.target_name();
     note!(
@@ -139,24 +175,27 @@ fn announce(args: &TestArgs, clock: report::Clock, extent: &str) {
     );
 }
 
-/// Writes the result in all forms that were asked for, and returns the exit status.
+/// Prints the result as text or JSON, writes the JUnit file if requested, and returns the exit
+/// status.
 fn conclude(args: &TestArgs, result: Result<TestReport>) -> ExitCode {
     let result = result.map_err(|why| text::printable(&format!("{why:#}")));
-    let written = match &result {
+    let junit_result = match &result {
         Ok(report) => junit::write_report(args, report),
         Err(why) => junit::write_error(args, why),
     };
+
     match &result {
-        Ok(report) if args.json => say!("{}", json::of_report(report)),
+        Ok(report) if args.json => say!("{}", json::report_to_json(report)),
         Ok(report) => print(format_args!("{}", text::colored(report))),
         Err(why) => report_error(why),
     }
     if args.json
         && let Err(why) = &result
     {
-        say!("{}", json::of_error(&args.target_name(), why));
+        say!("{}", json::error_to_json(&args.target_name(), why));
     }
-    if let Err(why) = written {
+
+    if let Err(why) = junit_result {
         report_error(why);
         return ExitCode::from(EXIT_ERROR);
     }

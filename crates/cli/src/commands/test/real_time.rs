@@ -1,10 +1,11 @@
-//! `kvorum test` in real time: a storm, for processes that keep their own clocks.
+//! `kvorum test` in real time, which injects faults into processes that keep their own clocks.
 
 use std::ops::ControlFlow;
 
 use anyhow::{Result, ensure};
 use kvorum_determinism::text::counts::{counted, grouped};
 use kvorum_determinism::time::Time;
+use kvorum_playground::view::Contradiction;
 use kvorum_process::fault_injection::{self, Counts, Plan};
 use kvorum_process::live::{Journal, span};
 use kvorum_process::maelstrom::{MessageLog, NodeNames};
@@ -14,7 +15,7 @@ use kvorum_sim::check::{Judgment, Judgments, Property, judgment_of};
 use kvorum_trace::{TraceEventKind, format};
 use tokio::time::Instant;
 
-use super::report::{Clock, Failure, KeyEvent, TestReport};
+use super::report::{Clock, Extent, Failure, KeyEvent, TestReport};
 use super::{TestArgs, announce};
 use crate::commands::serve::runtime;
 use crate::output::suggestion::command_with;
@@ -23,98 +24,123 @@ use crate::real_cluster::fault_injection::{
     StormTarget, all_judgments, judge_recording, requests_to_json, seed_or_new,
 };
 
-/// The commands of the faults that a report lists. Faults of single messages are too many.
+/// The fault commands that a report lists. Faults on individual messages are too numerous to list.
 const LISTED_FAULTS: [&str; 8] =
     ["kill", "restart", "pause", "resume", "wipe", "partition", "cut", "heal"];
 
-pub(super) fn test(args: &TestArgs, subject: &StormTarget) -> Result<TestReport> {
+/// Runs the test up to `--test-count` times with consecutive seeds. Reports the first run that
+/// doesn't pass, or else the last one.
+pub(super) fn test(args: &TestArgs, target: &StormTarget) -> Result<TestReport> {
     let seed = seed_or_new(args.seed)?;
-    let usual = Plan::new(args.duration(), seed, args.workload);
-    let plan = Plan { faults: args.faults(), kills_without_data: false, ..usual };
-    let mut plan = args.maelstrom.plan(plan, subject.nodes(&args.setup));
-    plan.check(subject.system())?;
+    let defaults = Plan::new(args.duration(), seed, args.workload);
+    let plan = Plan { faults: args.faults(), kills_without_data: false, ..defaults };
+    let mut plan = args.maelstrom.plan(plan, target.nodes(&args.setup));
+    plan.check(target.system())?;
     ensure!(
-        matches!(subject, StormTarget::Program(_))
+        matches!(target, StormTarget::Program(_))
             || args.maelstrom.message_log() == MessageLog::default(),
         "--log-net-send and --log-net-recv print Maelstrom messages, which etcd doesn't send. To \
          see etcd's messages, save the run with --save FILE and open it in the app."
     );
+
     let mut passed = 0;
     loop {
-        let mut storm = runtime()?.block_on(play(args, subject, &plan))?;
+        let mut run = runtime()?.block_on(run_once(args, target, &plan))?;
         let is_last = passed + 1 >= args.maelstrom.test_count.unwrap_or(1);
-        if is_last || storm.is_broken() || storm.inconclusive.is_some() {
-            let earlier = counted(passed.into(), "run", "runs");
+        if is_last || run.is_broken() || run.inconclusive.is_some() {
             if passed > 0 {
-                storm.notes.push(format!("{earlier} passed before this one."));
+                let earlier = counted(passed.into(), "run", "runs");
+                run.notes.push(format!("{earlier} passed before this one."));
             }
-            return report(args, &plan, storm);
+            return build_report(args, &plan, run);
         }
         passed += 1;
         plan.seed = plan.seed.wrapping_add(1);
     }
 }
 
-fn report(args: &TestArgs, plan: &Plan, storm: fault_injection::Report) -> Result<TestReport> {
-    let (seed, observed) = (plan.seed, judge_recording(plan, &storm)?);
-    let mut judgments = all_judgments(observed.as_ref(), &storm);
+/// Checks a finished run and builds its report. The run is saved if it failed or the user asked.
+fn build_report(args: &TestArgs, plan: &Plan, run: fault_injection::Report) -> Result<TestReport> {
+    let seed = plan.seed;
+    let observed = judge_recording(plan, &run)?;
+    let mut judgments = all_judgments(observed.as_ref(), &run);
+
     let failure = first_violation(&judgments).map(|violation| {
         let contradictions = observed.as_ref().map(|trace| trace.contradictions());
-        let actions = listed_faults(&storm.recording);
-        let mut failure = Failure::new(violation, actions, contradictions.unwrap_or_default());
-        for event in &mut failure.events {
-            event.text = storm.names.rename(&event.text);
-        }
-        let own = storm.failure.iter().filter(|own| own.property == failure.property);
-        let facts = own.flat_map(|own| &own.facts);
-        failure.events.extend(facts.map(|fact| KeyEvent { at: None, text: fact.clone() }));
-        failure
+        describe_failure(violation, contradictions.unwrap_or_default(), &run)
     });
     ensure!(
-        failure.is_some() || !storm.is_broken(),
+        failure.is_some() || !run.is_broken(),
         "The run violated {}, but the violation doesn't appear in its recording.",
-        storm.broken.join(", ")
+        run.broken.join(", ")
     );
+
     if judgment_of(&judgments, Property::Liveness).is_none() {
         let advice = "Let the test finish, because liveness is checked using the requests sent \
             after the last fault.";
         let judgment = Judgment::not_judged("the run ended early", advice);
         judgments.push((Property::Liveness.name(), judgment));
     }
+
     let mut report = TestReport {
         target: args.target_name(),
         clock: Clock::Real,
         seed,
-        extent: (storm.counts.requests_in_words(), requests_to_json(&storm.counts)),
-        faults: storm.counts.faults,
-        performance: Some(storm.performance),
+        extent: Extent {
+            text: run.counts.requests_in_words(),
+            json: requests_to_json(&run.counts),
+        },
+        faults: run.counts.faults,
+        performance: Some(run.performance),
         judgments,
-        inconclusive: storm.inconclusive.filter(|_| failure.is_none()),
+        inconclusive: if failure.is_some() { None } else { run.inconclusive },
         failure,
-        notes: args.maelstrom.notes().chain(storm.notes).collect(),
+        notes: args.maelstrom.notes().chain(run.notes).collect(),
         repeat: command_with(&[("--seed", Some(seed))]),
         ..TestReport::default()
     };
     if report.failure.is_some() || args.save.is_some() {
-        report.save(&storm.recording, args.save.as_deref(), &format!("storm-{seed}"), "trace");
+        report.save(&run.recording, args.save.as_deref(), &format!("storm-{seed}"), "trace");
     }
     Ok(report)
 }
 
-async fn play(
+/// Builds the timeline of a violation from the last faults before it and the facts that show it.
+fn describe_failure(
+    violation: (&'static str, Time, &str),
+    contradictions: &[Contradiction],
+    run: &fault_injection::Report,
+) -> Failure {
+    let faults = listed_faults(&run.recording);
+    let mut failure = Failure::with_recent_actions(violation, faults, contradictions);
+    for event in &mut failure.events {
+        event.text = run.names.rename(&event.text);
+    }
+
+    // The run's own checks may have found more facts about the same property.
+    let own_failure = run.failure.iter().filter(|own| own.property == failure.property);
+    let facts = own_failure.flat_map(|own| &own.facts);
+    failure.events.extend(facts.map(|fact| KeyEvent { at: None, text: fact.clone() }));
+    failure
+}
+
+/// Starts a cluster, injects faults until the plan ends or the user presses Ctrl-C, and stops it.
+async fn run_once(
     args: &TestArgs,
-    subject: &StormTarget,
+    target: &StormTarget,
     plan: &Plan,
 ) -> Result<fault_injection::Report> {
     let scratch = Scratch::new()?;
-    let target = subject.start(&args.maelstrom.setup(&args.setup, plan.workload), &scratch).await?;
+    let cluster = target.start(&args.maelstrom.setup(&args.setup, plan.workload), &scratch).await?;
     interrupt::catch()?;
     announce(args, Clock::Real, &format!("for {}", span(plan.duration)));
-    let (progress, began) = (Progress::begin(), Instant::now());
-    let mut printed = 0;
+
+    let progress = Progress::begin();
+    let began = Instant::now();
+    let mut stderr_offset = 0;
     let observe = |counts: &Counts| {
         if args.maelstrom.log_stderr {
-            print_stderr(target.live().journal(), target.names(), &mut printed, &progress);
+            print_stderr(cluster.live().journal(), cluster.names(), &mut stderr_offset, &progress);
         }
         let [answered, requests, faults] =
             [counts.answered, counts.requests(), counts.faults.values().sum()].map(grouped);
@@ -122,21 +148,24 @@ async fn play(
         progress.bar(share, format_args!("{answered}/{requests} answered, {faults} faults"));
         if interrupt::is_requested() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
-    let report = fault_injection::play_observed(target.clone(), plan, observe).await;
-    target.live().end().await;
+
+    let report = fault_injection::play_observed(cluster.clone(), plan, observe).await;
+    cluster.live().end().await;
     report
 }
 
-/// Prints the nodes' lines on stderr that the journal has from `offset` on, and advances `offset`.
+/// Prints the nodes' stderr lines from the journal, starting at `offset`, and advances `offset`.
 fn print_stderr(journal: &Journal, names: NodeNames, offset: &mut usize, progress: &Progress) {
     for event in fault_injection::events(&journal.read_from(offset), "printed") {
         if let TraceEventKind::Printed { node, line } = event.what {
+            // Clear the progress bar first.
             progress.say(format_args!(""));
             note!("{} | {line}", names.name(node));
         }
     }
 }
 
+/// Returns the property, time, and description of the earliest violation.
 fn first_violation(judgments: &Judgments) -> Option<(&'static str, Time, &str)> {
     let violations = judgments.iter().filter_map(|(property, judgment)| match judgment {
         Judgment::Broken { at, how } => Some((*property, *at, how.as_str())),
@@ -145,6 +174,7 @@ fn first_violation(judgments: &Judgments) -> Option<(&'static str, Time, &str)> 
     violations.min_by_key(|(_, at, _)| *at)
 }
 
+/// Extracts the faults that are worth listing from a recording, along with their times.
 fn listed_faults(recording: &str) -> Vec<(Time, String)> {
     let is_listed =
         |action: &str| action.split(' ').next().is_some_and(|verb| LISTED_FAULTS.contains(&verb));

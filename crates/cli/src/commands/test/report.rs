@@ -20,7 +20,8 @@ use crate::files::output::OutputOption;
 use crate::report::checks;
 use crate::report::wrong_step::{ExplainedStep, SourceLine};
 
-/// How many of the last faults of a storm are shown. Of a shrunk run, any action can be the cause.
+/// A failure in real time lists only this many of the most recent faults. A shrunk run lists all of
+/// its actions, because any of them could be the cause.
 const MAX_FAULTS: usize = 8;
 
 #[derive(Default)]
@@ -28,22 +29,21 @@ pub(super) struct TestReport {
     pub(super) target: String,
     /// The part of a lab that the report is about.
     pub(super) part: Option<Part>,
-    /// Whether the target is a file of JavaScript.
+    /// Whether the target is a JavaScript file.
     pub(super) is_javascript: bool,
     pub(super) clock: Clock,
     pub(super) seed: u64,
-    /// How much was tested, in words and as the fields of a JSON object.
-    pub(super) extent: (String, Value),
+    pub(super) extent: Extent,
     /// The number of runs in simulated time.
     pub(super) runs: u64,
     pub(super) faults: BTreeMap<Fault, u64>,
     /// `None` in simulated time.
     pub(super) performance: Option<Performance>,
     pub(super) judgments: Judgments,
-    /// The runs whose linearizability was left undecided.
+    /// The number of runs on which the linearizability checker gave up.
     pub(super) undecided_runs: u64,
     pub(super) failure: Option<Failure>,
-    /// Why a test without a failure does not pass.
+    /// Why the test doesn't pass even though nothing failed.
     pub(super) inconclusive: Option<MissingEvidence>,
     /// Set if a search of a lab found something other than an ordinary failure.
     pub(super) lab_finding: Option<LabFinding>,
@@ -51,14 +51,22 @@ pub(super) struct TestReport {
     pub(super) wrong_step: Option<ExplainedStep>,
     /// Whether a wrong step fails the test by itself.
     pub(super) is_strict: bool,
+    /// Which fields of a JavaScript program hold Raft's state.
     pub(super) layout: Option<Layout>,
-    /// The lines that no run has reached. `None` if that is unknown, or a failure has ended the
-    /// test.
+    /// The lines that no run executed. `None` if they're unknown or a failure ended the test.
     pub(super) unreached_lines: Option<Vec<SourceLine>>,
     pub(super) notes: Vec<String>,
+    /// The file that the run was saved to.
     pub(super) recording: Option<PathBuf>,
-    /// The command that plays the same faults again.
+    /// The command that repeats the test with the same faults.
     pub(super) repeat: String,
+}
+
+/// How much was tested, formatted for both kinds of output.
+#[derive(Default)]
+pub(super) struct Extent {
+    pub(super) text: String,
+    pub(super) json: Value,
 }
 
 /// A result of searching a lab that can't simply be reported as a pass or a failure.
@@ -92,53 +100,61 @@ pub(super) struct Failure {
     pub(super) at: Time,
     /// The description, without the property's name.
     pub(super) how: String,
-    /// The actions and facts that show it, in the order of time.
+    /// The actions and facts that lead to the violation, in chronological order.
     pub(super) events: Vec<KeyEvent>,
-    /// How many actions before these are left out.
+    /// How many earlier actions are left out of `events`.
     pub(super) earlier_actions: usize,
     /// The sizes of the run before and after shrinking.
     pub(super) sizes: Option<(Size, Size)>,
     pub(super) stall: Option<Stall>,
 }
 
+/// A line in the timeline of a failure.
 pub(super) struct KeyEvent {
     pub(super) at: Option<Time>,
     pub(super) text: String,
 }
 
 impl Failure {
-    /// Takes the last `actions` up to the violation, and the facts of the property's contradiction.
-    pub(super) fn new(
-        violation: (&'static str, Time, &str),
+    /// Builds a failure that lists only the last few actions before the violation.
+    pub(super) fn with_recent_actions(
+        (property, at, how): (&'static str, Time, &str),
         mut actions: Vec<(Time, String)>,
         contradictions: &[Contradiction],
     ) -> Self {
-        actions.retain(|(time, _)| *time <= violation.1);
+        actions.retain(|(time, _)| *time <= at);
         let earlier_actions = actions.len().saturating_sub(MAX_FAULTS);
-        let last = actions.split_off(earlier_actions);
-        Self { earlier_actions, ..Self::with_all(violation, last, contradictions) }
+        let recent = actions.split_off(earlier_actions);
+        Self {
+            earlier_actions,
+            ..Self::with_all_actions((property, at, how), recent, contradictions)
+        }
     }
 
-    /// The same with all `actions`.
-    pub(super) fn with_all(
+    /// Builds a failure whose timeline merges all of `actions` with the facts that contradict each
+    /// other under the violated property.
+    pub(super) fn with_all_actions(
         (property, at, how): (&'static str, Time, &str),
         actions: Vec<(Time, String)>,
         contradictions: &[Contradiction],
     ) -> Self {
-        let contradiction = contradictions.iter().filter(|it| it.property == property);
-        let fact = |ContraryFact { title, made_by }: &ContraryFact| (made_by.at, title.clone());
-        let facts = contradiction.flat_map(|it| &it.facts).map(fact);
+        let facts = contradictions
+            .iter()
+            .filter(|contradiction| contradiction.property == property)
+            .flat_map(|contradiction| &contradiction.facts)
+            .map(|ContraryFact { title, made_by }| (made_by.at, title.clone()));
         let events = actions.into_iter().chain(facts);
         let mut events: Vec<_> = events.map(|(at, text)| KeyEvent { at: Some(at), text }).collect();
         events.sort_by_key(|event| event.at);
+
         let how = evidence_of(property, how).to_owned();
         Self { property, at, how, events, earlier_actions: 0, sizes: None, stall: None }
     }
 }
 
 impl TestReport {
-    /// Saves the run in the file of `--save`, or else in a new file with this stem and extension.
-    /// If that fails, the result is still worth printing, so the error becomes a note.
+    /// Saves the run to `chosen`, the file for `--save`, or else to a new file with this stem and
+    /// extension. The result is worth printing even if that fails, so an error becomes a note.
     pub(super) fn save(&mut self, text: &str, chosen: Option<&Path>, stem: &str, extension: &str) {
         let file = chosen.map_or_else(|| files::name_for(text, stem, extension), Path::to_path_buf);
         match OutputOption::Save.write(&file, [text]) {
@@ -147,24 +163,29 @@ impl TestReport {
         }
     }
 
-    /// The command that shows the saved run on the page.
+    /// Builds the command that opens the saved run in the app.
     pub(super) fn open_command(&self) -> Option<String> {
         let file = self.recording.as_ref()?.to_string_lossy();
         let mut command = format!("kvorum open {}", crate::output::quoted(&file));
-        // With the target, the command plays the same actions on the code as it is by then.
+        // With `--program`, the command replays the same actions on the user's latest code.
         if self.part.is_some() || self.is_javascript {
             command += &format!(" --program {}", crate::output::quoted(&self.target));
         }
         Some(command)
     }
 
-    /// The forbidden step of a test in which no property broke.
+    /// Returns the wrong step, but only if no property was violated.
     pub(super) fn warning(&self) -> Option<&ExplainedStep> {
         self.wrong_step.as_ref().filter(|_| self.failure.is_none())
     }
 
+    /// Whether a lab's failure was withdrawn because it rests only on a guess about the fields.
+    pub(super) fn is_unconfirmed(&self) -> bool {
+        self.lab_finding == Some(LabFinding::Unconfirmed)
+    }
+
     pub(super) fn has_failed(&self) -> bool {
-        self.failure.is_some() || self.is_strict && self.wrong_step.is_some()
+        self.failure.is_some() || (self.is_strict && self.wrong_step.is_some())
     }
 
     pub(super) fn has_passed(&self) -> bool {

@@ -1,5 +1,5 @@
-//! `kvorum test` in simulated time: a search up to the first finding, which is then shrunk and
-//! explained.
+//! `kvorum test` in simulated time. It searches until the first failure, which it then shrinks and
+//! explains.
 
 use std::sync::Arc;
 
@@ -26,11 +26,12 @@ use kvorum_trace::{Observation, format};
 use serde_json::json;
 
 use super::narration::{self, Narration};
-use super::report::{Clock, Failure, TestReport};
+use super::report::{Clock, Extent, Failure, TestReport};
 use super::steering::{self, FoundRun, SearchResult};
-use super::{TestArgs, announce, lab};
+use super::{TestArgs, announce, lab_failure};
 use crate::bug_search::{
-    Plan, end_of_run, end_of_shrunk, extent_in_words, on_all_nodes, undecided_note, whole_seconds,
+    Plan, bookmark_at_end, bookmark_at_violation, format_extent, install_program, undecided_note,
+    whole_seconds,
 };
 use crate::commands::swarm;
 use crate::output::suggestion::command_with;
@@ -38,10 +39,11 @@ use crate::report::run;
 use crate::report::wrong_step::{ExplainedStep, SourceLine};
 
 /// The kinds of faults that end a node's process.
-const KILLS: [FaultKind; 3] = [FaultKind::Kill, FaultKind::Tear, FaultKind::Disk];
+const KILL_FAULTS: [FaultKind; 3] = [FaultKind::Kill, FaultKind::Tear, FaultKind::Disk];
 
-/// The faults that a run's actions don't tell apart from others, so that their absence is unknown.
-const UNCOUNTED: [Fault; 5] = [
+/// The faults that can't be recognized from a run's actions, so we can't tell whether they
+/// occurred.
+const UNCOUNTED_FAULTS: [Fault; 5] = [
     Fault::Kind(FaultKind::Leader),
     Fault::Kind(FaultKind::Fsync),
     Fault::Kind(FaultKind::Cpu),
@@ -49,15 +51,18 @@ const UNCOUNTED: [Fault; 5] = [
     Fault::Delay,
 ];
 
-/// How long a cluster without faults gets to save something.
-const SAVING_PERIOD: Duration = Duration::from_secs(10);
+/// How long a healthy cluster gets to persist something before we assume that it never does.
+const PERSIST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a run is shrunk in a test with a time limit. A module's steps can be of any length, and
-/// a flood has very many.
-const MAX_SHRINKING: RealTime = RealTime::from_secs(20);
+/// How long shrinking may take in a test with a time limit. It could otherwise take very long,
+/// because a module's steps can be slow and a flood of messages has many steps.
+const SHRINK_TIMEOUT: RealTime = RealTime::from_secs(20);
 
-/// A search has hardly been answered if a smaller share of its writes was acknowledged.
+/// A search is inconclusive if a smaller percentage of its writes was acknowledged.
 const MIN_ACKNOWLEDGED_PERCENT: u64 = 10;
+
+/// Lines that were never executed are quoted up to this length.
+const MAX_LINE_CHARS: usize = 100;
 
 /// How long a search may take.
 #[derive(Clone, Copy)]
@@ -66,6 +71,7 @@ pub(super) struct Budget {
     pub(super) runs: Option<u32>,
 }
 
+/// Announces the test with its limits, as in `for 100 runs or 60s`.
 pub(super) fn announce_limits(args: &TestArgs) {
     let runs = args.runs.map(|runs| counted(runs.into(), "run", "runs"));
     let limits: Vec<_> =
@@ -73,6 +79,7 @@ pub(super) fn announce_limits(args: &TestArgs) {
     announce(args, Clock::Simulated, &format!("for {}", limits.join(" or ")));
 }
 
+/// Tests a JavaScript program, or a program whose processes `engine` runs.
 pub(super) fn test(
     args: &TestArgs,
     program: Source,
@@ -80,18 +87,21 @@ pub(super) fn test(
 ) -> Result<TestReport> {
     let choice = args.faults();
     let (mut faults, mut background) =
-        swarm::faults(&choice, FaultKind::ALL.to_vec(), engine.is_some())?;
+        swarm::choose_faults(&choice, FaultKind::ALL.to_vec(), engine.is_some())?;
     announce_limits(args);
 
-    let is_asked = KILLS.iter().any(|kind| choice.allows(Fault::Kind(*kind), false));
-    let is_default = !is_asked && choice.allows(Fault::KILL, true);
-    let is_spared = is_default && !keeps_data(&program);
-    if is_spared || !(is_asked || is_default) {
-        faults.retain(|kind| !KILLS.contains(kind));
+    // Unless the user asks for kills, they're injected only if the program persists data.
+    let wants_kills = KILL_FAULTS.iter().any(|kind| choice.allows(Fault::Kind(*kind), false));
+    let kills_by_default = !wants_kills && choice.allows(Fault::KILL, true);
+    let is_spared = kills_by_default && !persists_data(&program);
+    let injects_kills = wants_kills || (kills_by_default && !is_spared);
+    if !injects_kills {
+        faults.retain(|kind| !KILL_FAULTS.contains(kind));
     }
     if !faults.contains(&FaultKind::Kill) {
         background = background.without_kills();
     }
+
     let most_nodes = args.setup.nodes.unwrap_or(MAX_SWARM_NODES);
     let search = Search { wanted: args.property, most_nodes, faults, ..Search::for_programs() };
     let plan = Plan { search, background, program: Some(program), engine };
@@ -109,8 +119,8 @@ pub(super) fn test(
     Ok(report)
 }
 
-/// Whether the program saves anything while three nodes serve a client.
-fn keeps_data(program: &Source) -> bool {
+/// Whether the program persists anything while a three-node cluster serves one client.
+fn persists_data(program: &Source) -> bool {
     let clients = Workload {
         clients: 1,
         keys: 1,
@@ -118,13 +128,16 @@ fn keeps_data(program: &Source) -> bool {
         every: Duration::from_millis(100),
         reads: Consistency::Linearizable,
     };
+
     let mut replay = Replay::new(ClusterConfig { nodes: 3, seed: 0 });
-    replay.act(Time::ZERO, &on_all_nodes(program.clone()));
+    replay.act(Time::ZERO, &install_program(program.clone()));
     replay.act(Time::ZERO, &Action::Clients(Some(clients)));
+
     let has_no_data = |run: &Run| run.cluster().servers().all(|node| node.saved().is_none());
-    !replay.pass(Time::ZERO + SAVING_PERIOD, has_no_data)
+    !replay.pass(Time::ZERO + PERSIST_TIMEOUT, has_no_data)
 }
 
+/// Runs one search and builds its report.
 pub(super) fn search_and_report(
     args: &TestArgs,
     plan: &Plan,
@@ -132,112 +145,167 @@ pub(super) fn search_and_report(
 ) -> Result<TestReport> {
     let result = steering::search(args, plan, budget)?;
     let is_interrupted = interrupt::is_requested();
-    let mut report = summary(args, plan, &result);
-    if let Some(FoundRun { run, .. }) = &result.finding {
-        let limit = budget.time_limit.map(|_| MAX_SHRINKING);
-        let began = tokio::time::Instant::now();
-        let small = plan.shrink(&run.report, &run.recording, true, limit)?;
-        if let Some(limit) = limit.filter(|limit| began.elapsed() > *limit) {
-            let limit = span(limit);
-            report.notes.push(format!(
-                "shrinking was stopped after {limit}. To shrink this run further, use the repeat \
-                 command in this report"
-            ));
-        }
-        let small = small.context(
-            "The program is not deterministic. Kvorum found a failure but couldn't reproduce it \
-             by replaying the same run.",
-        )?;
-        let run = RecordedRun::new(plan, end_of_shrunk(&small))?;
-        add_failure(&mut report, &small, &run.contradictions(small.violation.property));
-        if small.violation.property == Property::Liveness {
-            report.notes.extend(run.exceptions());
-        }
-        if plan.module().is_some() {
-            lab::explain(&mut report, &small);
-        }
-        run.save(args, &mut report);
-        return Ok(report);
+    let mut report = report_without_outcome(args, plan, &result);
+
+    if let Some(found) = &result.finding {
+        let shrunk = shrink(plan, &found.run, budget, &mut report.notes)?;
+        report_failure(args, plan, &shrunk, &mut report)?;
+    } else {
+        report_no_failure(args, plan, result, is_interrupted, &mut report)?;
     }
+    Ok(report)
+}
+
+/// Shrinks a failing run, and adds a note if that ran out of time.
+fn shrink(
+    plan: &Plan,
+    run: &SteeredRun,
+    budget: Budget,
+    notes: &mut Vec<String>,
+) -> Result<ShrunkRun> {
+    let limit = budget.time_limit.map(|_| SHRINK_TIMEOUT);
+    let began = tokio::time::Instant::now();
+    let shrunk = plan.shrink(&run.report, &run.recording, true, limit)?;
+
+    if let Some(limit) = limit
+        && began.elapsed() > limit
+    {
+        let limit = span(limit);
+        notes.push(format!(
+            "shrinking was stopped after {limit}. To shrink this run further, use the repeat \
+             command in this report"
+        ));
+    }
+    shrunk.context(
+        "The program is not deterministic. Kvorum found a failure but couldn't reproduce it by \
+         replaying the same run.",
+    )
+}
+
+/// Explains a shrunk failure in the report and saves its run.
+fn report_failure(
+    args: &TestArgs,
+    plan: &Plan,
+    shrunk: &ShrunkRun,
+    report: &mut TestReport,
+) -> Result<()> {
+    let run = RecordedRun::new(plan, bookmark_at_violation(shrunk))?;
+    add_failure(report, shrunk, &run.contradictions(shrunk.violation.property));
+    if shrunk.violation.property == Property::Liveness {
+        report.notes.extend(run.exceptions());
+    }
+    if plan.module().is_some() {
+        lab_failure::explain(report, shrunk);
+    }
+
+    run.save(args, report);
+    Ok(())
+}
+
+/// Completes the report of a search that found no violation. The search may still be inconclusive
+/// or have found a wrong step. Fails if the program's processes aren't deterministic.
+fn report_no_failure(
+    args: &TestArgs,
+    plan: &Plan,
+    result: SearchResult,
+    is_interrupted: bool,
+    report: &mut TestReport,
+) -> Result<()> {
     report.inconclusive = if is_interrupted {
         Some(interrupt::missing_evidence())
     } else {
         missing_evidence(&result, plan, &args.faults())
     };
+
+    // Record a sample run if we need one to check the processes or to save.
     let checks_processes = plan.engine.is_some() && !is_interrupted;
     let needs_sample = checks_processes || args.save.is_some();
     let sample = if needs_sample { Some(plan.record(args.first_seed())) } else { None };
     if checks_processes && let Some(trial) = &sample {
         plan.check_determinism(&trial.0)?;
         if report.inconclusive.is_some() {
-            report.notes.extend(RecordedRun::new(plan, end_of_run(trial.clone()))?.exceptions());
+            report
+                .notes
+                .extend(RecordedRun::new(plan, bookmark_at_end(trial.clone()))?.exceptions());
         }
     }
-    let warning = result
-        .warning
-        .map(|FoundRun { run: SteeredRun { report, recording }, .. }| (report, recording));
-    report.wrong_step = warning.as_ref().and_then(|(run, recording)| {
-        Some(ExplainedStep::new(run.wrong_step.as_ref()?, recording, run.events))
-    });
-    if let Some(run) = warning.or(sample.filter(|_| args.save.is_some())) {
-        RecordedRun::new(plan, end_of_run(run))?.save(args, &mut report);
+
+    // A run with a wrong step is always saved, but the sample is saved only on request.
+    let run_to_save = match result.warning {
+        Some(FoundRun { run, .. }) => {
+            if let Some(step) = &run.report.wrong_step {
+                report.wrong_step =
+                    Some(ExplainedStep::new(step, &run.recording, run.report.events));
+            }
+            Some((run.report, run.recording))
+        }
+        None if args.save.is_some() => sample,
+        None => None,
+    };
+    if let Some(run) = run_to_save {
+        RecordedRun::new(plan, bookmark_at_end(run))?.save(args, report);
     }
-    Ok(report)
+    Ok(())
 }
 
-/// The report of a search, without its outcome.
-fn summary(args: &TestArgs, plan: &Plan, result: &SearchResult) -> TestReport {
+/// Builds a report of what the search covered. The caller adds the failure or other outcome.
+fn report_without_outcome(args: &TestArgs, plan: &Plan, result: &SearchResult) -> TestReport {
     let SearchResult { runs, events, judged, activity, .. } = result;
+
+    // The repeat command replaces the time limit with the number of runs that the finding took.
     let found = result.finding.as_ref().or(result.warning.as_ref());
     let seed = found.map_or(args.first_seed(), |found| found.seed);
     let mut flags = vec![("--seed", Some(seed))];
     if let Some(found) = found {
         flags.extend([("--runs", Some(found.runs)), ("--time-limit", None)]);
     }
+
     let seconds = whole_seconds(activity.lasted);
     let counts = json!({ "runs": runs, "events": events, "cluster_seconds": seconds });
-    let with_text = |line: &u32| {
+    let quote_line = |line: &u32| {
         let text =
             plan.program.as_ref().map(|program| program.line_text(*line)).unwrap_or_default();
-        SourceLine::new(plan.program.as_ref(), *line, printable(&text, 100))
+        SourceLine::new(plan.program.as_ref(), *line, printable(&text, MAX_LINE_CHARS))
     };
     let unreached = result.unreached_lines.as_ref().filter(|_| result.finding.is_none());
     TestReport {
         target: args.target_name(),
         clock: Clock::Simulated,
         seed,
-        extent: (extent_in_words(*runs, *events, activity.lasted), counts),
+        extent: Extent { text: format_extent(*runs, *events, activity.lasted), json: counts },
         runs: *runs,
         faults: activity.faults.clone(),
         judgments: judged.judgments.clone(),
         undecided_runs: judged.undecided_runs,
         layout: plan.layout(),
-        unreached_lines: unreached.map(|lines| lines.iter().map(with_text).collect()),
+        unreached_lines: unreached.map(|lines| lines.iter().map(quote_line).collect()),
         is_strict: args.strict,
-        notes: undecided_note(judged).into_iter().chain(bad_luck_note(result)).collect(),
+        notes: undecided_note(judged).into_iter().chain(chance_stall_note(result)).collect(),
         repeat: command_with(&flags),
         ..TestReport::default()
     }
 }
 
-fn bad_luck_note(result: &SearchResult) -> Option<String> {
+/// Returns a note if any runs stalled through bad luck, which doesn't count as a failure.
+fn chance_stall_note(result: &SearchResult) -> Option<String> {
     let runs = counted(result.chance_stalls, "run", "runs");
     let cause = match result.split_votes {
         0 => String::new(),
         votes => format!(", with {}", counted(votes, "split vote", "split votes")),
     };
-    let excuse = "The cluster recovered on its own, and it didn't stall with most other seeds";
-    (result.chance_stalls > 0).then(|| format!("{runs} stalled by chance{cause}. {excuse}"))
+    let explanation = "The cluster recovered on its own, and it didn't stall with most other seeds";
+    (result.chance_stalls > 0).then(|| format!("{runs} stalled by chance{cause}. {explanation}"))
 }
 
-/// Why a search without a finding has tested too little to pass.
+/// Returns a reason if a search without a failure tested too little to pass.
 fn missing_evidence(
     result: &SearchResult,
     plan: &Plan,
     choice: &FaultChoice,
 ) -> Option<MissingEvidence> {
     let Activity { faults, acknowledged_writes, failed_writes, .. } = &result.activity;
-    let (acknowledged, writes) = (*acknowledged_writes, acknowledged_writes + failed_writes);
+    let acknowledged = *acknowledged_writes;
+    let writes = acknowledged_writes + failed_writes;
     let is_unanswered = acknowledged == 0 || acknowledged * 100 < writes * MIN_ACKNOWLEDGED_PERCENT;
     if is_unanswered && plan.module().is_none_or(|module| module.part.serves_clients()) {
         let [acknowledged, writes] = [acknowledged, writes].map(grouped);
@@ -247,11 +315,14 @@ fn missing_evidence(
                 test for longer.",
         });
     }
+
+    // Every fault that the user listed must have occurred. The default faults count as missing only
+    // if no fault occurred at all.
     let is_default =
         |fault| matches!(fault, Fault::Kind(kind) if plan.search.faults.contains(&kind));
     let is_missing = |fault: &Fault| {
-        let is_owed = choice.allows(*fault, faults.is_empty() && is_default(*fault));
-        is_owed && !UNCOUNTED.contains(fault) && !faults.contains_key(fault)
+        let is_required = choice.allows(*fault, faults.is_empty() && is_default(*fault));
+        is_required && !UNCOUNTED_FAULTS.contains(fault) && !faults.contains_key(fault)
     };
     let missing: Vec<_> = Fault::all().filter(is_missing).map(|fault| fault.to_string()).collect();
     if !missing.is_empty() {
@@ -262,32 +333,36 @@ fn missing_evidence(
                 programs.",
         });
     }
+
     result.judged.inconclusive()
 }
 
-/// Makes the shrunk run the report's failure, also in the judgment of its property.
-fn add_failure(report: &mut TestReport, small: &ShrunkRun, contradictions: &[Contradiction]) {
-    let (property, at) = (small.violation.property.name(), small.shown.at);
-    let how = small.violation.to_string();
-    let Narration { actions, stall, lag } = narration::of(small);
-    // The states at the end show a lag better, and leave out logs that Kvorum does not read.
+/// Records the shrunk run as the report's failure, and updates its property's result to match.
+fn add_failure(report: &mut TestReport, shrunk: &ShrunkRun, contradictions: &[Contradiction]) {
+    let property = shrunk.violation.property.name();
+    let at = shrunk.shown.at;
+    let how = shrunk.violation.to_string();
+    let Narration { actions, stall, lag } = narration::narrate(shrunk);
+
+    // For a lagging node, the final states are clearer and omit logs that Kvorum doesn't read.
     let contradictions = if lag.is_some() { &[] } else { contradictions };
-    let mut failure = Failure::with_all((property, at, &how), actions, contradictions);
+    let mut failure = Failure::with_all_actions((property, at, &how), actions, contradictions);
     if let Some(lag) = lag {
         failure.how += &format!(": {lag}");
     }
-    // The action that installs the program is not listed, so it does not count.
+
+    // The action that installs the program isn't listed, so don't count it.
     let listed = |size: Size| Size { actions: size.actions.saturating_sub(1), ..size };
-    let sizes = Some((listed(small.before), listed(small.after)));
+    let sizes = Some((listed(shrunk.before), listed(shrunk.after)));
     report.failure = Some(Failure { sizes, stall, ..failure });
-    report.wrong_step = ExplainedStep::of_shrunk(small);
+    report.wrong_step = ExplainedStep::of_shrunk(shrunk);
     if let Some((_, judgment)) = report.judgments.iter_mut().find(|(name, _)| *name == property) {
         *judgment = Judgment::Broken { at, how };
     }
 }
 
-/// One run, in the form that the page can open. It has no engine for processes, so it gets their
-/// trace.
+/// A run in a form that the app can open. The app can't run processes, so it gets their trace
+/// instead of the actions.
 enum RecordedRun {
     Actions(Box<Bookmark>),
     Trace(String),
@@ -298,7 +373,7 @@ impl RecordedRun {
         Ok(plan.trace(&end)?.map_or_else(|| Self::Actions(Box::new(end)), Self::Trace))
     }
 
-    /// The exceptions that processes have printed.
+    /// Returns the exceptions that the processes printed.
     fn exceptions(&self) -> Vec<String> {
         match self {
             Self::Actions(_) => Vec::new(),
@@ -306,7 +381,7 @@ impl RecordedRun {
         }
     }
 
-    /// The facts that contradict each other, as far as they can be found.
+    /// Returns the facts that contradict each other, or nothing if the run can't be analyzed.
     fn contradictions(&self, property: Property) -> Vec<Contradiction> {
         match self {
             Self::Actions(end) => run::explain(Bookmark::clone(end).into(), property).ok(),
@@ -317,6 +392,7 @@ impl RecordedRun {
         .unwrap_or_default()
     }
 
+    /// Saves the run to a file, and records the file's name in the report.
     fn save(self, args: &TestArgs, report: &mut TestReport) {
         let (text, extension) = match self {
             Self::Actions(end) if args.lab().is_some() => {
@@ -326,11 +402,12 @@ impl RecordedRun {
             Self::Actions(end) => (Archive::from(*end).to_string(), "kvorum"),
             Self::Trace(text) => (text, "trace"),
         };
-        // The current folder is often that of the lab, into which Kvorum never writes.
+
+        // The current folder is often the lab itself, and Kvorum never writes there.
         let folder = args.lab().map(|_| kvorum_lab::runs_folder()).unwrap_or_default();
         let stem = folder.join(format!("run-{}", report.seed));
-        // The next search would overwrite the file of `--save`.
-        let chosen = args.save.as_deref().filter(|_| !lab::is_unconfirmed(report));
+        // An unconfirmed failure leads to another search, which would overwrite the `--save` file.
+        let chosen = args.save.as_deref().filter(|_| !report.is_unconfirmed());
         report.save(&text, chosen, &stem.to_string_lossy(), extension);
     }
 }

@@ -13,7 +13,7 @@ use super::simulated::Budget;
 use crate::bug_search::{Plan, threads};
 use crate::output::Progress;
 
-/// The sum of the searches.
+/// The combined result of the searches on all threads.
 #[derive(Default)]
 pub(super) struct SearchResult {
     pub(super) runs: u64,
@@ -23,53 +23,62 @@ pub(super) struct SearchResult {
     pub(super) split_votes: u64,
     pub(super) judged: SearchJudgments,
     pub(super) activity: Activity,
-    /// A run that has broken a property.
+    /// A run that violated a property.
     pub(super) finding: Option<FoundRun>,
-    /// A run with a step that Raft forbids, but without a broken property.
+    /// A run that includes a step that Raft forbids but doesn't violate a property.
     pub(super) warning: Option<FoundRun>,
     /// The lines that no search has reached; `None` if lines can't be counted.
     pub(super) unreached_lines: Option<Vec<u32>>,
 }
 
-/// A run, and the search that finds it again: the one of this seed, within so many runs.
+/// A run that a search found. A search with the same `seed` finds it again within `runs` runs.
 pub(super) struct FoundRun {
     pub(super) run: SteeredRun,
     pub(super) seed: u64,
     pub(super) runs: u64,
 }
 
-/// Searches until the first finding, a limit, or Ctrl-C. Fails if a process breaks the protocol.
+/// Searches until the first finding, the end of the budget, or Ctrl-C. Fails if a process violates
+/// the protocol.
 pub(super) fn search(args: &TestArgs, plan: &Plan, budget: Budget) -> Result<SearchResult> {
-    let (progress, began) = (Progress::begin(), Instant::now());
-    let (all_runs, is_over) = (AtomicU64::new(0), AtomicBool::new(false));
-    let goes_on = |own: SteeredProgress| {
-        // Every search plays one run, so that even the shortest test has a result.
-        if own.runs == 0 {
+    let progress = Progress::begin();
+    let began = Instant::now();
+    let total_runs = AtomicU64::new(0);
+    let is_over = AtomicBool::new(false);
+
+    let should_continue = |so_far: SteeredProgress| {
+        // Every search does at least one run, so that even the shortest test has a result.
+        if so_far.runs == 0 {
             return true;
         }
-        let done = all_runs.fetch_add(1, Ordering::Relaxed) + 1;
-        let of_time = budget.time_limit.map(|limit| began.elapsed().div_duration_f64(limit));
-        let of_runs = budget.runs.map(|runs| own.runs as f64 / f64::from(runs));
-        let share = of_time.into_iter().chain(of_runs).fold(0.0, f64::max);
+
+        let done = total_runs.fetch_add(1, Ordering::Relaxed) + 1;
+        let time_share = budget.time_limit.map(|limit| began.elapsed().div_duration_f64(limit));
+        let runs_share = budget.runs.map(|runs| so_far.runs as f64 / f64::from(runs));
+        let share = time_share.into_iter().chain(runs_share).fold(0.0, f64::max);
         progress.bar(share, format_args!("{}", counted(done, "run", "runs")));
         share < 1.0 && !is_over.load(Ordering::Relaxed) && !interrupt::is_requested()
     };
+
     // With a fixed number of runs, the result must not depend on the number of cores.
-    let count = if budget.runs.is_some() { 1 } else { threads() };
-    let results = plan.in_parallel(count, |thread, own| {
+    let thread_count = if budget.runs.is_some() { 1 } else { threads() };
+    let results = plan.in_parallel(thread_count, |thread, plan| {
         let seed = args.first_seed().wrapping_add(thread as u64);
-        let program = own.program.clone().expect("a test has a program");
-        let mut search = SteeredSearch::new(own.search.clone(), own.background, program, seed);
-        search.run_while(|so_far| own.check_protocol().is_ok() && goes_on(so_far));
+        let program = plan.program.clone().expect("a test has a program");
+        let mut search = SteeredSearch::new(plan.search.clone(), plan.background, program, seed);
+        search.run_while(|so_far| plan.check_protocol().is_ok() && should_continue(so_far));
+
+        // When one thread stops, for whatever reason, the others stop too.
         is_over.store(true, Ordering::Relaxed);
-        own.check_protocol().map(|()| SearchResult::of(&search, seed))
+        plan.check_protocol().map(|()| SearchResult::new(&search, seed))
     });
+
     let results = results.into_iter().collect::<Result<Vec<_>>>()?;
-    Ok(results.into_iter().reduce(SearchResult::merged).unwrap_or_default())
+    Ok(results.into_iter().reduce(SearchResult::merge).unwrap_or_default())
 }
 
 impl SearchResult {
-    fn of(search: &SteeredSearch, seed: u64) -> Self {
+    fn new(search: &SteeredSearch, seed: u64) -> Self {
         let SteeredProgress { runs, events, chance_stalls, split_votes, .. } = search.progress();
         let found = |run: &SteeredRun| FoundRun { run: run.clone(), seed, runs };
         Self {
@@ -85,10 +94,15 @@ impl SearchResult {
         }
     }
 
-    fn merged(mut self, other: Self) -> Self {
+    fn merge(mut self, other: Self) -> Self {
         self.judged.merge(&other.judged);
         self.activity.add(&other.activity);
-        let both = self.unreached_lines.zip(other.unreached_lines);
+
+        // A line is unreached only if neither search reached it.
+        let unreached_lines = self
+            .unreached_lines
+            .zip(other.unreached_lines)
+            .map(|(ours, theirs)| ours.into_iter().filter(|line| theirs.contains(line)).collect());
         Self {
             runs: self.runs + other.runs,
             events: self.events + other.events,
@@ -96,9 +110,7 @@ impl SearchResult {
             split_votes: self.split_votes + other.split_votes,
             finding: self.finding.or(other.finding),
             warning: self.warning.or(other.warning),
-            unreached_lines: both.map(|(own, others)| {
-                own.into_iter().filter(|line| others.contains(line)).collect()
-            }),
+            unreached_lines,
             ..self
         }
     }

@@ -4,9 +4,9 @@ use kvorum_determinism::text::counts::counted;
 use kvorum_process::fault_injection::faults_in_words;
 use kvorum_sim::check::{Judgment, Judgments, MissingEvidence, Property};
 
-use super::narration::{LAST_STRETCH, RepeatedMessage, Stall};
+use super::narration::{RepeatedMessage, STALL_WINDOW, Stall};
 use super::report::{Clock, Failure, KeyEvent, TestReport};
-use crate::bug_search::size_in_words;
+use crate::bug_search::format_size;
 use crate::output::{bad, good};
 use crate::report::wrong_step::{ExplainedStep, SourceLine, lines_in_words};
 
@@ -14,49 +14,31 @@ use crate::report::wrong_step::{ExplainedStep, SourceLine, lines_in_words};
 const MAX_QUOTED_LINES: usize = 8;
 
 pub(super) fn plain(report: &TestReport) -> String {
-    let (word, rest) = parts(report);
-    format!("{word}{rest}")
+    let (verdict, rest) = verdict_and_details(report);
+    format!("{verdict}{rest}")
 }
 
 pub(super) fn colored(report: &TestReport) -> String {
-    match parts(report) {
-        (word @ "ok", rest) => format!("{}{rest}", good(word)),
-        (word, rest) => format!("{}{rest}", bad(word)),
+    match verdict_and_details(report) {
+        (verdict @ "ok", rest) => format!("{}{rest}", good(verdict)),
+        (verdict, rest) => format!("{}{rest}", bad(verdict)),
     }
 }
 
-/// Replaces the characters that a terminal would interpret, or that XML can't hold. A report quotes
-/// programs.
+/// Replaces the characters that a terminal would interpret or that XML can't hold. A report may
+/// contain them because it quotes the program's output.
 pub(super) fn printable(text: &str) -> String {
-    let is_unsafe = |letter: char| match letter {
+    let is_unsafe = |character: char| match character {
         '\n' | '\t' => false,
         '\u{fffe}' | '\u{ffff}' => true,
-        _ => letter.is_control(),
+        _ => character.is_control(),
     };
     text.replace(is_unsafe, "\u{fffd}")
 }
 
-/// The word of the verdict, and all that follows it.
-fn parts(report: &TestReport) -> (&'static str, String) {
-    let warning = report.warning().map(ExplainedStep::to_headline);
-    let (word, mut text) = match (&report.failure, &report.inconclusive, warning) {
-        (Some(failure), ..) => ("FAILED", describe(failure)),
-        (None, _, Some(warning)) if report.is_strict => ("FAILED", format!(": {warning}\n")),
-        (None, Some(MissingEvidence { reason, advice }), warning) => {
-            let warning = warning.map(|warning| format!(" {warning}.")).unwrap_or_default();
-            ("INCONCLUSIVE", format!(": {reason}. {advice}{warning}\n"))
-        }
-        (None, None, Some(warning)) => {
-            ("ok", format!(": no violation was found, but {warning}{}\n", reservations(report)))
-        }
-        (None, None, None) => ("ok", format!(": no violation was found{}\n", reservations(report))),
-    };
-    // The reason of an inconclusive test of a lab may be about another part.
-    if let Some(part) = report.part
-        && report.inconclusive.is_none()
-    {
-        text = format!(" in {part}{text}");
-    }
+/// Formats the report. The verdict, such as `ok`, is returned separately so that it can be colored.
+fn verdict_and_details(report: &TestReport) -> (&'static str, String) {
+    let (verdict, mut text) = headline(report);
     if report.warning().is_some() {
         text += if report.is_strict {
             "No property was violated, but this step fails the test because you used --strict.\n"
@@ -67,9 +49,54 @@ fn parts(report: &TestReport) -> (&'static str, String) {
     if let Some(step) = &report.wrong_step {
         text += &format!("\n{}", step.to_text());
     }
-    text += &format!("\ntested in {} time: {}\n", report.clock, report.extent.0);
+
+    text += &format!("\ntested in {} time: {}\n", report.clock, report.extent.text);
     text += &format!("{}\n", faults_in_words(&report.faults));
     text.extend(report.performance.as_ref().map(ToString::to_string));
+    text += &describe_checks(report);
+    text.extend(report.unreached_lines.as_deref().map(describe_unreached));
+
+    // Omit the fields after an error in the program, which may be why they weren't found.
+    let is_program_error =
+        report.failure.as_ref().is_some_and(|failure| failure.property == "program");
+    if !is_program_error && let Some(layout) = &report.layout {
+        text += &format!("{layout}\n");
+    }
+    text.extend(report.notes.iter().map(|note| format!("note: {note}\n")));
+    (verdict, printable(&(text + &next_steps(report))))
+}
+
+/// Returns the verdict and the rest of its line. For a failure, the timeline follows that line.
+fn headline(report: &TestReport) -> (&'static str, String) {
+    let warning = report.warning().map(ExplainedStep::to_headline);
+    let (verdict, mut text) = match (&report.failure, &report.inconclusive, warning) {
+        (Some(failure), ..) => ("FAILED", describe_failure(failure)),
+        (None, _, Some(warning)) if report.is_strict => ("FAILED", format!(": {warning}\n")),
+        (None, Some(MissingEvidence { reason, advice }), warning) => {
+            let warning = warning.map(|warning| format!(" {warning}.")).unwrap_or_default();
+            ("INCONCLUSIVE", format!(": {reason}. {advice}{warning}\n"))
+        }
+        (None, None, Some(warning)) => {
+            ("ok", format!(": no violation was found, but {warning}{}\n", unchecked_suffix(report)))
+        }
+        (None, None, None) => {
+            ("ok", format!(": no violation was found{}\n", unchecked_suffix(report)))
+        }
+    };
+
+    // Don't name the part if the test is inconclusive, because the reason may concern another one.
+    if let Some(part) = report.part
+        && report.inconclusive.is_none()
+    {
+        text = format!(" in {part}{text}");
+    }
+    (verdict, text)
+}
+
+/// Lists the properties that held, or the other violated ones if the test failed, and then the ones
+/// that weren't checked.
+fn describe_checks(report: &TestReport) -> String {
+    let mut text = String::new();
     for (property, judgment) in &report.judgments {
         match (judgment, &report.failure) {
             (Judgment::Holds { .. }, None) => text += &format!("{property}: {judgment}\n"),
@@ -80,36 +107,36 @@ fn parts(report: &TestReport) -> (&'static str, String) {
         }
     }
     text += &match report.failure {
-        Some(_) => not_judged_yet(&report.judgments),
-        None => not_judged(&report.judgments),
+        Some(_) => list_unchecked(&report.judgments),
+        None => describe_unchecked(&report.judgments),
     };
-    text.extend(report.unreached_lines.as_deref().map(unreached));
-    // The error of a program may be the reason why its fields were not found.
-    let has_failed = report.failure.as_ref().is_some_and(|failure| failure.property == "program");
-    if !has_failed && let Some(layout) = &report.layout {
-        text += &format!("{layout}\n");
-    }
-    text.extend(report.notes.iter().map(|note| format!("note: {note}\n")));
-    (word, printable(&(text + &next_steps(report))))
+    text
 }
 
-/// The end of the first line of a test that passes without having judged everything.
-fn reservations(report: &TestReport) -> String {
-    let mut open: Vec<String> = unjudged(&report.judgments).map(str::to_owned).collect();
+/// Lists what a passing test didn't check, for the end of its first line. Empty if it checked
+/// everything.
+fn unchecked_suffix(report: &TestReport) -> String {
+    let mut unchecked: Vec<String> =
+        unchecked_properties(&report.judgments).map(str::to_owned).collect();
     let linearizability = Property::Linearizability.name();
-    if report.undecided_runs > 0 && open.iter().all(|name| name != linearizability) {
+    if report.undecided_runs > 0 && unchecked.iter().all(|name| name != linearizability) {
         let runs = counted(report.undecided_runs, "run", "runs");
-        open.push(format!("{linearizability} in {runs}"));
+        unchecked.push(format!("{linearizability} in {runs}"));
     }
-    if open.is_empty() { String::new() } else { format!("; not judged: {}", open.join(", ")) }
+    if unchecked.is_empty() {
+        String::new()
+    } else {
+        format!("; not judged: {}", unchecked.join(", "))
+    }
 }
 
-fn unjudged(judgments: &Judgments) -> impl Iterator<Item = &'static str> {
+fn unchecked_properties(judgments: &Judgments) -> impl Iterator<Item = &'static str> {
     let missing = judgments.iter().filter(|(_, judgment)| judgment.missing_evidence().is_some());
     missing.map(|(property, _)| *property)
 }
 
-fn describe(failure: &Failure) -> String {
+/// Describes a violation and the events that led to it. The text continues the verdict's line.
+fn describe_failure(failure: &Failure) -> String {
     let Failure { property, at, how, events, earlier_actions, sizes, stall } = failure;
     let mut text = format!(": {property} was violated at {at}: {how}\n");
     if let Some((before, after)) = sizes {
@@ -118,23 +145,29 @@ fn describe(failure: &Failure) -> String {
         } else {
             String::new()
         };
-        text += &format!("shrunk to {}{from}:\n", size_in_words(*after));
+        text += &format!("shrunk to {}{from}:\n", format_size(*after));
     }
     if *earlier_actions > 0 {
         let earlier = counted(*earlier_actions as u64, "earlier action", "earlier actions");
         text += &format!("{:11}({earlier})\n", "");
     }
-    // A program that counts ticks needs several timeouts for one election.
-    for same in events.chunk_by(|one, next| (one.at, &one.text) == (next.at, &next.text)) {
-        let KeyEvent { at, text: event } = &same[0];
-        let times = if same.len() > 1 { format!(" ({} times)", same.len()) } else { String::new() };
-        text +=
-            &format!("{:>9}  {event}{times}\n", at.map(|at| at.to_string()).unwrap_or_default());
+
+    // Collapse repeats, because a program that counts ticks needs several timeouts per election.
+    for identical in events.chunk_by(|one, next| (one.at, &one.text) == (next.at, &next.text)) {
+        let KeyEvent { at, text: event } = &identical[0];
+        let times = if identical.len() > 1 {
+            format!(" ({} times)", identical.len())
+        } else {
+            String::new()
+        };
+        let time = at.map(|at| at.to_string()).unwrap_or_default();
+        text += &format!("{time:>9}  {event}{times}\n");
     }
     text.extend(stall.as_ref().map(describe_stall));
     text
 }
 
+/// Describes the nodes' final states, the messages that kept repeating, and the likely causes.
 fn describe_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -> String {
     let mut text = "\nat the end:\n".to_owned();
     text.extend(nodes.iter().map(|(node, state)| format!("  {node}  {state}\n")));
@@ -144,9 +177,9 @@ fn describe_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -
             &format!("{votes}: several candidates ran in the same term, and none won a majority\n");
     }
     text += &if repeated.is_empty() {
-        format!("no messages kept repeating in the last {LAST_STRETCH}\n")
+        format!("no messages kept repeating in the last {STALL_WINDOW}\n")
     } else {
-        format!("these messages kept repeating in the last {LAST_STRETCH}:\n")
+        format!("these messages kept repeating in the last {STALL_WINDOW}:\n")
     };
     for RepeatedMessage { times, from, to, text: message } in repeated {
         text += &format!("{times:>6} times  {from} -> {to} {message}\n");
@@ -154,8 +187,9 @@ fn describe_stall(Stall { nodes, repeated, split_votes, explanation }: &Stall) -
     text + &lines_in_words(Vec::new(), explanation, None)
 }
 
-/// A line for each reason, with its properties. Each advice comes once.
-fn not_judged(judgments: &Judgments) -> String {
+/// Lists the unchecked properties, with one line per reason. Advice that several reasons share
+/// appears only after the last of them.
+fn describe_unchecked(judgments: &Judgments) -> String {
     let mut groups: Vec<(&MissingEvidence, Vec<&str>)> = Vec::new();
     for (property, judgment) in judgments {
         let Some(missing) = judgment.missing_evidence() else { continue };
@@ -164,25 +198,28 @@ fn not_judged(judgments: &Judgments) -> String {
             None => groups.push((missing, vec![property])),
         }
     }
+
     let mut text = String::new();
-    for (place, (MissingEvidence { reason, advice }, properties)) in groups.iter().enumerate() {
+    for (index, (MissingEvidence { reason, advice }, properties)) in groups.iter().enumerate() {
         text += &format!("not judged: {}: {reason}\n", properties.join(", "));
-        if groups[place + 1..].iter().all(|(later, _)| later.advice != *advice) {
+        if groups[index + 1..].iter().all(|(later, _)| later.advice != *advice) {
             text += &format!("  {advice}\n");
         }
     }
     text
 }
 
-/// One line without reasons: the failure has ended the test before these properties had evidence.
-fn not_judged_yet(judgments: &Judgments) -> String {
-    match unjudged(judgments).collect::<Vec<_>>().join(", ").as_str() {
+/// Lists the unchecked properties of a failed test. No reasons are needed, because the failure
+/// ended the test early.
+fn list_unchecked(judgments: &Judgments) -> String {
+    match unchecked_properties(judgments).collect::<Vec<_>>().join(", ").as_str() {
         "" => String::new(),
         properties => format!("not judged before the failure: {properties}\n"),
     }
 }
 
-fn unreached(lines: &[SourceLine]) -> String {
+/// Quotes the first few lines that were never executed, and lists the rest by number.
+fn describe_unreached(lines: &[SourceLine]) -> String {
     if lines.is_empty() {
         return "Every line of the program was executed.\n".to_owned();
     }
@@ -192,8 +229,8 @@ fn unreached(lines: &[SourceLine]) -> String {
     text.extend(quoted.iter().map(|line| format!("{:>6}:  {}\n", line.place(), line.text)));
     if !others.is_empty() {
         // A file is named only before the first of its lines.
-        let number = |(before, line): (&SourceLine, &SourceLine)| {
-            if before.file == line.file { line.number.to_string() } else { line.place() }
+        let number = |(previous, line): (&SourceLine, &SourceLine)| {
+            if previous.file == line.file { line.number.to_string() } else { line.place() }
         };
         let numbers: Vec<_> = lines[quoted.len() - 1..].iter().zip(others).map(number).collect();
         text += &format!("   and {}\n", numbers.join(", "));
@@ -201,11 +238,13 @@ fn unreached(lines: &[SourceLine]) -> String {
     text
 }
 
+/// Suggests the commands that open the saved run and repeat the test, where they apply.
 fn next_steps(report: &TestReport) -> String {
     let mut lines = String::new();
     if let Some(command) = report.open_command() {
         lines += &format!("\nWatch it in the app: {command}");
     }
+
     let label = match report.clock {
         Clock::Simulated => "Repeat it",
         Clock::Real => "Rerun with the same faults",
