@@ -1,16 +1,17 @@
 //! The aliases `leader` (one node) and `all` (several), which are resolved when a line runs.
 //!
-//! A line with an alias is parsed twice. The first pass only checks the syntax, since the nodes are
-//! not known yet. The second pass substitutes the nodes when the line runs, so actions and
+//! A line with an alias is parsed twice. The first pass only checks the syntax, since the nodes
+//! aren't known yet. The second pass substitutes the nodes when the line runs, so actions and
 //! recordings contain only node numbers.
 
 use std::fmt;
 
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Cluster, Server, Status};
+use winnow::error::{ContextError, ErrMode};
 use winnow::prelude::ModalResult;
 
-use super::parse::words::{In, ParserState, Words, expected, optional};
+use super::parse::words::{Input, ParserState, Words, expected, skip_keyword};
 use super::parse::{command, requests};
 use crate::http::Curl;
 use crate::syntax::Command;
@@ -18,12 +19,12 @@ use crate::syntax::Command;
 /// How the parser resolves aliases.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Aliases {
-    /// The nodes are not known yet.
+    /// The nodes aren't known yet, so only the syntax is checked.
     #[default]
     Unknown,
-    /// Aliases are refused, as in the lines of a recording.
-    Refused,
-    /// The nodes at the instant when the line runs.
+    /// Aliases are syntax errors, as in the lines of a recording.
+    Rejected,
+    /// The line is about to run, and this is the state of the cluster.
     Known { leader: Option<NodeId>, servers: Vec<(NodeId, Status)> },
 }
 
@@ -34,9 +35,9 @@ pub struct UnresolvedCommand(String);
 /// Why an alias matches no node at the moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AliasError {
-    /// `leader`: no running node leads.
+    /// The command uses `leader`, but none of the running nodes is a leader.
     Leads,
-    /// `all`: this command applies to no node.
+    /// The command with this name uses `all`, but it doesn't apply to any node.
     Is(&'static str),
 }
 
@@ -60,18 +61,22 @@ impl UnresolvedCommand {
         self.0.starts_with("program")
     }
 
-    /// The command with its aliases resolved in this cluster. Fails if an alias matches no node.
+    /// Parses the command again, using the current state of `cluster`. Fails if an alias matches no
+    /// node.
     pub fn resolve(&self, cluster: &Cluster) -> Result<Command, AliasError> {
+        // A `curl` line has no aliases, but its request depends on the cluster.
         if let Some(input) = self.0.strip_prefix("curl")
             && let Ok(route) = requests::route(&mut Words { input, state: ParserState::default() })
         {
             return Ok(Command::Curl(Curl::of(route, Some(cluster))));
         }
+
         let servers = cluster.servers().map(|server| (Server::id(server), server.status()));
         self.resolve_for(cluster.leader(), servers.collect())
     }
 
-    /// Like [`Self::resolve`] for any cluster, given its leader and the status of its nodes.
+    /// Resolves aliases like [`Self::resolve`], but needs only the leader and each node's status,
+    /// so the cluster doesn't have to be simulated.
     pub fn resolve_for(
         &self,
         leader: Option<NodeId>,
@@ -80,46 +85,60 @@ impl UnresolvedCommand {
         let aliases = Aliases::Known { leader, servers };
         let state = ParserState { aliases, ..ParserState::default() };
         let mut input = Words { input: &self.0, state };
-        // The line has parsed before, so only an alias can fail.
+
+        // The syntax has already been checked, so only an alias can fail.
         command(&mut input).map_err(|_| input.state.alias_error.unwrap_or(AliasError::Leads))
     }
 }
 
-/// Replaces an alias while a line's syntax is checked.
+/// Stands in for an alias while a line's syntax is being checked.
 const PLACEHOLDER_NODE: NodeId = NodeId(1);
 
-/// Resolves `leader`, if that is the next word.
-pub(crate) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
+/// Parses `leader` and resolves it to a node. Returns `None` without consuming anything if another
+/// word comes next, or if aliases aren't allowed.
+pub(crate) fn leader_alias(input: Input<'_, '_>) -> Option<ModalResult<NodeId>> {
     let leader = match &input.state.aliases {
-        Aliases::Refused => return None,
+        Aliases::Rejected => return None,
         Aliases::Unknown => Some(PLACEHOLDER_NODE),
         Aliases::Known { leader, .. } => *leader,
     };
-    optional(input, "leader").then(|| substitute(input, leader, AliasError::Leads))
+    if !skip_keyword(input, "leader") {
+        return None;
+    }
+
+    input.state.defer_until_run();
+    Some(leader.ok_or_else(|| unmatched_alias(input, AliasError::Leads)))
 }
 
-/// Resolves `all`, if that is the next word, to the nodes that the command applies to.
-pub(crate) fn all(
-    input: In<'_, '_>,
-    command: &'static str,
+/// Parses `all` and resolves it to the nodes that the command applies to. Returns `None` without
+/// consuming anything if another word comes next, or if aliases aren't allowed.
+pub(crate) fn all_alias(
+    input: Input<'_, '_>,
+    command_name: &'static str,
     applies_to: fn(Status) -> bool,
 ) -> Option<ModalResult<Vec<NodeId>>> {
-    let all = match &input.state.aliases {
-        Aliases::Refused => return None,
+    let nodes: Vec<NodeId> = match &input.state.aliases {
+        Aliases::Rejected => return None,
         Aliases::Unknown => vec![PLACEHOLDER_NODE],
         Aliases::Known { servers, .. } => {
-            let able = servers.iter().filter(|(_, status)| applies_to(*status));
-            able.map(|(node, _)| *node).collect()
+            let applicable = servers.iter().filter(|(_, status)| applies_to(*status));
+            applicable.map(|(node, _)| *node).collect()
         }
     };
-    let all = Some(all).filter(|all| !all.is_empty());
-    optional(input, "all").then(|| substitute(input, all, AliasError::Is(command)))
+    if !skip_keyword(input, "all") {
+        return None;
+    }
+
+    input.state.defer_until_run();
+    if nodes.is_empty() {
+        return Some(Err(unmatched_alias(input, AliasError::Is(command_name))));
+    }
+    Some(Ok(nodes))
 }
 
-fn substitute<T>(input: In<'_, '_>, nodes: Option<T>, alias_error: AliasError) -> ModalResult<T> {
-    input.state.has_alias |= matches!(input.state.aliases, Aliases::Unknown);
-    nodes.ok_or_else(|| {
-        input.state.alias_error = Some(alias_error);
-        expected(input, "a name that refers to a node")
-    })
+/// Creates the parse error for an alias that matches no node. The reason is kept in the parser's
+/// state, where [`UnresolvedCommand::resolve_for`] picks it up.
+fn unmatched_alias(input: Input<'_, '_>, error: AliasError) -> ErrMode<ContextError> {
+    input.state.alias_error = Some(error);
+    expected(input, "a name that refers to a node")
 }

@@ -1,5 +1,5 @@
-//! Completes lines in the console. The table of commands supplies the candidates, and the parser
-//! filters out those that are invalid at that position.
+//! Tab completion for the console. The table of commands supplies the candidates, and the parser
+//! filters out those that aren't valid at that position.
 
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{MessageKind, Rule};
@@ -9,52 +9,63 @@ use super::grammar::GRAMMAR;
 use super::parse::{parse_statement, requests};
 use crate::examples::Example;
 
-/// The words that can complete the last word of `line`, or come next after a space. `nodes` and
-/// `keys` are the names that exist at the moment.
+/// Returns the words that could complete the last word of `line`, or that could come next if it
+/// ends with a space. `nodes` and `keys` are the names that currently exist.
 pub fn complete(line: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
-    let begun = line.rsplit(char::is_whitespace).next().unwrap_or_default();
-    let head = &line[..line.len() - begun.len()];
-    let command = last_command(head);
-    let mut words: Vec<String> = match command.split_whitespace().next() {
+    let partial_word = line.rsplit(char::is_whitespace).next().unwrap_or_default();
+    let preceding = &line[..line.len() - partial_word.len()];
+
+    let mut candidates: Vec<String> = match current_command(preceding).split_whitespace().next() {
         None => GRAMMAR.iter().map(|form| form.name().to_string()).collect(),
-        Some(name) => {
-            let forms = GRAMMAR.iter().filter(|form| form.name() == name);
-            forms.flat_map(|form| words_of(form.syntax, nodes, keys)).collect()
-        }
+        Some(command_name) => argument_words(command_name, nodes, keys),
     };
-    words.retain(|word| word.starts_with(begun) && word != begun);
-    words.sort_unstable();
-    words.dedup();
-    words.retain(|word| is_valid_prefix(&format!("{head}{word}")));
-    words
+
+    candidates.retain(|word| word.starts_with(partial_word) && word != partial_word);
+    candidates.sort_unstable();
+    candidates.dedup();
+    candidates.retain(|word| is_valid_prefix(&format!("{preceding}{word}")));
+    candidates
 }
 
-/// The command that is being typed: the last one in braces, or the request of a named client.
-fn last_command(head: &str) -> &str {
-    let inner = if head.trim_start().starts_with("repeat") {
-        head.rsplit(['{', ';']).next().unwrap_or_default()
+/// Returns the command that's being typed at the end of `line`, without any enclosing `repeat` or
+/// `as CLIENT`.
+fn current_command(line: &str) -> &str {
+    let command = if line.trim_start().starts_with("repeat") {
+        line.rsplit(['{', ';']).next().unwrap_or_default()
     } else {
-        head
+        line
     };
-    named_request(inner).unwrap_or(inner)
+    strip_as_client(command).unwrap_or(command)
 }
 
-/// The part of a line after `as c2`, if the line begins so.
-fn named_request(line: &str) -> Option<&str> {
-    let named = line.trim_start().strip_prefix("as")?.strip_prefix(char::is_whitespace)?;
-    named.trim_start().split_once(char::is_whitespace).map(|(_, request)| request)
+/// Returns the request that follows `as CLIENT`, if the command starts that way.
+fn strip_as_client(command: &str) -> Option<&str> {
+    let after_as = command.trim_start().strip_prefix("as")?.strip_prefix(char::is_whitespace)?;
+    let (_client, request) = after_as.trim_start().split_once(char::is_whitespace)?;
+    Some(request)
 }
 
-/// Whether a line is a command, or the beginning of one.
+/// Whether `line` is a valid statement or the beginning of one.
 fn is_valid_prefix(line: &str) -> bool {
-    parse_statement(line)
-        .map_or_else(|mistake| mistake.found.is_empty(), |statement| statement.is_some())
+    match parse_statement(line) {
+        Ok(statement) => statement.is_some(),
+        // The parser only ran out of words, so the line can still be finished.
+        Err(mistake) => mistake.found.is_empty(),
+    }
 }
 
-/// The words that a syntax allows, without the command's own name.
-fn words_of(syntax: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
-    let is_part = |c: char| c.is_alphanumeric() || matches!(c, '-' | '<' | '>' | '{' | '}');
-    let parts = syntax.split(|c: char| !is_part(c)).skip(1);
+/// Lists every word that can appear somewhere after the name of a command.
+fn argument_words(command_name: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
+    let forms = GRAMMAR.iter().filter(|form| form.name() == command_name);
+    forms.flat_map(|form| words_in_syntax(form.syntax, nodes, keys)).collect()
+}
+
+/// Lists the keywords in a command's syntax summary, apart from its leading name. Placeholders such
+/// as `NODE` are replaced with their possible values.
+fn words_in_syntax(syntax: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
+    let is_word_char = |c: char| c.is_alphanumeric() || matches!(c, '-' | '<' | '>' | '{' | '}');
+    let parts = syntax.split(|c: char| !is_word_char(c)).skip(1);
+
     let mut words = Vec::new();
     for part in parts.filter(|part| !matches!(*part, "" | "-")) {
         match part {
@@ -72,11 +83,9 @@ fn words_of(syntax: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
                 words.extend(requests::KEY_REQUESTS.iter().map(|(name, _)| (*name).into()))
             }
             "COMMAND" => words.extend(GRAMMAR.iter().map(|form| form.name().into())),
-            "EXPECTATION" => {
-                let expect = GRAMMAR.iter().filter(|form| form.name() == "expect");
-                words.extend(expect.flat_map(|form| words_of(form.syntax, nodes, keys)));
-            }
-            capital if capital.chars().all(char::is_uppercase) => {}
+            "EXPECTATION" => words.extend(argument_words("expect", nodes, keys)),
+            // There's nothing to suggest for other placeholders, such as `TIME`.
+            placeholder if placeholder.chars().all(char::is_uppercase) => {}
             word => words.push(word.to_string()),
         }
     }
@@ -92,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn completion_knows_commands_nodes_keys_and_words() {
+    fn completes_commands_nodes_keys_and_keywords() {
         assert_eq!(words("par"), ["partition"]);
         assert_eq!(words("kill "), ["all", "leader", "n1", "n2"]);
         assert_eq!(words("kill n1 "), ["leader", "n1", "n2", "torn"]);
@@ -107,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn completion_knows_what_is_expected_and_repeated() {
+    fn completes_expectations_and_repeated_commands() {
         assert_eq!(words("expect n1 "), ["follows", "is", "leads"]);
         assert_eq!(words("wait until n1 is "), ["candidate", "down", "paused", "removed"]);
         assert_eq!(words("expect count terms"), ["terms-with-leader", "terms-without-leader"]);
@@ -119,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_completion_offers_can_stand_there() {
+    fn every_completion_is_valid_at_its_position() {
         let mut lines: Vec<String> = vec![String::new()];
         for depth in 0..3 {
             let longer = |line: &String| {

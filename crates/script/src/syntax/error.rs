@@ -1,31 +1,33 @@
-//! A syntax error in a line, with a suggestion: the most similar valid word.
+//! Syntax errors, and suggestions for correcting them.
 //!
-//! [`Mistake`] is released and can't grow, so an error in `logs` travels in the text of `expected`.
+//! [`Mistake`] is part of the library's released API and can't gain a field, so the reason that a
+//! `logs` line was rejected is appended to `expected`.
 
 use std::fmt;
 
 use kvorum_determinism::text::shortened;
 use winnow::error::{ContextError, StrContext, StrContextValue};
 
+use super::parse::is_valid_statement;
 use super::parse::logs::{self, REACHABLE_LOGS};
-use super::parse::reads;
 use super::parse::requests::WITHOUT_ONCE;
 use crate::spelling::nearest;
 
-/// The longest word and the longest line that are repeated in a mistake, in characters.
+/// An error message shortens any word that is longer than this.
 const MAX_WORD_CHARS: usize = 40;
+/// No correction is suggested for a line that is longer than this.
 const MAX_LINE_CHARS: usize = 200;
 
 /// A syntax error in a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mistake {
-    /// From 1; 1 for a single line.
+    /// The line number, starting at 1. It's always 1 if a single line was parsed.
     pub line: usize,
-    /// From 1, counted in characters.
+    /// The column in characters, starting at 1.
     pub column: usize,
     /// A description of the expected input.
     pub expected: String,
-    /// The text that was found there; empty at the end of the line.
+    /// The word that was found instead, or an empty string at the end of the line.
     pub found: String,
     /// A suggestion: the corrected line, or just the corrected word.
     pub meant: Option<String>,
@@ -37,13 +39,15 @@ impl fmt::Display for Mistake {
     }
 }
 
-/// Says what is wrong, without the line and the column.
+/// Describes a syntax error, without its line and column.
 pub fn explain_mistake(Mistake { expected, found, meant, .. }: &Mistake) -> String {
+    // The reason for rejecting a `logs` line is already a complete message.
     if let Some(problem) =
         expected.strip_prefix(REACHABLE_LOGS).and_then(|rest| rest.strip_prefix(": "))
     {
         return problem.trim_end_matches('.').to_owned();
     }
+
     let text = if found.is_empty() {
         format!("expected {expected}, but reached the end of the line")
     } else {
@@ -58,70 +62,102 @@ pub fn explain_mistake(Mistake { expected, found, meant, .. }: &Mistake) -> Stri
 impl std::error::Error for Mistake {}
 
 impl Mistake {
-    /// The mistake at this byte of a line.
+    /// Converts a `winnow` error that occurred at byte `offset` of `line`.
     pub(crate) fn at(line: &str, offset: usize, error: &ContextError) -> Self {
         let rest = line[offset..].trim_start();
         let found = rest.split_whitespace().next().unwrap_or_default();
-        let mut words = Vec::new();
-        let mut expected = None;
-        for context in error.context() {
-            match context {
-                StrContext::Expected(StrContextValue::Description(what)) => {
-                    expected.get_or_insert(*what);
-                }
-                StrContext::Expected(StrContextValue::StringLiteral(word)) => words.push(*word),
-                _ => {}
-            }
-        }
-        let expected = expected.unwrap_or("something else");
-        words.extend(words_in(expected));
-        let problem = (expected == REACHABLE_LOGS).then(|| logs::problem(rest)).flatten();
+        let (description, allowed_words) = expected_input(error);
+
+        let expected = if description == REACHABLE_LOGS
+            && let Some(problem) = logs::problem(rest)
+        {
+            format!("{description}: {problem}")
+        } else {
+            description.to_string()
+        };
+
+        // Here we would suggest adding quotes, which would make `once` part of the value.
+        let meant = if description == WITHOUT_ONCE {
+            None
+        } else {
+            suggest_correction(line, line.len() - rest.len(), found, &allowed_words)
+        };
+
         Self {
             line: 1,
             column: line[..offset].chars().count() + 1,
-            expected: problem
-                .map_or(expected.to_string(), |problem| format!("{expected}: {problem}")),
+            expected,
             found: shortened(found.to_string(), MAX_WORD_CHARS),
-            // Quotes would make `once` a part of the value.
-            meant: suggestion(line, line.len() - rest.len(), found, &words)
-                .filter(|_| expected != WITHOUT_ONCE),
+            meant,
         }
     }
 }
 
-/// The words of the language that a description names: those in backquotes.
-fn words_in(description: &'static str) -> impl Iterator<Item = &'static str> {
+/// Returns a description of what the parser expected, and the words that it would have accepted.
+fn expected_input(error: &ContextError) -> (&'static str, Vec<&'static str>) {
+    let mut description = None;
+    let mut allowed_words = Vec::new();
+    for context in error.context() {
+        match context {
+            StrContext::Expected(StrContextValue::Description(text)) => {
+                description.get_or_insert(*text);
+            }
+            StrContext::Expected(StrContextValue::StringLiteral(word)) => allowed_words.push(*word),
+            _ => {}
+        }
+    }
+
+    let description = description.unwrap_or("something else");
+    allowed_words.extend(keywords_in(description));
+    (description, allowed_words)
+}
+
+/// Returns the keywords that a description mentions, which are the single words in backticks.
+fn keywords_in(description: &'static str) -> impl Iterator<Item = &'static str> {
     let quoted = description.split('`').skip(1).step_by(2);
     quoted.filter(|word| !word.contains(char::is_whitespace))
 }
 
-/// Suggests a correction for a line that has the wrong word `found` at byte `at`. A whole line is
-/// only suggested if it parses.
-fn suggestion(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<String> {
+/// Suggests a correction for `line`, which has the wrong word `found` at byte `offset`. This tries
+/// fixes for common mistakes and returns the first corrected line that parses. If none does, it
+/// returns just the most similar allowed word.
+fn suggest_correction(
+    line: &str,
+    offset: usize,
+    found: &str,
+    allowed_words: &[&'static str],
+) -> Option<String> {
     if line.chars().count() > MAX_LINE_CHARS {
         return None;
     }
-    let near = nearest(found, words);
-    let with = |word: &str| {
-        let rest = &line[at + found.len()..];
-        format!("{}{word}{rest}", &line[..at]).trim().to_string()
-    };
+
+    let before = &line[..offset];
+    let after = &line[offset + found.len()..];
+    let line_with = |word: &str| format!("{before}{word}{after}").trim().to_string();
+
+    // The word may be misspelled, capitalized, or a node's number without the `n`.
+    let similar_word = nearest(found, allowed_words);
+    let mut candidates = Vec::new();
+    candidates.extend(similar_word.map(line_with));
+    candidates.push(line_with(&found.to_lowercase()));
     let is_number = !found.is_empty() && found.bytes().all(|byte| byte.is_ascii_digit());
-    let mut lines = Vec::new();
-    lines.extend(near.map(with));
-    lines.push(with(&found.to_lowercase()));
     if is_number {
-        lines.push(with(&format!("n{found}")));
+        candidates.push(line_with(&format!("n{found}")));
     }
-    // Inside quotes, case and spaces matter.
+
+    // Rewrite the whole line only if it has no quotes, because case and spaces matter inside them.
     if !line.contains('"') {
-        let plain = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
-        lines.push(plain(line.replacen('=', " ", 1)));
-        lines.push(plain(line.to_lowercase()));
-        // `set greeting Hello World` lacks quotes.
-        let before = line[..at].trim_end();
-        let start = before.trim_end_matches(|c: char| !c.is_whitespace()).len();
-        lines.push(format!("{}\"{}\"", &line[..start], line[start..].trim_end()));
+        // For `set color=blue` and `KILL N2`.
+        let collapse_spaces = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
+        candidates.push(collapse_spaces(line.replacen('=', " ", 1)));
+        candidates.push(collapse_spaces(line.to_lowercase()));
+
+        // For `set greeting Hello World`, quote everything from the previous word on.
+        let value_start = before.trim_end().trim_end_matches(|c: char| !c.is_whitespace()).len();
+        let (command, value) = line.split_at(value_start);
+        candidates.push(format!("{command}\"{}\"", value.trim_end()));
     }
-    lines.into_iter().find(|line| reads(line)).or(near.map(str::to_string))
+
+    let corrected_line = candidates.into_iter().find(|candidate| is_valid_statement(candidate));
+    corrected_line.or(similar_word.map(str::to_string))
 }

@@ -7,15 +7,18 @@ use kvorum_raft::Index;
 
 const ENCODED_ZERO: u64 = u64::MAX;
 
+/// Parses an index that may be 0. Use [`decode`] to get the number back.
 pub(crate) fn parse(text: &str) -> Option<Index> {
     match text.parse().ok()? {
         0 => Index::new(ENCODED_ZERO),
-        // The next lower index is just as far out of reach, so the line keeps its outcome.
+        // This index is taken, but no log reaches the one below it either, so the check has the
+        // same outcome.
         ENCODED_ZERO => Index::new(ENCODED_ZERO - 1),
         number => Index::new(number),
     }
 }
 
+/// Returns the number that an index from [`parse`] stands for.
 pub(crate) fn decode(index: Index) -> u64 {
     if index.get() == ENCODED_ZERO { 0 } else { index.get() }
 }

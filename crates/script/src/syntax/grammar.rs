@@ -6,30 +6,31 @@ use winnow::prelude::ModalResult;
 
 use super::parse::expectation::{expect, wait};
 use super::parse::repeat::repeat;
-use super::parse::words::In;
+use super::parse::words::Input;
 use super::parse::{at, cluster, logs, machines, members, network, requests, settings};
 use super::question::question;
 use crate::syntax::{Command, Statement};
 
-/// Reads the words after a command's name.
-pub(crate) type ParseFn<T> = fn(In<'_, '_>) -> ModalResult<T>;
+/// Parses the words after a command's name.
+pub(crate) type ParseFn<T> = fn(Input<'_, '_>) -> ModalResult<T>;
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Reader {
+pub(crate) enum FormParser {
     Command(ParseFn<Command>),
-    /// Needs a line of its own, and can't be a part of `repeat` or `at`.
+    /// A statement needs a line of its own, so it can't be part of `repeat` or `at`.
     Statement(ParseFn<Statement>),
 }
 
-/// A command: its documentation and its parser.
+/// A row in the table of commands, with the command's documentation and parser.
 #[derive(Clone, Copy, Debug)]
 pub struct Form {
-    /// Capitals are placeholders, and brackets mark optional parts.
+    /// A summary of the syntax, in which capitalized words are placeholders and brackets mark
+    /// optional parts.
     pub syntax: &'static str,
     pub help: &'static str,
     /// A valid line.
     pub example: &'static str,
-    pub(crate) reader: Reader,
+    pub(crate) parser: FormParser,
 }
 
 impl Form {
@@ -43,9 +44,9 @@ const fn form(
     syntax: &'static str,
     help: &'static str,
     example: &'static str,
-    read: ParseFn<Command>,
+    parse: ParseFn<Command>,
 ) -> Form {
-    Form { syntax, help, example, reader: Reader::Command(read) }
+    Form { syntax, help, example, parser: FormParser::Command(parse) }
 }
 
 /// The output of `help`: one line for each command.
@@ -61,36 +62,36 @@ pub const GRAMMAR: &[Form] = &[
         help: "starts a new Basic Raft cluster and runs elections and writes until its logs \
             contain these terms; use `-` for an empty log, and add `down` to kill a node",
         example: "logs 5 6 7 / 5 8 / 5 8",
-        reader: Reader::Statement(logs::logs),
+        parser: FormParser::Statement(logs::logs),
     },
     form(
         "set KEY VALUE [via NODE] [once] [&]",
         "writes a value; add `once` to stop the client from retrying, or `&` to continue without \
          waiting for the response",
         "set color blue via n2",
-        |input| requests::own(requests::set, input),
+        |input| requests::from_user(requests::set, input),
     ),
     form(
         "get KEY [from NODE] [linearizable|lease|leader|stale] [&]",
         "reads a key",
         "get color from n3 stale",
-        |input| requests::own(requests::get, input),
+        |input| requests::from_user(requests::get, input),
     ),
     form("delete KEY [via NODE] [once] [&]", "deletes a key", "delete color", |input| {
-        requests::own(requests::delete, input)
+        requests::from_user(requests::delete, input)
     }),
     form(
         "cas KEY OLD NEW [via NODE] [once] [&]",
         "sets a key to NEW, but only if its current value is OLD",
         "cas color blue green",
-        |input| requests::own(requests::cas, input),
+        |input| requests::from_user(requests::cas, input),
     ),
     form(
         "as CLIENT REQUEST",
         "sends a `set`, `get`, `delete`, or `cas` request as another client; clients are named c1 \
          to c100, and each has its own session",
         "as c2 set color blue",
-        requests::named,
+        requests::from_named_client,
     ),
     form(
         "curl [-X METHOD] URL",
@@ -248,7 +249,7 @@ pub const GRAMMAR: &[Form] = &[
         "drop MESSAGE NODE -> NODE | drop mNUMBER",
         "drops the oldest matching message, or the message with this number",
         "drop RequestVote n1 -> n3",
-        |input| network::mail(MessageAction::Drop, input),
+        |input| network::message_action(MessageAction::Drop, input),
     ),
     form(
         "delay MESSAGE NODE -> NODE TIME | delay mNUMBER TIME",
@@ -260,14 +261,14 @@ pub const GRAMMAR: &[Form] = &[
         "duplicate MESSAGE NODE -> NODE | duplicate mNUMBER",
         "sends a copy of a message",
         "duplicate AppendEntries n1 -> n3",
-        |input| network::mail(MessageAction::Duplicate, input),
+        |input| network::message_action(MessageAction::Duplicate, input),
     ),
     form(
         "deliver MESSAGE NODE -> NODE | deliver mNUMBER",
         "delivers a message now, or as soon as its sender finishes the disk write that the message \
          depends on",
         "deliver m17",
-        |input| network::mail(MessageAction::Deliver, input),
+        |input| network::message_action(MessageAction::Deliver, input),
     ),
     form(
         "chaos PERCENT | chaos off",
@@ -343,7 +344,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_example_is_a_correct_line_of_its_command() {
+    fn every_example_parses_and_uses_its_command() {
         for form in GRAMMAR {
             let parsed = crate::parse_statement(form.example);
             assert!(parsed.as_ref().is_ok_and(Option::is_some), "{}: {parsed:?}", form.example);
@@ -352,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn the_row_of_expect_names_all_that_is_counted() {
+    fn the_syntax_of_expect_lists_every_metric() {
         let expect = GRAMMAR.iter().find(|form| form.name() == "expect").unwrap();
         let (_, counted) = expect.syntax.split_once("| count ").unwrap();
         let names: Vec<&str> = Metric::TABLE.iter().map(|(name, _)| *name).collect();
@@ -368,14 +369,14 @@ mod tests {
     }
 
     #[test]
-    fn every_row_reads_prints_and_reads_the_same() {
+    fn every_example_action_survives_printing_and_parsing() {
         let read = |line: &str| crate::parse_command(line).ok().flatten();
-        let mut silent = Vec::new();
+        let mut without_action = Vec::new();
         for form in GRAMMAR {
             let statement = crate::parse_statement(form.example).unwrap().expect(form.example);
             let command = statement.into_commands().remove(0);
             let Some(action) = action(&command) else {
-                silent.push(form.name());
+                without_action.push(form.name());
                 continue;
             };
             let again = read(&action.to_string());
@@ -383,14 +384,14 @@ mod tests {
             assert_eq!(again, Some(expected), "`{action}`, from `{}`", form.example);
         }
         assert_eq!(
-            silent,
+            without_action,
             ["cluster", "logs", "curl", "raft", "wait", "expect", "repeat", "why", "help"],
             "these rows, in the table's order, are not one action"
         );
     }
 
     #[test]
-    fn every_name_stands_in_one_row() {
+    fn command_names_are_unique() {
         let names: std::collections::BTreeSet<&str> = GRAMMAR.iter().map(Form::name).collect();
         assert_eq!(names.len(), GRAMMAR.len());
     }

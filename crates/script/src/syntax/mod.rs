@@ -24,11 +24,12 @@ use self::parse::parse_script;
 use self::question::Question;
 use crate::http::Curl;
 
-/// A line of the language. The library has released [`Command`], which therefore can't grow.
+/// One line of a script. This type exists because [`Command`] is part of the library's released
+/// API, so it can't gain a variant for `logs`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Statement {
     Command(Command),
-    /// `logs`: a new cluster, and the history that leads to these logs.
+    /// A `logs` line, expanded into commands that start a new cluster and produce those logs.
     Logs(Vec<Command>),
 }
 
@@ -44,14 +45,14 @@ impl Statement {
 /// A command of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// Starts a new cluster with this behavior, or with the newest.
+    /// Starts a new cluster with the given simulation version, or with the newest one.
     Cluster(ClusterConfig, Option<Behavior>),
     /// An action on the cluster. A script waits for a request unless the line ends with `&`.
     Act { action: Action, background: bool },
-    /// Several actions, each checked after the one before. If one is refused, none is performed.
+    /// Several actions that are checked in order. If any is rejected, none of them is performed.
     Together(Vec<Action>),
-    /// A line of a recording: an action at a given time and event count. Requests are not waited
-    /// for.
+    /// A line from a recording, which performs an action at a given time and event count. The
+    /// script doesn't wait for a request's response.
     At { at: Time, events: Option<u64>, action: Action },
     /// A request to the store's HTTP interface.
     Curl(Curl),
@@ -59,11 +60,11 @@ pub enum Command {
     Wait(Wait),
     /// Checks the current state.
     Expect(Expect),
-    /// Commands that are done several times.
+    /// Runs a sequence of commands several times.
     Repeat(Repeat),
     /// A command with `leader` or `all`, which is resolved to nodes when it runs.
     Unresolved(UnresolvedCommand),
-    /// Asks for the causes of a node's state.
+    /// Asks how a node reached its current state.
     Why(Question),
     /// Lists the commands.
     Help,
@@ -77,13 +78,13 @@ pub struct Repeat {
 }
 
 impl Repeat {
-    /// Whether the library's `parse_line` made it from a line `logs`. No other repetition starts a
-    /// cluster.
+    /// Whether this stands for a `logs` line, which the library's `parse_line` returns as a single
+    /// repetition. A real `repeat` can't start a cluster, so the two can't be confused.
     pub fn is_logs(&self) -> bool {
         self.times == 1 && matches!(self.commands[..], [Command::Cluster(..), _, ..])
     }
 
-    /// The commands in the order in which they are done.
+    /// Iterates over the commands of every repetition, in the order that they run.
     pub fn all(&self) -> impl Iterator<Item = &Command> {
         std::iter::repeat_n(&self.commands, self.times).flatten()
     }
@@ -198,11 +199,11 @@ pub enum Expect {
 /// The role of a node, or the state of its process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeCondition {
-    /// The node believes that it leads, even if another leads a higher term.
+    /// The node believes that it's the leader, even if there's another leader with a higher term.
     Leads,
     /// The node is a follower or a learner.
     Follows,
-    /// The node has started an election; asking for pre-votes does not count.
+    /// The node has started an election. Asking for pre-votes doesn't count.
     Candidate,
     /// Its process has ended.
     Down,
@@ -227,23 +228,23 @@ pub enum Scope {
     All,
 }
 
-/// The answer that a script expects.
+/// The response that `expect answer` checks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExpectedAnswer {
     /// The write or change succeeded.
     Ok,
     /// There is no such key.
     NotFound,
-    /// Compare and set found another value.
+    /// A compare-and-set found a different value.
     Mismatch,
-    /// No answer came in time.
+    /// No response arrived in time.
     None,
     /// A read returned this value.
     Value(Value),
 }
 
 impl Command {
-    /// Whether it gives nodes a program.
+    /// Whether this is a `program` command, or a `repeat` that contains one.
     pub fn is_program(&self) -> bool {
         match self {
             Self::Act { action, .. } | Self::At { action, .. } => {
@@ -256,7 +257,7 @@ impl Command {
     }
 }
 
-/// Whether a script gives nodes a program.
+/// Whether a script contains a `program` command. Returns `false` if it doesn't parse.
 pub fn has_program(script: &str) -> bool {
     parse_script(script).unwrap_or_default().iter().any(|(_, command)| command.is_program())
 }

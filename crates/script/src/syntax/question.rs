@@ -1,4 +1,4 @@
-//! The questions *why?* that the console and the page's buttons can ask.
+//! The questions that you can ask with the `why` command or with the app's buttons.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
 use super::parse::values::{index, key, node};
-use super::parse::words::{In, bare, expected, skip_space};
+use super::parse::words::{Input, bare_word, expected, skip_space};
 
 /// A fact whose causes can be explained.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +30,8 @@ pub enum Question {
 }
 
 impl Question {
-    /// The number of the node in question; `None` for a question about the whole cluster.
+    /// The number of the node that the question is about, or `None` if it's about the whole
+    /// cluster.
     pub fn node(&self) -> Option<u32> {
         match self {
             Self::Term(node)
@@ -45,7 +46,7 @@ impl Question {
     }
 }
 
-/// `n2's term`.
+/// Names the subject of the question, such as `n2's term`.
 impl fmt::Display for Question {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -61,12 +62,13 @@ impl fmt::Display for Question {
     }
 }
 
-/// Reads the words after `why`.
-pub(crate) fn question(input: In<'_, '_>) -> ModalResult<Question> {
+/// Parses the words after `why`.
+pub(crate) fn question(input: Input<'_, '_>) -> ModalResult<Question> {
     let id = node(input)?.0;
+
     skip_space(input);
     let start = input.checkpoint();
-    Ok(match bare(input).unwrap_or_default() {
+    Ok(match bare_word(input).unwrap_or_default() {
         "term" => Question::Term(id),
         "vote" => Question::Vote(id),
         "role" => Question::Role(id),

@@ -1,31 +1,40 @@
-//! Parses `logs`, which is short for a new cluster and the history that leads to these logs.
+//! Parses `logs`, which is shorthand for a script that starts a cluster and produces those logs.
 
 use kvorum_board::{Board, migrate};
 use winnow::prelude::ModalResult;
 
-use super::words::{In, expected, skip_space};
+use super::words::{Input, expected, skip_space};
 use crate::syntax::Statement;
 use crate::syntax::parse::parse_script;
 
-/// The expected input after `logs`. [`problem`] has the details.
+/// Describes what must follow `logs`. [`problem`] explains what's wrong with a particular line.
 pub(crate) const REACHABLE_LOGS: &str = "logs that Raft can produce, such as 5 6 7 / 5 8 / 5 8";
 
-pub(crate) fn logs(input: In<'_, '_>) -> ModalResult<Statement> {
+/// Parses the rest of the line as a list of logs, and expands it into commands that produce them.
+pub(crate) fn logs(input: Input<'_, '_>) -> ModalResult<Statement> {
     skip_space(input);
-    let script = script(input.input).ok().and_then(|script| parse_script(&script).ok());
-    let commands = script.ok_or_else(|| expected(input, REACHABLE_LOGS))?;
+    let script = script_for_logs(input.input).ok();
+    let Some(numbered_commands) = script.and_then(|script| parse_script(&script).ok()) else {
+        return Err(expected(input, REACHABLE_LOGS));
+    };
+
+    // The logs take up the rest of the line.
     input.input = &input.input[input.input.len()..];
-    let commands = commands.into_iter().map(|(_, command)| command).collect();
+
+    let commands = numbered_commands.into_iter().map(|(_, command)| command).collect();
     Ok(Statement::Logs(commands))
 }
 
-/// Why the rest of a line is refused.
-pub(crate) fn problem(rest: &str) -> Option<String> {
-    script(rest).err()
+/// Explains why the text after `logs` is rejected, or returns `None` if it's valid.
+pub(crate) fn problem(arguments: &str) -> Option<String> {
+    script_for_logs(arguments).err()
 }
 
-fn script(rest: &str) -> Result<String, String> {
-    let text = rest.split('#').next().unwrap_or_default();
-    let explanation = Board::parse(&migrate(text)).map_err(|mistake| mistake.sentence)?.explain();
+/// Returns a script that produces the logs in `arguments`, or the reason that there isn't one.
+fn script_for_logs(arguments: &str) -> Result<String, String> {
+    let without_comment = arguments.split('#').next().unwrap_or_default();
+    let board = Board::parse(&migrate(without_comment)).map_err(|mistake| mistake.sentence)?;
+
+    let explanation = board.explain();
     explanation.story().map(|story| story.text).ok_or_else(|| explanation.reason())
 }

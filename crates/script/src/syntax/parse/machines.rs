@@ -1,76 +1,81 @@
-//! Parses actions on a single machine: its process, disk, clock and processor.
+//! Parses the commands that act on a machine: its process, disk, clock, or CPU.
 
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, ClockChange, DiskState, Status};
 use winnow::prelude::ModalResult;
 
-use super::members::nodes;
-use super::values::{duration, node, offset, rate};
-use super::words::{In, at_end, expected, name, optional, skip_space};
-use super::{act, act_all};
+use super::values::{duration, node, node_list, offset, rate};
+use super::words::{Input, at_end, choice, expected, skip_keyword, skip_space};
+use super::{action_command, combined_command};
 use crate::syntax::Command;
-use crate::syntax::aliases::all;
+use crate::syntax::aliases::all_alias;
 
 /// Parses an action whose only argument is a node.
-pub(crate) fn on_node(action: fn(NodeId) -> Action, input: In<'_, '_>) -> ModalResult<Command> {
-    node(input).map(action).map(act)
+pub(crate) fn on_node(action: fn(NodeId) -> Action, input: Input<'_, '_>) -> ModalResult<Command> {
+    node(input).map(action).map(action_command)
 }
 
-/// Parses an action on one or more nodes, or on `all` that it applies to. The command's name is for
-/// the error if there are none.
+/// Parses a list of nodes, and creates an action for each one. `all` stands for the nodes whose
+/// status passes `applies_to`. If there are none, the error mentions `command_name`.
 pub(crate) fn on_nodes(
-    command: &'static str,
+    command_name: &'static str,
     action: fn(NodeId) -> Action,
     applies_to: fn(Status) -> bool,
-    input: In<'_, '_>,
+    input: Input<'_, '_>,
 ) -> ModalResult<Command> {
-    let nodes = several(command, "a node such as n1", applies_to, input)?;
-    Ok(act_all(nodes.into_iter().map(action).collect()))
+    let nodes = nodes_or_all(command_name, "a node such as n1", applies_to, input)?;
+    Ok(combined_command(nodes.into_iter().map(action).collect()))
 }
 
-pub(crate) fn kill(input: In<'_, '_>) -> ModalResult<Command> {
-    let next = "a node such as n1, or `torn`";
-    let nodes = several("kill", next, |status| status != Status::Down, input)?;
-    let action = if optional(input, "torn") { Action::KillTorn } else { Action::Kill };
-    Ok(act_all(nodes.into_iter().map(action).collect()))
+/// Parses `kill NODE...|all [torn]`.
+pub(crate) fn kill(input: Input<'_, '_>) -> ModalResult<Command> {
+    let next_description = "a node such as n1, or `torn`";
+    let nodes = nodes_or_all("kill", next_description, |status| status != Status::Down, input)?;
+    let action = if skip_keyword(input, "torn") { Action::KillTorn } else { Action::Kill };
+    Ok(combined_command(nodes.into_iter().map(action).collect()))
 }
 
-/// Parses a command's nodes; `next` describes the expected input after the first.
-fn several(
-    command: &'static str,
-    next: &'static str,
+/// Parses a list of nodes or the alias `all`. `next_description` says what's expected after the
+/// first node.
+fn nodes_or_all(
+    command_name: &'static str,
+    next_description: &'static str,
     applies_to: fn(Status) -> bool,
-    input: In<'_, '_>,
+    input: Input<'_, '_>,
 ) -> ModalResult<Vec<NodeId>> {
-    let first = "a node such as n1, or `all`";
-    all(input, command, applies_to).unwrap_or_else(|| nodes(input, first, next))
+    let first_description = "a node such as n1, or `all`";
+    all_alias(input, command_name, applies_to)
+        .unwrap_or_else(|| node_list(input, first_description, next_description))
 }
 
-pub(crate) fn disk(input: In<'_, '_>) -> ModalResult<Command> {
+/// Parses `disk NODE fsync TIME` or `disk NODE STATE`.
+pub(crate) fn disk(input: Input<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
-    if optional(input, "fsync") {
-        return Ok(act(Action::Disk { node, fsync: duration(input)? }));
+    if skip_keyword(input, "fsync") {
+        return Ok(action_command(Action::Disk { node, fsync: duration(input)? }));
     }
-    let what = "`fsync` and a time such as 40ms, `full`, `failing`, `lies` or `ok`";
+
+    let description = "`fsync` and a time such as 40ms, `full`, `failing`, `lies` or `ok`";
     let states = DiskState::ALL.into_iter().map(|state| (state.name(), state));
-    Ok(act(Action::SetDisk { node, state: name(input, what, states)? }))
+    Ok(action_command(Action::SetDisk { node, state: choice(input, description, states)? }))
 }
 
-pub(crate) fn clock(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn clock(input: Input<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
-    Ok(act(Action::Clock { node, change: clock_change(input)? }))
+    Ok(action_command(Action::Clock { node, change: clock_change(input)? }))
 }
 
-pub(crate) fn cpu(input: In<'_, '_>) -> ModalResult<Command> {
-    Ok(act(Action::Cpu { node: node(input)?, takes: duration(input)? }))
+pub(crate) fn cpu(input: Input<'_, '_>) -> ModalResult<Command> {
+    Ok(action_command(Action::Cpu { node: node(input)?, takes: duration(input)? }))
 }
 
-fn clock_change(input: In<'_, '_>) -> ModalResult<ClockChange> {
+/// Parses `rate` and `offset` in either order. At least one is required, and neither may repeat.
+fn clock_change(input: Input<'_, '_>) -> ModalResult<ClockChange> {
     let mut change = ClockChange::default();
     loop {
-        if change.rate.is_none() && optional(input, "rate") {
+        if change.rate.is_none() && skip_keyword(input, "rate") {
             change.rate = Some(rate(input)?);
-        } else if change.offset.is_none() && optional(input, "offset") {
+        } else if change.offset.is_none() && skip_keyword(input, "offset") {
             change.offset = Some(offset(input)?);
         } else if change == ClockChange::default() || !at_end(input) {
             skip_space(input);

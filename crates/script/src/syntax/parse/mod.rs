@@ -1,8 +1,9 @@
-//! The parser of the script language. Errors give the column and what was expected there.
+//! The parser for the script language. Errors give the column and what was expected there.
 //!
-//! `winnow` splits a line into words. The first word selects a row of the table in
-//! `syntax/grammar.rs`, whose function parses the rest. Those functions are in this folder, grouped
-//! by subject.
+//! The first word of a line selects a row of the table in `syntax/grammar.rs`, and that row's
+//! function parses the rest. Those functions are in this folder, grouped by subject, and most are
+//! named after their command. They're built from the `winnow` parsers in `words.rs` and
+//! `values.rs`.
 
 pub(crate) mod expectation;
 pub(crate) mod logs;
@@ -23,43 +24,46 @@ use winnow::stream::Stream;
 
 use super::aliases::{Aliases, UnresolvedCommand};
 use super::error::Mistake;
-use super::grammar::{GRAMMAR, ParseFn, Reader};
+use super::grammar::{FormParser, GRAMMAR, ParseFn};
 use crate::syntax::{Command, Statement};
 use values::{duration, number};
 use words::{
-    In, ParserState, Words, at_end, bare, clause, expected, one_of, optional, skip_space, word,
+    Input, ParserState, Words, at_end, bare_word, expected, optional_clause, skip_keyword,
+    skip_space, with_allowed_words, word,
 };
 
-/// Parses a line; `None` for an empty line or a comment. An error names the column of the first
-/// wrong word and what was expected there; its line number is 1.
+/// Parses one line, or returns `None` if it's blank or a comment. An error gives the column of the
+/// first wrong word, and its line number is always 1.
 pub fn parse_statement(line: &str) -> Result<Option<Statement>, Mistake> {
-    let parsed = line_of_statement.parse(words_of(line));
+    let parsed = statement_line.parse(words_of(line));
     parsed.map_err(|error| Mistake::at(line, error.offset(), error.inner()))
 }
 
-/// Parses a line where only a single command is allowed.
+/// Parses one line like [`parse_statement`], but rejects `logs`, which expands to many commands.
 pub fn parse_command(line: &str) -> Result<Option<Command>, Mistake> {
-    let parsed = line_of_command.parse(words_of(line));
+    let parsed = command_line.parse(words_of(line));
     parsed.map_err(|error| Mistake::at(line, error.offset(), error.inner()))
 }
 
-/// Parses a line that Kvorum wrote into a recording.
+/// Parses a line that Kvorum wrote into a recording. Unlike in a typed line, single quotes are
+/// ordinary characters, and `\t` is an escape even in text that looks like a Windows path.
 pub fn parse_recorded(line: &str) -> Option<Command> {
     let state = ParserState { is_recorded: true, ..ParserState::default() };
-    line_of_command.parse(Words { input: line, state }).ok().flatten()
+    command_line.parse(Words { input: line, state }).ok().flatten()
 }
 
-/// Whether a line parses as a statement.
-pub(crate) fn reads(line: &str) -> bool {
-    line_of_statement.parse(words_of(line)).is_ok_and(|statement| statement.is_some())
+/// Whether `line` holds a valid statement. This builds no [`Mistake`], so it can be used to check
+/// the corrections that one suggests.
+pub(crate) fn is_valid_statement(line: &str) -> bool {
+    statement_line.parse(words_of(line)).is_ok_and(|statement| statement.is_some())
 }
 
 fn words_of(line: &str) -> Words<'_> {
     Words { input: line, state: ParserState::default() }
 }
 
-/// Parses a script into commands with their line numbers. Fails at the first line that does not
-/// parse. A line `logs` becomes many commands, the first of which starts a cluster.
+/// Parses a script into commands with their line numbers, stopping at the first syntax error. A
+/// `logs` line expands to many commands, the first of which starts a cluster.
 pub fn parse_script(text: &str) -> Result<Vec<(usize, Command)>, Mistake> {
     let mut commands = Vec::new();
     for numbered in statements(text) {
@@ -69,7 +73,7 @@ pub fn parse_script(text: &str) -> Result<Vec<(usize, Command)>, Mistake> {
     Ok(commands)
 }
 
-/// The statements of a script with their line numbers.
+/// Iterates over a script's statements and their line numbers, skipping blank lines and comments.
 pub(crate) fn statements(text: &str) -> impl Iterator<Item = Result<(usize, Statement), Mistake>> {
     (1..).zip(text.lines()).filter_map(|(line, text)| match parse_statement(text) {
         Ok(statement) => Some(Ok((line, statement?))),
@@ -80,129 +84,157 @@ pub(crate) fn statements(text: &str) -> impl Iterator<Item = Result<(usize, Stat
 /// Prompts and bullets that come along when a line is copied from a console or a list.
 const PROMPTS: [&str; 8] = ["> ", "› ", "❯ ", "$ ", "% ", "kvorum> ", "- ", "• "];
 
-fn line_of_statement(input: In<'_, '_>) -> ModalResult<Option<Statement>> {
-    line(input, statement)
+fn statement_line(input: Input<'_, '_>) -> ModalResult<Option<Statement>> {
+    whole_line(input, statement)
 }
 
-fn line_of_command(input: In<'_, '_>) -> ModalResult<Option<Command>> {
-    line(input, command)
+fn command_line(input: Input<'_, '_>) -> ModalResult<Option<Command>> {
+    whole_line(input, command)
 }
 
-fn line<T>(input: In<'_, '_>, content: ParseFn<T>) -> ModalResult<Option<T>> {
+/// Parses a line with `parse_content`, after which only a comment may follow. Returns `None` if the
+/// line has no content.
+fn whole_line<T>(input: Input<'_, '_>, parse_content: ParseFn<T>) -> ModalResult<Option<T>> {
     skip_space(input);
-    let prompt = PROMPTS.iter().find_map(|prompt| input.input.strip_prefix(prompt));
-    input.input = prompt.unwrap_or(input.input);
-    // Text copied from a chat has backticks around it. A bare code fence, with or without a
-    // language, is an empty line.
-    if let Some(inside) = input.input.strip_prefix('`') {
-        let inside = inside.trim_end().trim_matches('`').trim();
-        let is_fence = input.input.starts_with("```") && !inside.contains(char::is_whitespace);
-        input.input = if is_fence { "" } else { inside };
-    }
+    input.input = strip_backticks(strip_prompt(input.input));
     if at_end(input) {
         input.finish();
         return Ok(None);
     }
-    let content = content(input)?;
+
+    let content = parse_content(input)?;
+
     skip_space(input);
     if !at_end(input) {
         return Err(expected(input, "the end of the line"));
     }
+    // Consume any comment, because `winnow` treats leftover input as an error.
     input.finish();
     Ok(Some(content))
 }
 
-fn statement(input: In<'_, '_>) -> ModalResult<Statement> {
+fn strip_prompt(line: &str) -> &str {
+    PROMPTS.iter().find_map(|prompt| line.strip_prefix(prompt)).unwrap_or(line)
+}
+
+/// Removes the backticks around a line that was copied from a chat. A code fence, with or without a
+/// language, becomes an empty line.
+fn strip_backticks(line: &str) -> &str {
+    let Some(rest) = line.strip_prefix('`') else { return line };
+    let inside = rest.trim_end().trim_matches('`').trim();
+    let is_fence = line.starts_with("```") && !inside.contains(char::is_whitespace);
+    if is_fence { "" } else { inside }
+}
+
+/// Parses a command or a `logs` statement.
+fn statement(input: Input<'_, '_>) -> ModalResult<Statement> {
     skip_space(input);
     let text = input.input;
-    match first_word(input)? {
-        Reader::Command(read) => rest_of_command(input, text, read).map(Statement::Command),
-        Reader::Statement(read) => read(input),
+    match command_name(input)? {
+        FormParser::Command(parse) => command_arguments(input, text, parse).map(Statement::Command),
+        FormParser::Statement(parse) => parse(input),
     }
 }
 
-/// The words of a command, up to the end of the line or, in braces, of the command.
-pub(crate) fn command(input: In<'_, '_>) -> ModalResult<Command> {
+/// Parses a single command, and rejects statements that need a line of their own.
+pub(crate) fn command(input: Input<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let text = input.input;
-    match first_word(input)? {
-        Reader::Command(read) => rest_of_command(input, text, read),
-        Reader::Statement(_) => Err(expected(input, "this command to be on its own line")),
+    match command_name(input)? {
+        FormParser::Command(parse) => command_arguments(input, text, parse),
+        FormParser::Statement(_) => Err(expected(input, "this command to be on its own line")),
     }
 }
 
-/// Takes a command's name, and returns the reader of its other words.
-fn first_word(input: In<'_, '_>) -> ModalResult<Reader> {
+/// Consumes a command's name and returns the parser for its arguments.
+fn command_name(input: Input<'_, '_>) -> ModalResult<FormParser> {
     let start = input.checkpoint();
-    let name = bare(input).unwrap_or_default();
+    let name = bare_word(input).unwrap_or_default();
     let Some(form) = GRAMMAR.iter().find(|form| form.name() == name) else {
         input.reset(&start);
         let error = expected(input, "a command (see `help` for a list)");
-        return Err(one_of(input, error, GRAMMAR.iter().map(|form| form.name())));
+        return Err(with_allowed_words(input, error, GRAMMAR.iter().map(|form| form.name())));
     };
-    Ok(form.reader)
+    Ok(form.parser)
 }
 
-/// `text` begins with the command's name.
-fn rest_of_command(input: In<'_, '_>, text: &str, read: ParseFn<Command>) -> ModalResult<Command> {
-    let command = read(input)?;
-    let taken = &text[..text.len() - input.input.len()];
-    let has_alias = std::mem::take(&mut input.state.has_alias);
-    Ok(if has_alias { Command::Unresolved(UnresolvedCommand::new(taken)) } else { command })
+/// Parses the words after a command's name. If the command depends on the state of the cluster,
+/// this returns its text instead, to be parsed again when it runs. `text` is the input from the
+/// command's name on.
+fn command_arguments(
+    input: Input<'_, '_>,
+    text: &str,
+    parse: ParseFn<Command>,
+) -> ModalResult<Command> {
+    let command = parse(input)?;
+
+    // Clear the flag, so that each command in a `repeat` is resolved separately.
+    if std::mem::take(&mut input.state.needs_resolving) {
+        let command_text = &text[..text.len() - input.input.len()];
+        return Ok(Command::Unresolved(UnresolvedCommand::new(command_text)));
+    }
+    Ok(command)
 }
 
-/// A command for an action that takes effect at once.
-fn act(action: Action) -> Command {
+/// Creates the command for an action that takes effect immediately.
+fn action_command(action: Action) -> Command {
     Command::Act { action, background: false }
 }
 
-/// The command for several actions, which are undone together.
-fn act_all(mut actions: Vec<Action>) -> Command {
+/// Creates a command that performs either all of the actions or none of them.
+fn combined_command(mut actions: Vec<Action>) -> Command {
     match actions.len() {
-        1 => act(actions.swap_remove(0)),
+        1 => action_command(actions.swap_remove(0)),
         _ => Command::Together(actions),
     }
 }
 
-/// A command for an action that takes time: a script waits for it unless the line ends in `&`.
-fn in_background(input: In<'_, '_>, action: Action) -> Command {
-    Command::Act { action, background: optional(input, "&") }
+/// Creates the command for an action that takes time. A script waits for it unless `&` comes next.
+fn maybe_in_background(input: Input<'_, '_>, action: Action) -> Command {
+    Command::Act { action, background: skip_keyword(input, "&") }
 }
 
-/// The expected input after `behavior`. Only newer versions write other numbers.
+/// Describes what must follow `behavior`. Only a newer release would write an unknown version.
 pub const KNOWN_BEHAVIOR: &str =
     "a simulation version that this release of Kvorum supports (you may need to upgrade)";
 
-pub(crate) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {
+/// Parses `cluster SIZE [seed NUMBER] [behavior VERSION]`.
+pub(crate) fn cluster(input: Input<'_, '_>) -> ModalResult<Command> {
     let nodes = word(input, "a cluster size from 1 to 51", |text| {
         let size: u32 = text.parse().ok()?;
         (1..=u32::try_from(MAX_NODES).ok()?).contains(&size).then_some(size)
     })?;
-    let seed = clause(input, "seed", number)?.unwrap_or(1);
-    let known = |text: &str| Behavior::numbered(text.parse().ok()?).ok();
-    let behavior =
-        optional(input, "behavior").then(|| word(input, KNOWN_BEHAVIOR, known)).transpose()?;
+    let seed = optional_clause(input, "seed", number)?.unwrap_or(1);
+    let behavior = optional_clause(input, "behavior", |input| {
+        word(input, KNOWN_BEHAVIOR, |text| Behavior::numbered(text.parse().ok()?).ok())
+    })?;
     Ok(Command::Cluster(ClusterConfig { nodes, seed }, behavior))
 }
 
-pub(crate) fn at(input: In<'_, '_>) -> ModalResult<Command> {
+/// Parses `at TIME [EVENTS] COMMAND`, where the command must be a single action.
+pub(crate) fn at(input: Input<'_, '_>) -> ModalResult<Command> {
     let at = Time::ZERO + duration(input)?;
+
     skip_space(input);
-    let counts = input.starts_with(|c: char| c.is_ascii_digit());
-    let events = if counts { Some(number(input)?) } else { None };
+    let has_event_count = input.starts_with(|c: char| c.is_ascii_digit());
+    let events = if has_event_count { Some(number(input)?) } else { None };
+
+    // A recorded line must not depend on which node is the leader, so aliases are rejected.
+    let outer_aliases = std::mem::replace(&mut input.state.aliases, Aliases::Rejected);
+    let was_recorded = std::mem::replace(&mut input.state.is_recorded, true);
+
     skip_space(input);
-    let start = input.checkpoint();
-    // A recorded line must not depend on which node leads, so aliases are refused.
-    let aliases = std::mem::replace(&mut input.state.aliases, Aliases::Refused);
-    let is_recorded = std::mem::replace(&mut input.state.is_recorded, true);
+    let action_start = input.checkpoint();
     // A nested `at` is never an action. Reject it without recursing, however deep the nesting.
     if !input.starts_with("at ")
         && let Command::Act { action, background: false } = command(input)?
     {
-        (input.state.aliases, input.state.is_recorded) = (aliases, is_recorded);
+        input.state.aliases = outer_aliases;
+        input.state.is_recorded = was_recorded;
         return Ok(Command::At { at, events, action });
     }
-    input.reset(&start);
+
+    input.reset(&action_start);
     Err(expected(input, "an event count or an action such as `kill n1`"))
 }
 

@@ -1,4 +1,4 @@
-//! Parses clients' requests: the four operations on a key, also with `as CLIENT`, and `curl`.
+//! Parses client requests: `set`, `get`, `delete`, `cas`, `as CLIENT`, and `curl`.
 
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{NodeId, store};
@@ -6,96 +6,108 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
-use super::in_background;
+use super::maybe_in_background;
 use super::values::{client, key, node, value};
-use super::words::{In, clause, expected, name, optional, skip_space, word};
+use super::words::{Input, choice, expected, optional_clause, skip_keyword, skip_space, word};
 use crate::http::{Curl, CurlAnswer, Route, parse_url};
 use crate::syntax::Command;
-use crate::syntax::aliases::Aliases;
 
-/// An operation, and the node to send it to, if one is named.
-pub(crate) type ParsedRequest = (Operation, Option<NodeId>);
+pub(crate) struct ParsedRequest {
+    operation: Operation,
+    /// The node to send the request to, if the line names one.
+    via: Option<NodeId>,
+}
 
-/// Reads what comes after a request's name.
-pub(crate) type RequestParser = fn(In<'_, '_>) -> ModalResult<ParsedRequest>;
+/// Parses the words after a request's name, up to any `once` or `&`.
+pub(crate) type RequestParser = fn(Input<'_, '_>) -> ModalResult<ParsedRequest>;
 
-/// The requests about a key, which are all that a named client can send.
+/// The requests that operate on a key. A named client can send only these.
 pub(crate) const KEY_REQUESTS: [(&str, RequestParser); 4] =
     [("set", set), ("get", get), ("delete", delete), ("cas", cas)];
 
-/// The expected input in place of a named client's `once`.
+/// Describes what was expected when a named client's request has `once`.
 pub(crate) const WITHOUT_ONCE: &str =
     "the end of the line (named clients always retry, so remove either `as CLIENT` or `once`)";
 
-/// A request of the user's own client.
-pub(crate) fn own(parser: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
+/// Parses a request from the user's own client.
+pub(crate) fn from_user(parser: RequestParser, input: Input<'_, '_>) -> ModalResult<Command> {
     request(ClientId::YOU, parser, input)
 }
 
-/// A request of a named client.
-pub(crate) fn named(input: In<'_, '_>) -> ModalResult<Command> {
+/// Parses `as CLIENT REQUEST`.
+pub(crate) fn from_named_client(input: Input<'_, '_>) -> ModalResult<Command> {
     let client = client(input)?;
-    let parser = name(input, "`set`, `get`, `delete` or `cas`", KEY_REQUESTS)?;
+    let parser = choice(input, "`set`, `get`, `delete` or `cas`", KEY_REQUESTS)?;
     request(client, parser, input)
 }
 
-fn request(client: ClientId, parser: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
-    let (operation, via) = parser(input)?;
-    let start = input.checkpoint();
-    let is_once = matches!(operation, Operation::Write(_)) && optional(input, "once");
+/// Parses a request from `client`, including any `once` or `&` at its end.
+fn request(client: ClientId, parser: RequestParser, input: Input<'_, '_>) -> ModalResult<Command> {
+    let ParsedRequest { operation, via } = parser(input)?;
+
+    let before_once = input.checkpoint();
+    let is_once = matches!(operation, Operation::Write(_)) && skip_keyword(input, "once");
     if is_once && client != ClientId::YOU {
-        input.reset(&start);
+        input.reset(&before_once);
         skip_space(input);
         return Err(expected(input, WITHOUT_ONCE));
     }
+
+    // A separate client, which never retries, sends the writes that have `once`.
     let client = if is_once { ClientId::ONCE } else { client };
-    Ok(in_background(input, Action::Request { client, operation, via }))
+    Ok(maybe_in_background(input, Action::Request { client, operation, via }))
 }
 
-pub(crate) fn set(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
-    let (key, value) = (key(input)?, value(input)?);
-    write(input, store::Command::Set { key, value })
-}
-
-pub(crate) fn get(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
+pub(crate) fn set(input: Input<'_, '_>) -> ModalResult<ParsedRequest> {
     let key = key(input)?;
-    let from = clause(input, "from", node)?;
-    let named = Consistency::ALL.into_iter().find(|mode| optional(input, mode.name()));
-    Ok((Operation::Read { key, consistency: named.unwrap_or_default() }, from))
+    let value = value(input)?;
+    write_request(input, store::Command::Set { key, value })
 }
 
-pub(crate) fn delete(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
+pub(crate) fn get(input: Input<'_, '_>) -> ModalResult<ParsedRequest> {
     let key = key(input)?;
-    write(input, store::Command::Delete { key })
+    let via = optional_clause(input, "from", node)?;
+    let mode = Consistency::ALL.into_iter().find(|mode| skip_keyword(input, mode.name()));
+    let operation = Operation::Read { key, consistency: mode.unwrap_or_default() };
+    Ok(ParsedRequest { operation, via })
 }
 
-pub(crate) fn cas(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
+pub(crate) fn delete(input: Input<'_, '_>) -> ModalResult<ParsedRequest> {
     let key = key(input)?;
-    let (old, new) = (value(input)?, value(input)?);
-    write(input, store::Command::Cas { key, old, new })
+    write_request(input, store::Command::Delete { key })
 }
 
-fn write(input: In<'_, '_>, command: store::Command) -> ModalResult<ParsedRequest> {
-    Ok((Operation::Write(command), clause(input, "via", node)?))
+pub(crate) fn cas(input: Input<'_, '_>) -> ModalResult<ParsedRequest> {
+    let key = key(input)?;
+    let old = value(input)?;
+    let new = value(input)?;
+    write_request(input, store::Command::Cas { key, old, new })
 }
 
-pub(crate) fn curl(input: In<'_, '_>) -> ModalResult<Command> {
+/// Parses the optional `via NODE` after a write, and builds the request.
+fn write_request(input: Input<'_, '_>, command: store::Command) -> ModalResult<ParsedRequest> {
+    let via = optional_clause(input, "via", node)?;
+    Ok(ParsedRequest { operation: Operation::Write(command), via })
+}
+
+/// Parses `curl [-X METHOD] URL`.
+pub(crate) fn curl(input: Input<'_, '_>) -> ModalResult<Command> {
     let route = route(input)?;
-    // These depend on the cluster at the instant when the line runs, as an alias does.
-    let needs_cluster = matches!(route, Ok(Route::AddNode | Route::List(_)));
-    input.state.has_alias |= needs_cluster && matches!(input.state.aliases, Aliases::Unknown);
+
+    // Like an alias, these routes depend on the state of the cluster when the line runs.
+    if matches!(route, Ok(Route::AddNode | Route::List(_))) {
+        input.state.defer_until_run();
+    }
     Ok(Command::Curl(Curl::of(route, None)))
 }
 
-/// The words after `curl`.
-pub(crate) fn route(input: In<'_, '_>) -> ModalResult<Result<Route, CurlAnswer>> {
-    let method = clause(input, "-X", |input| {
-        name(
-            input,
-            "`GET`, `POST` or `DELETE`",
-            ["GET", "POST", "DELETE"].map(|method| (method, method)),
-        )
+/// Parses the words after `curl`. A request that the store would reject isn't a syntax error, so
+/// the inner `Err` holds the response to it.
+pub(crate) fn route(input: Input<'_, '_>) -> ModalResult<Result<Route, CurlAnswer>> {
+    let method = optional_clause(input, "-X", |input| {
+        let methods = ["GET", "POST", "DELETE"].map(|method| (method, method));
+        choice(input, "`GET`, `POST` or `DELETE`", methods)
     })?;
-    let what = "a URL such as \"http://localhost:8080/get?key=color\"";
-    word(input, what, |url| parse_url(method.unwrap_or("GET"), url))
+    let description = "a URL such as \"http://localhost:8080/get?key=color\"";
+    word(input, description, |url| parse_url(method.unwrap_or("GET"), url))
 }

@@ -11,7 +11,7 @@ fn mistake(line: &str) -> String {
 }
 
 #[test]
-fn nothing_and_comments_say_nothing() {
+fn blank_lines_and_comments_are_ignored() {
     for line in ["", "   ", "# a comment", "  # another"] {
         assert_eq!(parse_command(line), Ok(None));
     }
@@ -49,7 +49,7 @@ const FORMS: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn a_line_is_read_as_people_write_it() {
+fn pasted_and_typographic_forms_parse_like_plain_ones() {
     for (line, plain) in FORMS {
         let read = |line| parse_command(line).unwrap_or_else(|why| panic!("{line}: {why}"));
         assert_eq!(read(line), read(plain), "{line}");
@@ -63,7 +63,7 @@ fn a_line_is_read_as_people_write_it() {
 
 /// Values that resemble the lenient input forms are printed so that they parse back unchanged.
 #[test]
-fn whatever_is_stored_is_read_as_it_is_printed() {
+fn printed_values_parse_back_unchanged() {
     for text in [
         "C:\temp", "C:\"x", "C:\\temp", "C:\\a\"b", "'a'", "`a`", "“a”", "‘a’", "it's", "> a",
         "D:\n", "é:\t",
@@ -200,7 +200,7 @@ fn mistakes_name_the_column_and_what_was_expected() {
 }
 
 #[test]
-fn a_mistake_says_what_was_probably_meant() {
+fn mistakes_suggest_a_correction() {
     let meant = |line: &str| parse_command(line).unwrap_err().meant;
     let cases = [
         ("kil n2", "kill n2"),
@@ -231,7 +231,7 @@ fn a_mistake_says_what_was_probably_meant() {
 }
 
 #[test]
-fn several_things_are_one_command_and_single_actions() {
+fn several_nodes_or_links_expand_to_one_action_each() {
     let together = |line: &str| match parse_command(line) {
         Ok(Some(Command::Together(actions))) => actions.iter().map(ToString::to_string).collect(),
         other => vec![format!("{other:?}")],
@@ -246,7 +246,7 @@ fn several_things_are_one_command_and_single_actions() {
 }
 
 #[test]
-fn names_stand_where_a_node_can_and_only_there() {
+fn aliases_are_recognized_only_in_place_of_a_node() {
     let named = [
         "kill leader",
         "kill leader n2",
@@ -280,7 +280,7 @@ fn names_stand_where_a_node_can_and_only_there() {
 }
 
 #[test]
-fn names_stand_for_the_servers_of_the_instant() {
+fn aliases_resolve_to_the_current_nodes() {
     let mut runner = crate::Runner::default();
     runner.run_script("cluster 3 seed 1\ntimeout n2\nwait leader\nkill n3").unwrap();
     let resolve = |line: &str| match parse_command(line) {
@@ -366,13 +366,13 @@ fn a_wait_can_have_a_limit_of_its_own() {
 }
 
 #[test]
-fn a_script_names_the_line() {
+fn a_mistake_in_a_script_has_its_line_number() {
     let error = parse_script("cluster 3\n\n# fine\nkill\n").unwrap_err();
     assert_eq!((error.line, error.column), (4, 5));
 }
 
 #[test]
-fn actions_print_as_they_are_read() {
+fn actions_print_the_way_they_were_written() {
     let lines = [
         "add n6",
         "add n6 learner",
@@ -435,7 +435,7 @@ fn actions_print_as_they_are_read() {
 }
 
 #[test]
-fn times_are_exact_or_refused() {
+fn inexact_or_malformed_times_are_rejected() {
     assert_eq!(read_duration("1.5s"), Some(Duration::from_millis(1_500)));
     assert_eq!(read_duration("0.5us"), None);
     assert_eq!(read_duration("5"), None);

@@ -1,4 +1,6 @@
-//! Parses single values: nodes, numbers, times and probabilities.
+//! Parses the values that commands take, such as nodes, numbers, times, and percentages.
+//!
+//! The `read_` functions convert text that has already been split off. The others consume input.
 
 use std::str::FromStr;
 
@@ -9,44 +11,81 @@ use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::cluster::{Offset, Rate};
 use winnow::prelude::ModalResult;
 
-use super::words::{In, measured, word};
-use crate::syntax::aliases::leader;
+use super::words::{Input, at_end, next_is_any_of, quantity, word};
+use crate::syntax::aliases::leader_alias;
 
-pub(crate) fn node(input: In<'_, '_>) -> ModalResult<NodeId> {
-    node_or(input, "a node such as n1")
+/// The keywords that end a list of nodes.
+const AFTER_NODE_LIST: [&str; 5] = ["&", "via", "on", "for", "torn"];
+
+/// The longest time that a script can specify, which is one day.
+const MAX_DURATION_MICROS: u64 = 86_400_000_000;
+
+const MAX_FRACTION_DIGITS: usize = 9;
+const PPM_PER_PERCENT: u64 = 10_000;
+
+/// Parses a node's name, such as `n1`, or the alias `leader`.
+pub(crate) fn node(input: Input<'_, '_>) -> ModalResult<NodeId> {
+    node_with_description(input, "a node such as n1")
 }
 
-/// Parses a node where other input is allowed too; `what` describes all of it for errors.
-pub(crate) fn node_or(input: In<'_, '_>, what: &'static str) -> ModalResult<NodeId> {
-    leader(input).unwrap_or_else(|| word(input, what, read_node))
+/// Parses a node in a position where other words are allowed too. If it fails, the error uses
+/// `description`, which should mention them all.
+pub(crate) fn node_with_description(
+    input: Input<'_, '_>,
+    description: &'static str,
+) -> ModalResult<NodeId> {
+    leader_alias(input).unwrap_or_else(|| word(input, description, read_node))
+}
+
+/// Parses one or more nodes. The descriptions say what's expected in place of the first node and in
+/// place of each later one.
+pub(crate) fn node_list(
+    input: Input<'_, '_>,
+    first_description: &'static str,
+    next_description: &'static str,
+) -> ModalResult<Vec<NodeId>> {
+    let mut nodes = vec![node_with_description(input, first_description)?];
+    while !at_end(input) && !next_is_any_of(input, &AFTER_NODE_LIST) {
+        nodes.push(node_with_description(input, next_description)?);
+    }
+    Ok(nodes)
 }
 
 pub(crate) fn read_node(text: &str) -> Option<NodeId> {
-    let digits = text.strip_prefix('n').filter(|digits| !digits.starts_with(['0', '+']))?;
-    digits.parse().ok().map(NodeId)
+    read_numbered_name(text, 'n').map(NodeId)
 }
 
-pub(crate) fn client(input: In<'_, '_>) -> ModalResult<ClientId> {
-    word(input, "a client from c1 to c100", |text| {
-        let digits = text.strip_prefix('c').filter(|digits| !digits.starts_with(['0', '+']))?;
-        ClientId::named(digits.parse().ok()?)
-    })
+pub(crate) fn client(input: Input<'_, '_>) -> ModalResult<ClientId> {
+    word(input, "a client from c1 to c100", |text| ClientId::named(read_numbered_name(text, 'c')?))
 }
 
-pub(crate) fn number(input: In<'_, '_>) -> ModalResult<u64> {
+/// Returns the number in a name such as `n1` or `c2`.
+fn read_numbered_name<T: FromStr>(text: &str, prefix: char) -> Option<T> {
+    let digits = text.strip_prefix(prefix)?;
+    // `parse` alone would accept `n0`, `n01`, and `n+1`.
+    if digits.starts_with(['0', '+']) {
+        return None;
+    }
+    digits.parse().ok()
+}
+
+pub(crate) fn number(input: Input<'_, '_>) -> ModalResult<u64> {
     integer(input, "a whole number")
 }
 
-/// Parses a number; `what` names the quantity in error messages.
-pub(crate) fn integer<T: FromStr>(input: In<'_, '_>, what: &'static str) -> ModalResult<T> {
-    word(input, what, |text| text.parse().ok())
+/// Parses an integer of any type. `description` says what it counts, for the error message.
+pub(crate) fn integer<T: FromStr>(
+    input: Input<'_, '_>,
+    description: &'static str,
+) -> ModalResult<T> {
+    word(input, description, |text| text.parse().ok())
 }
 
-pub(crate) fn index(input: In<'_, '_>) -> ModalResult<Index> {
+pub(crate) fn index(input: Input<'_, '_>) -> ModalResult<Index> {
     word(input, "an index of 1 or higher", |text| text.parse().ok().and_then(Index::new))
 }
 
-pub(crate) fn term(input: In<'_, '_>) -> ModalResult<Term> {
+pub(crate) fn term(input: Input<'_, '_>) -> ModalResult<Term> {
     word(input, "a term", read_term)
 }
 
@@ -54,70 +93,82 @@ pub(crate) fn read_term(text: &str) -> Option<Term> {
     text.parse().ok().map(Term)
 }
 
-pub(crate) fn key(input: In<'_, '_>) -> ModalResult<Key> {
+pub(crate) fn key(input: Input<'_, '_>) -> ModalResult<Key> {
     word(input, "a key of 1 to 256 bytes", |text| Key::new(text).ok())
 }
 
-pub(crate) fn value(input: In<'_, '_>) -> ModalResult<Value> {
+pub(crate) fn value(input: Input<'_, '_>) -> ModalResult<Value> {
     word(input, "a value of at most 65536 bytes", |text| Value::new(text).ok())
 }
 
-pub(crate) fn duration(input: In<'_, '_>) -> ModalResult<Duration> {
-    measured(input, "a time such as 40ms", read_duration)
+pub(crate) fn duration(input: Input<'_, '_>) -> ModalResult<Duration> {
+    quantity(input, "a time such as 40ms", read_duration)
 }
 
-pub(crate) fn range(input: In<'_, '_>) -> ModalResult<(Duration, Duration)> {
-    measured(input, "a time or a range such as 5ms..15ms", |text| {
-        let parts = ["..", "…", "–"].iter().find_map(|between| text.split_once(between));
+/// Parses a range of times into its minimum and maximum. A single time counts as both.
+pub(crate) fn duration_range(input: Input<'_, '_>) -> ModalResult<(Duration, Duration)> {
+    quantity(input, "a time or a range such as 5ms..15ms", |text| {
+        let parts = ["..", "…", "–"].iter().find_map(|separator| text.split_once(separator));
         let (min, max) = parts.unwrap_or((text, text));
-        let (min, max) = (read_duration(min)?, read_duration(max)?);
+        let min = read_duration(min)?;
+        let max = read_duration(max)?;
         (min <= max).then_some((min, max))
     })
 }
 
-pub(crate) fn chance(input: In<'_, '_>) -> ModalResult<Chance> {
-    measured(input, "a percentage from 0% to 100%", read_chance)
+pub(crate) fn percentage(input: Input<'_, '_>) -> ModalResult<Chance> {
+    quantity(input, "a percentage from 0% to 100%", read_percentage)
 }
 
-pub(crate) fn read_chance(text: &str) -> Option<Chance> {
-    let ppm = read_decimal(text.strip_suffix('%')?, 10_000)?;
+pub(crate) fn read_percentage(text: &str) -> Option<Chance> {
+    let ppm = read_decimal(text.strip_suffix('%')?, PPM_PER_PERCENT)?;
     Chance::from_ppm(u32::try_from(ppm).ok()?)
 }
 
-/// A time with its unit, in whole microseconds, up to a day.
+/// Reads a time with a unit, such as `1.5s`. It must be a whole number of microseconds, and no
+/// longer than a day.
 pub(crate) fn read_duration(text: &str) -> Option<Duration> {
+    // `s` has to come after the other units that end with it.
     let units = [("us", 1), ("µs", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000)];
-    let (number, unit) =
-        units.iter().find_map(|(name, unit)| Some((text.strip_suffix(name)?, *unit)))?;
-    let micros = read_decimal(number, unit)?;
-    (micros <= 86_400_000_000).then_some(Duration::from_micros(micros))
+    let (number, micros_per_unit) =
+        units.iter().find_map(|(suffix, micros)| Some((text.strip_suffix(suffix)?, *micros)))?;
+
+    let micros = read_decimal(number, micros_per_unit)?;
+    (micros <= MAX_DURATION_MICROS).then_some(Duration::from_micros(micros))
 }
 
-/// A decimal number times `unit`, if that is whole. `1,5` is read as `1.5`, but `1,500` could be a
-/// thousand or one, and is refused.
-fn read_decimal(text: &str, unit: u64) -> Option<u64> {
-    let with_comma = text.split_once(',').filter(|(_, fraction)| fraction.len() != 3);
-    let (whole, fraction) = text.split_once('.').or(with_comma).unwrap_or((text, "0"));
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    if !digits(whole) || !digits(fraction) || fraction.len() > 9 {
+/// Reads a decimal number and multiplies it by `scale`. Returns `None` unless the result is a whole
+/// number, so nothing is ever rounded.
+fn read_decimal(text: &str, scale: u64) -> Option<u64> {
+    // `1,5` means 1.5, but `1,500` is rejected because its comma could separate thousands.
+    let split_at_comma = text.split_once(',').filter(|(_, fraction)| fraction.len() != 3);
+    let (whole, fraction) = text.split_once('.').or(split_at_comma).unwrap_or((text, "0"));
+
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_digits(whole) || !is_digits(fraction) || fraction.len() > MAX_FRACTION_DIGITS {
         return None;
     }
-    let scale = 10_u64.pow(u32::try_from(fraction.len()).ok()?);
-    let parts = fraction.parse::<u64>().ok()?.checked_mul(unit)?;
-    let whole = whole.parse::<u64>().ok()?.checked_mul(unit)?;
-    parts.is_multiple_of(scale).then(|| whole.checked_add(parts / scale))?
+
+    let numerator = fraction.parse::<u64>().ok()?.checked_mul(scale)?;
+    let denominator = 10_u64.pow(u32::try_from(fraction.len()).ok()?);
+    if !numerator.is_multiple_of(denominator) {
+        return None;
+    }
+
+    let scaled_whole = whole.parse::<u64>().ok()?.checked_mul(scale)?;
+    scaled_whole.checked_add(numerator / denominator)
 }
 
-/// A clock's rate: a decimal number from 0.1 to 10.
-pub(crate) fn rate(input: In<'_, '_>) -> ModalResult<Rate> {
+/// Parses a clock's rate, which is a decimal number from 0.1 to 10.
+pub(crate) fn rate(input: Input<'_, '_>) -> ModalResult<Rate> {
     word(input, "a rate from 0.1 to 10", |text| {
         Rate::from_millionths(u32::try_from(read_decimal(text, 1_000_000)?).ok()?)
     })
 }
 
-/// A clock's offset: a time, with a minus if the clock is behind.
-pub(crate) fn offset(input: In<'_, '_>) -> ModalResult<Offset> {
-    measured(input, "a time such as 2s or -2s", |text| match text.strip_prefix(['-', '–']) {
+/// Parses a clock's offset, which is a time that's negative if the clock is behind.
+pub(crate) fn offset(input: Input<'_, '_>) -> ModalResult<Offset> {
+    quantity(input, "a time such as 2s or -2s", |text| match text.strip_prefix(['-', '–']) {
         Some(behind) => read_duration(behind).map(Offset::Behind),
         None => read_duration(text).map(Offset::Ahead),
     })
