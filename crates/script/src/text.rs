@@ -1,7 +1,7 @@
 //! Decodes text files: UTF-8, UTF-16, or the Windows-1252 of older Windows programs.
 //!
-//! Files, standard input and terminal input are all decoded here, so that the page and the CLI
-//! accept the same texts.
+//! Files, standard input, and terminal input are all decoded here, so that the app and the CLI
+//! accept the same text.
 
 use std::borrow::Cow;
 
@@ -9,58 +9,64 @@ use std::borrow::Cow;
 pub enum Encoding {
     Utf8,
     Utf16,
-    /// Windows-1252, the fallback. Letters may be wrong if the text has another legacy encoding.
+    /// Windows-1252, the fallback. Some characters may be wrong if the text uses another legacy
+    /// encoding.
     Windows,
 }
 
 /// The characters of Windows-1252 from 0x80 to 0x9f. Unassigned bytes map to the control characters
 /// with the same code.
-const WINDOWS: [char; 32] = [
+const WINDOWS_1252_SPECIAL_CHARS: [char; 32] = [
     '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
     '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
 ];
 
-/// Decodes bytes, drops a byte order mark, and returns the encoding. Line endings are kept, except
-/// that the lone CRs of old Macs, which some spreadsheets still write, become LFs: no other code
-/// handles them.
+/// Decodes `bytes` and reports which encoding they use. Any byte order mark is dropped.
+///
+/// Line endings are kept, unless they're all lone CRs, as on old Macs. Some spreadsheets still
+/// write those and no other code handles them, so they become LFs.
 pub fn decode(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
-    match decode_letters(bytes) {
-        (text, encoding) if text.contains('\r') && !text.contains('\n') => {
-            (text.replace('\r', "\n").into(), encoding)
-        }
-        decoded => decoded,
+    let (text, encoding) = detect_and_decode(bytes);
+    if text.contains('\r') && !text.contains('\n') {
+        return (Cow::Owned(text.replace('\r', "\n")), encoding);
     }
+    (text, encoding)
 }
 
-fn decode_letters(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
-    let (text, encoding) = match bytes {
-        [0xef, 0xbb, 0xbf, rest @ ..] => return decode_unmarked(rest),
-        [0xff, 0xfe, rest @ ..] => (utf16(rest, u16::from_le_bytes), Encoding::Utf16),
-        [0xfe, 0xff, rest @ ..] => (utf16(rest, u16::from_be_bytes), Encoding::Utf16),
-        // Without a byte order mark, UTF-16 is recognized by ASCII letters that alternate with
-        // zeros.
-        [1..=255, 0, 1..=255, 0, ..] => (utf16(bytes, u16::from_le_bytes), Encoding::Utf16),
-        [0, 1..=255, 0, 1..=255, ..] => (utf16(bytes, u16::from_be_bytes), Encoding::Utf16),
-        _ => return decode_unmarked(bytes),
+/// Guesses the encoding from the first few bytes, and decodes the text with it.
+fn detect_and_decode(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
+    let text = match bytes {
+        // The byte order marks of UTF-8, little-endian UTF-16, and big-endian UTF-16.
+        [0xef, 0xbb, 0xbf, rest @ ..] => return decode_utf8_or_windows(rest),
+        [0xff, 0xfe, rest @ ..] => decode_utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => decode_utf16(rest, u16::from_be_bytes),
+        // Without a mark, we recognize UTF-16 by ASCII characters that alternate with zeros.
+        [1..=255, 0, 1..=255, 0, ..] => decode_utf16(bytes, u16::from_le_bytes),
+        [0, 1..=255, 0, 1..=255, ..] => decode_utf16(bytes, u16::from_be_bytes),
+        _ => return decode_utf8_or_windows(bytes),
     };
-    (Cow::Owned(text), encoding)
+    (Cow::Owned(text), Encoding::Utf16)
 }
 
-fn decode_unmarked(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
+fn decode_utf8_or_windows(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
     match std::str::from_utf8(bytes) {
         Ok(text) => (Cow::Borrowed(text), Encoding::Utf8),
         Err(_) => (bytes.iter().copied().map(windows).collect(), Encoding::Windows),
     }
 }
 
+/// Decodes one byte of Windows-1252. Outside 0x80 to 0x9f, a byte is its own Unicode code point.
 pub(crate) fn windows(byte: u8) -> char {
-    let special = byte.checked_sub(0x80).and_then(|place| WINDOWS.get(usize::from(place)));
+    let special =
+        byte.checked_sub(0x80).and_then(|index| WINDOWS_1252_SPECIAL_CHARS.get(usize::from(index)));
     special.copied().unwrap_or(char::from(byte))
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
+/// Decodes UTF-16 in the byte order of `to_code_unit`. Unpaired surrogates become U+FFFD, and an
+/// odd byte at the end is dropped.
+fn decode_utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
     let (pairs, _) = bytes.as_chunks::<2>();
-    char::decode_utf16(pairs.iter().map(|pair| unit(*pair)))
+    char::decode_utf16(pairs.iter().map(|pair| to_code_unit(*pair)))
         .map(|character| character.unwrap_or(char::REPLACEMENT_CHARACTER))
         .collect()
 }
@@ -76,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_the_same_however_it_was_saved() {
+    fn every_encoding_decodes_to_the_same_text() {
         let marked = |mark: &[u8], rest: Vec<u8>| [mark, &rest].concat();
         let (little, big) = (units(u16::to_le_bytes), units(u16::to_be_bytes));
         let windows = TEXT.chars().map(|c| match c {
@@ -101,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn no_bytes_are_too_strange() {
+    fn decoding_malformed_bytes_does_not_panic() {
         for bytes in
             [&b""[..], b"\xff", b"\xff\xfe", b"\xff\xfea", b"a\0", b"\0\0\0\0", b"\xff\xfe\x00\xd8"]
         {

@@ -1,11 +1,12 @@
-//! `program example raft-gaps`: `raft.js` with seven gaps to fill. *Build it* teaches this better,
-//! so the example is not listed, but scripts and links that name it still run.
+//! The `raft-gaps` example, which is `raft.js` with seven gaps to fill in. *Build it* teaches this
+//! better, so the example isn't listed, but scripts and links that name it still run.
 
 use std::ops::Range;
 
 pub(crate) const NAME: &str = "raft-gaps";
 
-/// The lines of `raft.js` that each gap leaves out, counted from 0, and the comment in their place.
+/// For each gap, the lines of `raft.js` that it removes (counted from 0) and the lines of the
+/// comment that replaces them.
 const GAPS: [(Range<usize>, &[&str]); 7] = [
     (62..65, &["Begin a new term, vote for yourself, and save both."]),
     (
@@ -49,18 +50,20 @@ const GAPS: [(Range<usize>, &[&str]); 7] = [
     ),
 ];
 
-pub(super) fn cut_from(raft: &str) -> String {
+/// Replaces each gap in the source of `raft.js` with a numbered comment that says what to write.
+pub(super) fn cut_from(source: &str) -> String {
     let mut text = String::new();
-    for (index, line) in raft.split_inclusive('\n').enumerate() {
-        let Some(gap) = GAPS.iter().position(|(lines, _)| lines.contains(&index)) else {
+    for (index, line) in source.split_inclusive('\n').enumerate() {
+        let Some(gap_index) = GAPS.iter().position(|(lines, _)| lines.contains(&index)) else {
             text += line;
             continue;
         };
-        let (lines, comment) = &GAPS[gap];
+
+        let (lines, comment) = &GAPS[gap_index];
         if index == lines.start {
             let indent = &line[..line.len() - line.trim_start().len()];
             let comment = comment.join(&format!("\n{indent}// "));
-            text += &format!("{indent}// GAP {} of 7: {comment}\n", gap + 1);
+            text += &format!("{indent}// GAP {} of 7: {comment}\n", gap_index + 1);
         }
     }
     text

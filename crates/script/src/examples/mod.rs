@@ -1,30 +1,37 @@
-//! The programs that come with Kvorum, by the names that scripts and the editor know.
+//! The example programs that come with Kvorum, which scripts and the editor refer to by name.
 
 pub(crate) mod gaps;
 
-/// A file of `content/programs/`.
+/// A program from `content/programs/`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Example {
     /// The name of its file, without `.js`.
     pub name: &'static str,
     pub about: &'static str,
     pub text: &'static str,
-    /// The name of its version without a rule, and the constant that switches that rule off.
-    switch: Option<(&'static str, &'static str)>,
+    variant: Option<Variant>,
+}
+
+/// A version of an example that has one of its rules turned off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Variant {
+    name: &'static str,
+    /// The JavaScript constant that's `true` in the example and `false` in this variant.
+    constant: &'static str,
 }
 
 macro_rules! example {
-    ($folder:literal, $name:literal, $about:literal, $switch:expr) => {
+    ($folder:literal, $name:literal, $about:literal, $variant:expr) => {
         Example {
             name: $name,
             about: $about,
             text: include_str!(concat!("../../../../content/programs/", $folder, $name, ".js")),
-            switch: $switch,
+            variant: $variant,
         }
     };
 }
 
-/// The editor begins with the first.
+/// The editor starts with the first example.
 pub static EXAMPLES: [Example; 6] = [
     example!("", "raft", "a full Raft implementation", None),
     example!("", "store", "a single-node store", None),
@@ -33,14 +40,19 @@ pub static EXAMPLES: [Example; 6] = [
         "protocols/",
         "quorum",
         "majority reads and writes",
-        Some(("quorum-without-write-back", "WRITE_BACK"))
+        Some(Variant { name: "quorum-without-write-back", constant: "WRITE_BACK" })
     ),
-    example!("protocols/", "paxos", "Paxos for each key", Some(("paxos-without-leader", "LEADER"))),
+    example!(
+        "protocols/",
+        "paxos",
+        "Paxos for each key",
+        Some(Variant { name: "paxos-without-leader", constant: "LEADER" })
+    ),
     example!(
         "protocols/",
         "two-phase-commit",
         "transactions across two keys",
-        Some(("two-phase-commit-without-waiting", "WAITING"))
+        Some(Variant { name: "two-phase-commit-without-waiting", constant: "WAITING" })
     ),
 ];
 
@@ -49,25 +61,35 @@ impl Example {
         format!("{}.js", self.name)
     }
 
-    /// The names of all examples, and of their versions without a rule.
+    /// The names of all the examples, each followed by its variant's name if it has one.
     pub fn names() -> impl Iterator<Item = &'static str> + Clone {
-        let names =
-            |example: &Self| [example.name].into_iter().chain(example.switch.map(|(name, _)| name));
-        EXAMPLES.iter().flat_map(names)
+        EXAMPLES.iter().flat_map(|example| {
+            let variant_name = example.variant.map(|variant| variant.name);
+            [example.name].into_iter().chain(variant_name)
+        })
     }
 
-    /// The program of one of these [names](Self::names).
+    /// Returns the source code for one of the [names](Self::names), or for the unlisted
+    /// `raft-gaps`.
     pub fn program(name: &str) -> Option<String> {
         if name == gaps::NAME {
-            return Some(gaps::cut_from(EXAMPLES[0].text));
+            let raft = &EXAMPLES[0];
+            return Some(gaps::cut_from(raft.text));
         }
-        EXAMPLES.iter().find_map(|example| match example.switch {
-            Some((without, rule)) if without == name => {
-                let line = |is_on: bool| format!("const {rule} = {is_on};");
-                Some(example.text.replacen(&line(true), &line(false), 1))
+
+        for example in &EXAMPLES {
+            if example.name == name {
+                return Some(example.text.to_string());
             }
-            _ => (example.name == name).then(|| example.text.to_string()),
-        })
+            if let Some(variant) = example.variant
+                && variant.name == name
+            {
+                let rule_on = format!("const {} = true;", variant.constant);
+                let rule_off = format!("const {} = false;", variant.constant);
+                return Some(example.text.replacen(&rule_on, &rule_off, 1));
+            }
+        }
+        None
     }
 }
 
@@ -78,7 +100,7 @@ mod tests {
     use super::Example;
 
     #[test]
-    fn each_name_is_another_program() {
+    fn every_name_has_a_distinct_program() {
         let programs: BTreeSet<String> = Example::names().filter_map(Example::program).collect();
         assert_eq!(programs.len(), Example::names().count());
         assert_eq!(Example::program("paxos.js"), None);
