@@ -1,4 +1,5 @@
-//! An expectation in a lesson. It may say `leader`, which is resolved each time it is checked.
+//! Claims, which are the expectations that lessons check. A claim may use the `leader` alias, which
+//! is resolved again for each check.
 
 use std::fmt;
 
@@ -10,39 +11,42 @@ use crate::syntax::Command;
 use crate::syntax::error::Mistake;
 use crate::syntax::parse::parse_command;
 
-const EXPECT: &str = "expect ";
+const EXPECT_PREFIX: &str = "expect ";
 const RIGHT: &str = "right";
 const WRONG: &str = "wrong";
 
-/// A statement that may be true or false at an instant: the words that follow `expect` in a script.
+/// A statement that's either true or false at any given moment in a run. It's written like the text
+/// after `expect` in a script, such as `term 1 on leader`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     text: String,
-    /// `None` if its truth is [fixed](Self::fixed).
+    /// The parsed `expect` command, or `None` for a [fixed](Self::fixed) claim.
     command: Option<Command>,
 }
 
 impl Claim {
-    /// A claim that is true or false in every run: a teacher has marked an answer as `right` or
-    /// `wrong`.
+    /// Creates a claim that doesn't depend on the run, for a quiz answer that a teacher has marked
+    /// as `right` or `wrong`.
     pub fn fixed(is_true: bool) -> Self {
         Self { text: if is_true { RIGHT } else { WRONG }.to_string(), command: None }
     }
 
-    /// Its truth, if that is [fixed](Self::fixed).
+    /// Returns whether a [fixed](Self::fixed) claim is true, or `None` for any other claim.
     pub fn fixed_truth(&self) -> Option<bool> {
         self.command.is_none().then(|| self.text == RIGHT)
     }
 
-    /// Parses the words after `expect`. An error's column is counted from the beginning of `text`.
+    /// Parses the text after `expect`. An error's column is counted from the claim's first word.
     pub fn parse(text: &str) -> Result<Self, Mistake> {
-        let moved = |mistake: Mistake| Mistake {
-            column: mistake.column.saturating_sub(EXPECT.len()).max(1),
-            meant: mistake.meant.map(|meant| meant.trim_start_matches(EXPECT).to_string()),
+        // The claim's author didn't write the prefix, so errors must not count it or suggest it.
+        let without_prefix = |mistake: Mistake| Mistake {
+            column: mistake.column.saturating_sub(EXPECT_PREFIX.len()).max(1),
+            meant: mistake.meant.map(|meant| meant.trim_start_matches(EXPECT_PREFIX).to_string()),
             ..mistake
         };
+
         let text = text.trim();
-        let command = parse_command(&format!("{EXPECT}{text}")).map_err(moved)?;
+        let command = parse_command(&format!("{EXPECT_PREFIX}{text}")).map_err(without_prefix)?;
         let command = command.ok_or_else(|| Mistake {
             line: 1,
             column: 1,
@@ -53,29 +57,31 @@ impl Claim {
         Ok(Self { text: text.to_string(), command: Some(command) })
     }
 
-    /// Checks the claim in a run; `answer` is the answer to the last request. The error describes
-    /// the actual state.
+    /// Checks the claim against the run's current state. `answer` is the response that
+    /// `expect answer` refers to. The error describes the actual state.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
         let resolved;
         let command = match &self.command {
             None if self.text == RIGHT => return Ok(()),
             None => return unmet("this answer is marked as incorrect"),
             Some(Command::Unresolved(unresolved)) => {
-                let known = unresolved.resolve(run.cluster());
-                resolved = known.map_err(|error| UnmetExpectation(error.to_string()))?;
+                resolved = unresolved
+                    .resolve(run.cluster())
+                    .map_err(|error| UnmetExpectation(error.to_string()))?;
                 &resolved
             }
             Some(command) => command,
         };
+
         match command {
             Command::Expect(expect) => expect.check(run, answer),
-            // Unreachable: the line begins with `expect`.
+            // This can't happen, because the parsed line starts with `expect`.
             _ => Ok(()),
         }
     }
 }
 
-/// As it is written after `expect`.
+/// Writes the claim's text, without `expect`.
 impl fmt::Display for Claim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use kvorum_raft::store::{Outcome, Value};
+use kvorum_raft::store::{Key, Outcome, Value};
 use kvorum_raft::{Config, Entry, Node, NodeId, Role, Term, count};
 use kvorum_sim::check::{Linearizability, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{Answer, Cluster, RoleKind, Server, Status};
@@ -12,31 +12,33 @@ use kvorum_sim::program::layout::StateField;
 
 use crate::syntax::{Bound, Expect, ExpectedAnswer, NodeCondition, Scope, expected_index};
 
-/// The error for expectations about state that programs don't expose.
+/// The error for an expectation about state that custom programs don't expose.
 pub(crate) const HIDDEN_STATE_ERROR: &str = "Kvorum can't see a custom program's store, members, \
     leases, or snapshots; check its responses, memory, terms, votes, logs, or properties instead";
 
-/// The state of Figure 2, which our nodes and programs both have.
+/// The state from Figure 2 of the paper that both the built-in Raft and custom programs can expose.
 #[derive(Default)]
 pub(crate) struct RaftState<'a> {
     term: Term,
-    vote: Option<NodeId>,
+    voted_for: Option<NodeId>,
     log: &'a [Entry],
     pub(crate) commit_index: u64,
 }
 
 impl<'a> RaftState<'a> {
+    /// Reads the state from the server's Raft node or custom program. Anything that isn't available
+    /// has its initial value.
     pub(crate) fn of(server: &'a Server) -> Self {
         match (server.node(), server.shown()) {
             (Some(node), _) => Self {
                 term: node.current_term(),
-                vote: node.voted_for(),
+                voted_for: node.voted_for(),
                 log: node.log().entries(),
                 commit_index: count(node.commit_index()),
             },
             (None, Some(shown)) => Self {
                 term: shown.current_term.unwrap_or_default(),
-                vote: shown.voted_for,
+                voted_for: shown.voted_for,
                 log: &shown.log,
                 commit_index: count(shown.commit_index),
             },
@@ -45,16 +47,18 @@ impl<'a> RaftState<'a> {
     }
 }
 
-/// Checks that every running program has this field, under any name.
-pub(crate) fn has_field(cluster: &Cluster, field: StateField) -> CheckResult {
-    let lacks = |server: &&Server| {
-        let program = server.program().zip(server.memory());
-        program.is_some_and(|(source, memory)| source.layout().memory.get(field, memory).is_none())
-    };
-    let field = field.paper_name();
-    cluster.servers().find(lacks).map_or(Ok(()), |server| {
-        unmet(format!("{}'s program doesn't have a `{field}` field", server.id()))
-    })
+/// Checks that every running program has a field that serves as `field`, whatever it's called.
+pub(crate) fn check_has_field(cluster: &Cluster, field: StateField) -> CheckResult {
+    for server in cluster.servers() {
+        if let Some(source) = server.program()
+            && let Some(memory) = server.memory()
+            && source.layout().memory.get(field, memory).is_none()
+        {
+            let name = field.paper_name();
+            return unmet(format!("{}'s program doesn't have a `{name}` field", server.id()));
+        }
+    }
+    Ok(())
 }
 
 /// A failed expectation, with a description of the actual state.
@@ -75,52 +79,60 @@ pub fn unmet<T>(actual: impl Into<String>) -> Result<T, UnmetExpectation> {
 }
 
 impl Expect {
-    /// Checks the expectation in a run; `answer` is the answer to the last request. The error
-    /// describes the actual state.
+    /// Checks the expectation against the run's current state. `answer` is the response that
+    /// `expect answer` refers to. The error describes the actual state.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> CheckResult {
         match self {
             Self::Holds | Self::Linearizable | Self::Violates(_) => {
+                // The checks after each event can miss a change in the middle of a log.
                 run.audit();
-                self.check_verdict(run)
+                self.check_properties(run)
             }
             Self::Answer(expected) => check_answer(expected, answer),
-            Self::Count { counted, bound, number } => within(
-                &format!("the {} count", counted.name()),
-                *bound,
-                *number,
-                run.count(*counted),
-            ),
+            Self::Count { counted, bound, number } => {
+                let subject = format!("the {} count", counted.name());
+                check_bound(&subject, *bound, *number, run.count(*counted))
+            }
             _ => self.check_cluster(run.cluster()),
         }
     }
 
-    fn check_verdict(&self, run: &Run) -> CheckResult {
-        let broken = match self {
-            Self::Violates(property) if run.violation_of(*property).is_some() => return Ok(()),
+    /// Checks an expectation about which properties have been violated. If it isn't met, the error
+    /// reports the violation that did occur, if any.
+    fn check_properties(&self, run: &Run) -> CheckResult {
+        if let Self::Violates(property) = self
+            && run.violation_of(*property).is_some()
+        {
+            return Ok(());
+        }
+
+        let unexpected_violation = match self {
             Self::Linearizable => run.violation_of(Property::Linearizability),
             _ => run.violation(),
         };
-        match (self, broken) {
-            (Self::Violates(_), None) => unmet("all properties hold"),
-            (Self::Linearizable, None) => check_decided(run.linearizability()),
-            (_, None) => Ok(()),
-            (_, Some((at, violation))) => {
-                unmet(format!("at {at}, the cluster violated {violation}"))
-            }
+        if let Some((at, violation)) = unexpected_violation {
+            return unmet(format!("at {at}, the cluster violated {violation}"));
+        }
+
+        match self {
+            Self::Violates(_) => unmet("all properties hold"),
+            Self::Linearizable => check_decided(run.linearizability()),
+            _ => Ok(()),
         }
     }
 
-    /// Checks that the programs expose the state that this expectation needs.
+    /// Checks that the cluster's custom programs expose the state that this expectation needs.
     fn check_exposed(&self, cluster: &Cluster) -> CheckResult {
         match self {
             Self::Standing {
                 standing: NodeCondition::Leads | NodeCondition::Follows | NodeCondition::Candidate,
                 ..
-            } => has_field(cluster, StateField::Role),
-            Self::Term { .. } => has_field(cluster, StateField::Term),
-            Self::Vote { .. } | Self::NoVote { .. } => has_field(cluster, StateField::Vote),
-            Self::Log { .. } => has_field(cluster, StateField::Log),
-            Self::Commit { .. } => has_field(cluster, StateField::Commit),
+            } => check_has_field(cluster, StateField::Role),
+            Self::Term { .. } => check_has_field(cluster, StateField::Term),
+            Self::Vote { .. } | Self::NoVote { .. } => check_has_field(cluster, StateField::Vote),
+            Self::Log { .. } => check_has_field(cluster, StateField::Log),
+            Self::Commit { .. } => check_has_field(cluster, StateField::Commit),
+            // A node that doesn't run a program still has a store that we can read.
             Self::Value { on: Scope::Node(node), .. }
                 if cluster.server(*node).and_then(Server::program).is_none() =>
             {
@@ -136,10 +148,12 @@ impl Expect {
         }
     }
 
+    /// Checks an expectation about the nodes' current state.
     fn check_cluster(&self, cluster: &Cluster) -> CheckResult {
         if cluster.has_programs() {
             self.check_exposed(cluster)?;
         }
+
         match self {
             Self::Leader(node) => match cluster.leader() {
                 Some(leader) if leader == *node => Ok(()),
@@ -156,45 +170,32 @@ impl Expect {
             },
             Self::Standing { node, standing } => check_condition(cluster, *node, *standing),
             Self::Term { term, on } => check_term(cluster, *term, *on),
-            Self::Vote { candidate, on } => each(cluster, *on, |server| {
-                let vote = RaftState::of(server).vote;
-                let actual = vote.map_or("unset".to_string(), |vote| vote.to_string());
-                same(&format!("{}'s vote", server.id()), candidate.to_string(), actual)
+            Self::Vote { candidate, on } => {
+                check_each_node(cluster, *on, |server| check_vote(server, *candidate))
+            }
+            Self::NoVote { on } => check_each_node(cluster, *on, |server| {
+                let Some(candidate) = RaftState::of(server).voted_for else { return Ok(()) };
+                unmet(format!("{} has voted for {candidate}", server.id()))
             }),
-            Self::NoVote { on } => each(cluster, *on, |server| {
-                let Some(vote) = RaftState::of(server).vote else { return Ok(()) };
-                unmet(format!("{} has voted for {vote}", server.id()))
-            }),
-            Self::Value { key, value, on } => each(cluster, *on, |server| {
-                let actual = server.store().and_then(|store| store.get(key));
-                let name = |value: Option<&Value>| {
-                    value.map_or("unset".to_string(), |value| format!("`{value}`"))
-                };
-                same(&format!("{key} on {}", server.id()), name(value.as_ref()), name(actual))
-            }),
+            Self::Value { key, value, on } => {
+                check_each_node(cluster, *on, |server| check_value(server, key, value.as_ref()))
+            }
             Self::Commit { index, bound, on } => {
                 check_commit(cluster, expected_index::decode(*index), *bound, *on)
             }
             Self::Log { terms, on } => check_log(cluster, terms, *on),
-            Self::Members { voters, on } => {
-                each_config(cluster, *on, |config, of| check_members(config, &of, voters))
-            }
-            Self::Learners { learners, on } => each_config(cluster, *on, |config, of| {
-                same(&format!("the learners{of}"), join(learners), join(config.learners()))
+            Self::Members { voters, on } => check_each_config(cluster, *on, |config, whose| {
+                same(&format!("the members{whose}"), join(voters), describe_voters(config))
             }),
-            Self::Lease { on, held } => each(cluster, Scope::Node(*on), |server| {
-                let holds = server.lease_end() > Some(cluster.now());
-                let words = |holds| if holds { "active" } else { "inactive" };
-                same(&format!("{on}'s lease"), words(*held), words(holds))
+            Self::Learners { learners, on } => check_each_config(cluster, *on, |config, whose| {
+                same(&format!("the learners{whose}"), join(learners), join(config.learners()))
             }),
-            Self::Snapshot { index, on } => each(cluster, *on, |server| {
-                let snapshot = server.node().and_then(Node::snapshot);
-                let last = snapshot.map(|snapshot| snapshot.about.last.index);
-                let what = format!("the last index in {}'s snapshot", server.id());
-                same(&what, expected_index::decode(*index), count(last))
+            Self::Lease { on, held } => check_lease(cluster, *on, *held),
+            Self::Snapshot { index, on } => check_each_node(cluster, *on, |server| {
+                check_snapshot(server, expected_index::decode(*index))
             }),
             Self::Memory { field, value, on } => {
-                each(cluster, *on, |server| check_memory(server, field, value))
+                check_each_node(cluster, *on, |server| check_memory(server, field, value))
             }
             Self::Agree(nodes) => check_agreement(cluster, nodes),
             // `check` handles these.
@@ -207,83 +208,113 @@ impl Expect {
     }
 }
 
-/// Checks the term of every node in the scope or, without a scope, the highest term of all running
-/// nodes.
+/// Checks the term of every node in the scope. Without a scope, this checks the highest term among
+/// the running nodes.
 fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> CheckResult {
     let Some(on) = on else {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
         let highest = running.map(|server| RaftState::of(server).term).max().unwrap_or_default();
         return same("the highest term", term.0, highest.0);
     };
-    each(cluster, on, |server| {
+
+    check_each_node(cluster, on, |server| {
         let actual = RaftState::of(server).term;
         same(&format!("{}'s term", server.id()), term.0, actual.0)
     })
 }
 
-fn check_log(cluster: &Cluster, terms: &[Term], on: NodeId) -> CheckResult {
-    let is_on_disk =
-        |server: &&Server| server.status() == Status::Down && server.program().is_none();
-    let entries = match cluster.server(on).filter(is_on_disk) {
-        Some(server) => server.disk().durable().log.entries(),
-        None => RaftState::of(running_server(cluster, on)?).log,
+fn check_vote(server: &Server, candidate: NodeId) -> CheckResult {
+    let voted_for = RaftState::of(server).voted_for;
+    let actual = voted_for.map_or("unset".to_string(), |node| node.to_string());
+    same(&format!("{}'s vote", server.id()), candidate.to_string(), actual)
+}
+
+/// Checks a key's value in the node's own store. If `expected` is `None`, the key must not exist.
+fn check_value(server: &Server, key: &Key, expected: Option<&Value>) -> CheckResult {
+    let describe = |value: Option<&Value>| match value {
+        Some(value) => format!("`{value}`"),
+        None => "unset".to_string(),
+    };
+    let actual = server.store().and_then(|store| store.get(key));
+    same(&format!("{key} on {}", server.id()), describe(expected), describe(actual))
+}
+
+fn check_lease(cluster: &Cluster, node: NodeId, should_hold_lease: bool) -> CheckResult {
+    let holds_lease = live_server(cluster, node)?.lease_end() > Some(cluster.now());
+    let describe = |is_active: bool| if is_active { "active" } else { "inactive" };
+    same(&format!("{node}'s lease"), describe(should_hold_lease), describe(holds_lease))
+}
+
+/// Checks the last index in the node's snapshot, which counts as 0 if there's no snapshot.
+fn check_snapshot(server: &Server, expected_last_index: u64) -> CheckResult {
+    let snapshot = server.node().and_then(Node::snapshot);
+    let last_index = snapshot.map(|snapshot| snapshot.about.last.index);
+    let subject = format!("the last index in {}'s snapshot", server.id());
+    same(&subject, expected_last_index, count(last_index))
+}
+
+/// Checks the terms of the entries in a node's log. If the node is down and uses the built-in Raft,
+/// this checks the log on its disk.
+fn check_log(cluster: &Cluster, terms: &[Term], node: NodeId) -> CheckResult {
+    let entries = match cluster.server(node) {
+        Some(server) if server.status() == Status::Down && server.program().is_none() => {
+            server.disk().durable().log.entries()
+        }
+        _ => RaftState::of(live_server(cluster, node)?).log,
     };
     let actual: Vec<Term> = entries.iter().map(|entry| entry.term).collect();
-    same(&format!("the terms in {on}'s log"), join(terms), join(&actual))
+    same(&format!("the terms in {node}'s log"), join(terms), join(&actual))
 }
 
-/// Compares a field as the page shows it: a text without quotes, all else as JavaScript writes it.
-fn check_memory(server: &Server, field: &str, wanted: &str) -> CheckResult {
+/// Checks a field in a program's memory. The value is compared as the app displays it: a string
+/// without quotes, and anything else in JavaScript notation.
+fn check_memory(server: &Server, field: &str, expected: &str) -> CheckResult {
     let node = server.id();
-    let memory = server
-        .memory()
-        .ok_or_else(|| UnmetExpectation(format!("{node} isn't running a custom program")))?;
-    let actual = memory.get(field).unwrap_or(&ProgramValue::Null);
-    let actual = actual.as_str().map_or_else(|| actual.to_string(), str::to_string);
-    same(&format!("{field} on {node}"), format!("`{wanted}`"), format!("`{actual}`"))
+    let Some(memory) = server.memory() else {
+        return unmet(format!("{node} isn't running a custom program"));
+    };
+
+    let value = memory.get(field).unwrap_or(&ProgramValue::Null);
+    let actual = value.as_str().map_or_else(|| value.to_string(), str::to_string);
+    same(&format!("{field} on {node}"), format!("`{expected}`"), format!("`{actual}`"))
 }
 
+/// Compares the commit index of every node in the scope with `index`.
 fn check_commit(cluster: &Cluster, index: u64, bound: Bound, on: Scope) -> CheckResult {
-    let commit_index = |server: &Server| RaftState::of(server).commit_index;
-    each(cluster, on, |server| match bound {
-        Bound::Exactly | Bound::AtMost => {
-            let what = format!("{}'s commit index", server.id());
-            within(&what, bound, index, commit_index(server))
-        }
-        Bound::AtLeast => {
-            check_reached(std::iter::once((server.id(), commit_index(server))), index)
+    check_each_node(cluster, on, |server| {
+        let node = server.id();
+        let commit_index = RaftState::of(server).commit_index;
+        match bound {
+            Bound::Exactly | Bound::AtMost => {
+                check_bound(&format!("{node}'s commit index"), bound, index, commit_index)
+            }
+            Bound::AtLeast => check_index_reached(std::iter::once((node, commit_index)), index),
         }
     })
 }
 
-/// Checks that all nodes have reached `goal`. The error names each lagging node and its index.
-pub(crate) fn check_reached(
-    reached: impl Iterator<Item = (NodeId, u64)>,
+/// Checks that each node's index is at least `goal`. The error names every node that's behind.
+pub(crate) fn check_index_reached(
+    node_indexes: impl Iterator<Item = (NodeId, u64)>,
     goal: u64,
 ) -> CheckResult {
-    let late = reached.filter(|(_, index)| *index < goal);
-    let late: Vec<String> = late
+    let problems: Vec<String> = node_indexes
+        .filter(|(_, index)| *index < goal)
         .map(|(node, index)| format!("{node} has only reached index {index} of {goal}"))
         .collect();
-    if late.is_empty() { Ok(()) } else { unmet(late.join(", ")) }
+    if problems.is_empty() { Ok(()) } else { unmet(problems.join(", ")) }
 }
 
-fn check_condition(cluster: &Cluster, node: NodeId, wanted: NodeCondition) -> CheckResult {
+/// Checks a node's role or the state of its process. The error says what the node is doing instead.
+fn check_condition(cluster: &Cluster, node: NodeId, expected: NodeCondition) -> CheckResult {
     let server = cluster.server(node);
     let status = server.map(Server::status);
-    let role = server.and_then(Server::node).map(Node::role);
-    let kind = match role {
-        Some(Role::Leader(_)) => Some(RoleKind::Leader),
-        Some(Role::Follower { .. }) => Some(RoleKind::Follower),
-        Some(Role::Candidate(candidate)) => {
-            (!candidate.is_pre_vote()).then_some(RoleKind::Candidate)
-        }
-        None => server.and_then(|server| server.shown()?.stance),
-    };
-    let is_met = match wanted {
-        NodeCondition::Leads => kind == Some(RoleKind::Leader),
-        NodeCondition::Follows => kind == Some(RoleKind::Follower),
-        NodeCondition::Candidate => kind == Some(RoleKind::Candidate),
+    let role = server.and_then(role_of);
+
+    let is_met = match expected {
+        NodeCondition::Leads => role == Some(RoleKind::Leader),
+        NodeCondition::Follows => role == Some(RoleKind::Follower),
+        NodeCondition::Candidate => role == Some(RoleKind::Candidate),
         NodeCondition::Down => status == Some(Status::Down),
         NodeCondition::Paused => status == Some(Status::Paused),
         NodeCondition::Removed => cluster.is_removed(node),
@@ -291,77 +322,101 @@ fn check_condition(cluster: &Cluster, node: NodeId, wanted: NodeCondition) -> Ch
     if is_met {
         return Ok(());
     }
-    let role = match kind {
+
+    let actual = match role {
         Some(RoleKind::Leader) => "is a leader",
         Some(RoleKind::Follower) => "is a follower",
         Some(RoleKind::Candidate) => "is a candidate",
-        None if role.is_some() => "is requesting pre-votes",
+        None if server.and_then(Server::node).is_some() => "is requesting pre-votes",
         None if server.and_then(Server::shown).is_some() => "is running a custom program",
         None if cluster.is_removed(node) => "was removed",
-        None if status.is_some() => "is down",
+        None if server.is_some() => "is down",
         None => return unmet(format!("there is no node {node}")),
     };
-    let paused = if status == Some(Status::Paused) { " and is paused" } else { "" };
-    unmet(format!("{node} {role}{paused}"))
+    let paused_suffix = if status == Some(Status::Paused) { " and is paused" } else { "" };
+    unmet(format!("{node} {actual}{paused_suffix}"))
 }
 
-/// Checks the last committed configuration, or that of every node in the scope. `check` also gets
-/// the owner as a suffix: ` according to n1`.
-fn each_config(
+/// Returns the role that the server believes it has, or `None` if it's down, it's only requesting
+/// pre-votes, or its program doesn't expose a role.
+fn role_of(server: &Server) -> Option<RoleKind> {
+    let Some(node) = server.node() else { return server.shown()?.stance };
+    match node.role() {
+        Role::Leader(_) => Some(RoleKind::Leader),
+        Role::Follower { .. } => Some(RoleKind::Follower),
+        Role::Candidate(candidate) if candidate.is_pre_vote() => None,
+        Role::Candidate(_) => Some(RoleKind::Candidate),
+    }
+}
+
+/// Applies `check` to the configuration of every node in the scope or, without a scope, to the last
+/// committed one. `check` also gets a suffix for its error, such as ` according to n1`.
+fn check_each_config(
     cluster: &Cluster,
     on: Option<Scope>,
-    check: impl Fn(&Config, String) -> CheckResult,
+    check: impl Fn(&Config, &str) -> CheckResult,
 ) -> CheckResult {
     let Some(on) = on else {
-        return check(cluster.members(), String::new());
+        return check(cluster.members(), "");
     };
-    each(cluster, on, |server| match server.node() {
-        Some(node) => check(node.config(), format!(" according to {}", server.id())),
+    check_each_node(cluster, on, |server| match server.node() {
+        Some(node) => check(node.config(), &format!(" according to {}", server.id())),
         None => Ok(()),
     })
 }
 
-fn check_members(config: &Config, of: &str, members: &[NodeId]) -> CheckResult {
-    let actual = if config.is_joint() {
+/// Lists the voters. A joint configuration also lists the outgoing ones, so it never matches the
+/// plain list in `expect members`.
+fn describe_voters(config: &Config) -> String {
+    if config.is_joint() {
         format!("{} (changing from {})", join(config.voters()), join(config.outgoing()))
     } else {
         join(config.voters())
-    };
-    same(&format!("the members{of}"), join(members), actual)
+    }
 }
 
-/// Checks that these nodes (if empty: all running nodes) have equal stores.
+/// Checks that `nodes` have the same data. If `nodes` is empty, this compares every node that's up.
 fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> CheckResult {
+    // A listed node that's down or unknown has no store, and must not be silently skipped below.
     for node in nodes {
-        running_server(cluster, *node)?;
+        live_server(cluster, *node)?;
     }
-    let mut groups: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
-    let asked = |server: &&Server| nodes.is_empty() || nodes.contains(&server.id());
-    for server in cluster.servers().filter(asked) {
+
+    let mut nodes_by_digest: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
+    let is_compared = |server: &&Server| nodes.is_empty() || nodes.contains(&server.id());
+    for server in cluster.servers().filter(is_compared) {
         if let Some(store) = server.store() {
-            groups.entry(store.digest()).or_default().push(server.id());
+            nodes_by_digest.entry(store.digest()).or_default().push(server.id());
         }
     }
-    if groups.len() <= 1 {
+    if nodes_by_digest.len() <= 1 {
         return Ok(());
     }
-    let mut groups: Vec<String> = groups.values().map(|nodes| join(nodes)).collect();
+
+    let mut groups: Vec<String> = nodes_by_digest.values().map(|nodes| join(nodes)).collect();
     groups.sort_unstable();
     unmet(format!("the nodes have {} different stores: {}", groups.len(), groups.join(" | ")))
 }
 
-fn each(cluster: &Cluster, scope: Scope, check: impl Fn(&Server) -> CheckResult) -> CheckResult {
+/// Applies `check` to the nodes in the scope until it fails. `all` means the running nodes, and
+/// fails if there are none. A node that's named explicitly may also be paused.
+fn check_each_node(
+    cluster: &Cluster,
+    scope: Scope,
+    check: impl Fn(&Server) -> CheckResult,
+) -> CheckResult {
     let is_running = |server: &&Server| server.status() == Status::Running;
     match scope {
         Scope::All if !cluster.servers().any(|server| is_running(&server)) => {
             unmet("no nodes are running")
         }
         Scope::All => cluster.servers().filter(is_running).try_for_each(check),
-        Scope::Node(node) => running_server(cluster, node).and_then(check),
+        Scope::Node(node) => live_server(cluster, node).and_then(check),
     }
 }
 
-fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, UnmetExpectation> {
+/// Returns the node's server if it's running or paused.
+fn live_server(cluster: &Cluster, node: NodeId) -> Result<&Server, UnmetExpectation> {
     match cluster.server(node) {
         None => unmet(format!("there is no node {node}")),
         Some(server) if server.status() == Status::Down => unmet(format!("{node} is down")),
@@ -369,29 +424,29 @@ fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, UnmetExpec
     }
 }
 
-/// Checks that `actual` equals `wanted`; `what` names the value in the error.
-pub fn same<T: PartialEq + fmt::Display>(what: &str, wanted: T, actual: T) -> CheckResult {
-    if wanted == actual {
+/// Checks that `actual` equals `expected`. The error starts with `subject`, such as `n1's term`.
+pub fn same<T: PartialEq + fmt::Display>(subject: &str, expected: T, actual: T) -> CheckResult {
+    if expected == actual {
         Ok(())
     } else {
-        unmet(format!("{what} should be {wanted}, not {actual}"))
+        unmet(format!("{subject} should be {expected}, not {actual}"))
     }
 }
 
-fn within(what: &str, bound: Bound, wanted: u64, actual: u64) -> CheckResult {
+fn check_bound(subject: &str, bound: Bound, expected: u64, actual: u64) -> CheckResult {
     match bound {
-        Bound::Exactly => same(what, wanted, actual),
-        Bound::AtLeast if actual < wanted => {
-            unmet(format!("{what} should be at least {wanted}, but it's {actual}"))
+        Bound::Exactly => same(subject, expected, actual),
+        Bound::AtLeast if actual < expected => {
+            unmet(format!("{subject} should be at least {expected}, but it's {actual}"))
         }
-        Bound::AtMost if actual > wanted => {
-            unmet(format!("{what} should be at most {wanted}, but it's {actual}"))
+        Bound::AtMost if actual > expected => {
+            unmet(format!("{subject} should be at most {expected}, but it's {actual}"))
         }
         Bound::AtLeast | Bound::AtMost => Ok(()),
     }
 }
 
-/// The items with spaces between them, or `none`.
+/// Joins the items with spaces, or returns `none` if there are no items.
 pub fn join<T: fmt::Display>(items: &[T]) -> String {
     if items.is_empty() {
         return "none".to_string();
@@ -399,20 +454,19 @@ pub fn join<T: fmt::Display>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
 
-/// Fails if the judge of linearizability gave up, since a history without a violation may then
-/// still have one.
-pub fn check_decided(judge: &Linearizability) -> CheckResult {
-    judge.gave_up().map_or(Ok(()), |MissingEvidence { reason, advice }| {
-        unmet(format!("linearizability couldn't be checked because {reason}. {advice}"))
-    })
+/// Fails if the linearizability checker gave up, because it may then have missed a violation.
+pub fn check_decided(checker: &Linearizability) -> CheckResult {
+    let Some(MissingEvidence { reason, advice }) = checker.gave_up() else { return Ok(()) };
+    unmet(format!("linearizability couldn't be checked because {reason}. {advice}"))
 }
 
-/// Whether the last answer is the expected one.
+/// Checks a response against `expect answer`. Pass `None` if no request has finished yet.
 pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> CheckResult {
     let Some(answer) = answer else {
         return unmet("no request has received a response yet");
     };
-    let met = match expected {
+
+    let is_met = match expected {
         ExpectedAnswer::Ok => {
             matches!(answer, Answer::Outcome(Outcome::Written | Outcome::Deleted) | Answer::Changed)
         }
@@ -425,5 +479,5 @@ pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> Check
             matches!(answer, Answer::Value(Some(actual)) if actual == value)
         }
     };
-    if met { Ok(()) } else { unmet(format!("the response was: {answer}")) }
+    if is_met { Ok(()) } else { unmet(format!("the response was: {answer}")) }
 }

@@ -1,5 +1,5 @@
-//! Checks the conditions that a script waits for. The runner asks after every event, and so does a
-//! playground that follows a script.
+//! Checks the conditions that a script waits for. Both the runner and the playground check them
+//! after every event.
 
 use std::fmt;
 
@@ -11,12 +11,13 @@ use kvorum_sim::cluster::{Answer, Cluster, RequestId, RequestTrace, Server, Stat
 use kvorum_sim::program::layout::StateField;
 
 use super::expect::{
-    CheckResult, HIDDEN_STATE_ERROR, RaftState, UnmetExpectation, check_reached, has_field, unmet,
+    CheckResult, HIDDEN_STATE_ERROR, RaftState, UnmetExpectation, check_has_field,
+    check_index_reached, unmet,
 };
 use crate::syntax::{Condition, Wait};
 
 impl Condition {
-    /// Whether the condition is met; `answer` is the answer to the last request.
+    /// Whether the condition is met. `answer` is the response that `expect answer` refers to.
     pub fn has_come(&self, run: &mut Run, answer: Option<&Answer>) -> bool {
         self.check(run, answer).is_ok()
     }
@@ -27,6 +28,7 @@ impl Condition {
         if cluster.has_programs() && matches!(self, Self::Agree) {
             return unmet(HIDDEN_STATE_ERROR);
         }
+
         match self {
             Self::Met(expect) => expect.check(run, answer),
             Self::Leader if cluster.leader().is_some() => Ok(()),
@@ -42,70 +44,82 @@ impl Condition {
     }
 }
 
-/// The members that run.
-fn nodes(cluster: &Cluster) -> impl Iterator<Item = &Node> {
+fn running_members(cluster: &Cluster) -> impl Iterator<Item = &Node> {
     let members = cluster.members();
     cluster.running_nodes().filter(|node| members.contains(node.id()))
 }
 
+/// Checks that a running member has committed `index`, or that all of them have if `on_all` is set.
 fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> CheckResult {
-    has_field(cluster, StateField::Commit)?;
-    let counts = |server: &&Server| {
+    check_has_field(cluster, StateField::Commit)?;
+
+    // Unlike `running_members`, this includes the servers that run custom programs.
+    let is_running_member = |server: &&Server| {
         server.status() == Status::Running && cluster.members().contains(server.id())
     };
-    let reached = || {
+    let commit_indexes = || {
         cluster
             .servers()
-            .filter(counts)
+            .filter(is_running_member)
             .map(|server| (server.id(), RaftState::of(server).commit_index))
     };
-    if reached().next().is_none() {
+    if commit_indexes().next().is_none() {
         return unmet("no members are running");
     }
-    if !on_all && reached().any(|(_, own)| own >= index.get()) {
+
+    if !on_all && commit_indexes().any(|(_, commit_index)| commit_index >= index.get()) {
         return Ok(());
     }
-    check_reached(reached(), index.get())
+    check_index_reached(commit_indexes(), index.get())
 }
 
-/// Checks that all running members have applied the same whole log, and have equal stores.
+/// Checks that the running members' logs all end with the same entry, that every member has applied
+/// that entry, and that their stores have the same data.
 fn check_agreement(cluster: &Cluster) -> CheckResult {
-    let state = |node: &Node| (node.last_applied(), node.log().last());
-    let mut states = nodes(cluster).map(state);
-    let Some(first) = states.next() else {
+    let Some(first_member) = running_members(cluster).next() else {
         return unmet("no members are running");
     };
-    if first.0 == first.1.map(|last| last.index) && states.all(|state| state == first) {
-        let stores = nodes(cluster).filter_map(|node| cluster.server(node.id())?.store());
-        let mut digests = stores.map(Store::digest);
-        let first = digests.next();
-        return if digests.all(|digest| Some(digest) == first) {
-            Ok(())
-        } else {
-            unmet("the stores differ")
-        };
+
+    let last_entry = first_member.log().last();
+    let last_index = last_entry.map(|entry| entry.index);
+    let are_all_caught_up = running_members(cluster)
+        .all(|node| node.log().last() == last_entry && node.last_applied() == last_index);
+    if are_all_caught_up {
+        return check_stores_match(cluster);
     }
-    let longest = nodes(cluster).map(|node| count(node.log().last_index())).max();
-    let applied = nodes(cluster).map(|node| (node.id(), count(node.last_applied())));
-    check_reached(applied, longest.unwrap_or_default())?;
+
+    // Name the members that are behind. If none are, their last entries have different terms.
+    let longest_log = running_members(cluster).map(|node| count(node.log().last_index())).max();
+    let applied = running_members(cluster).map(|node| (node.id(), count(node.last_applied())));
+    check_index_reached(applied, longest_log.unwrap_or_default())?;
     unmet("the logs differ")
 }
 
-/// A wait in progress: its target, its start, and its timeout.
+/// Checks that the running members' stores have the same data.
+fn check_stores_match(cluster: &Cluster) -> CheckResult {
+    let stores = running_members(cluster).filter_map(|node| cluster.server(node.id())?.store());
+    let mut digests = stores.map(Store::digest);
+    let first_digest = digests.next();
+    let all_match = digests.all(|digest| Some(digest) == first_digest);
+    if all_match { Ok(()) } else { unmet("the stores differ") }
+}
+
+/// A wait in progress.
 #[derive(Debug)]
 pub struct PendingWait {
     pub what: WaitTarget,
+    /// When the wait started.
     pub since: Time,
-    /// The timeout, if the script gives one.
+    /// The duration or timeout that the script specified. The default is [`Wait::LIMIT`].
     pub at_most: Option<Duration>,
 }
 
-/// The thing that ends a wait.
+/// What a script is waiting for.
 #[derive(Debug)]
 pub enum WaitTarget {
     Answer(RequestId),
     Met(Condition),
-    /// The end of a span of time.
+    /// The end of a fixed duration, as in `wait 1s`.
     End,
 }
 
@@ -119,63 +133,67 @@ impl PendingWait {
         Self { what, since, at_most }
     }
 
-    /// Starts to wait for the answer to a request at the time `since`.
+    /// Starts waiting for the response to a request at the time `since`.
     pub fn for_answer(request: RequestId, since: Time) -> Self {
         Self { what: WaitTarget::Answer(request), since, at_most: None }
     }
 
-    /// Whether the wait is satisfied, after an event that ended the requests `finished`. `last` is
-    /// the latest answer to the client that asked last. Always `false` for a span of time, which
-    /// ends at its deadline.
+    /// Whether the wait is over. `finished` holds the requests that the latest event finished, and
+    /// `answer` is the response that `expect answer` refers to. For a fixed duration, this is
+    /// always false, so the caller must also watch for [`Self::ends`].
     pub fn has_come(
         &self,
         run: &mut Run,
         finished: &[RequestTrace],
-        last: Option<&Answer>,
+        answer: Option<&Answer>,
     ) -> bool {
         match &self.what {
             WaitTarget::Answer(id) => finished.iter().any(|request_trace| request_trace.id == *id),
-            WaitTarget::Met(condition) => condition.has_come(run, last),
+            WaitTarget::Met(condition) => condition.has_come(run, answer),
             WaitTarget::End => false,
         }
     }
 
-    /// The deadline of the wait.
+    /// The time at which the wait times out, or at which a fixed duration ends.
     pub fn ends(&self) -> Time {
-        self.since + self.limit()
+        self.since + self.timeout()
     }
 
-    fn limit(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         self.at_most.unwrap_or(Wait::LIMIT)
     }
 
-    /// Describes the unmet condition; `None` if there is none.
-    pub fn what_is_missing(&self, run: &mut Run, last: Option<&Answer>) -> Option<String> {
-        Some(match &self.what {
-            WaitTarget::Answer(_) => "still waiting for a response".to_string(),
-            WaitTarget::Met(Condition::Met(expect)) => expect.check(run, last).err()?.to_string(),
-            WaitTarget::Met(condition) => format!("still waiting for {condition}"),
-            WaitTarget::End => return None,
-        })
+    /// Describes what the script is still waiting for. Returns `None` for a fixed duration, or for
+    /// an expectation that's already met.
+    pub fn what_is_missing(&self, run: &mut Run, answer: Option<&Answer>) -> Option<String> {
+        match &self.what {
+            WaitTarget::Answer(_) => Some("still waiting for a response".to_string()),
+            WaitTarget::Met(Condition::Met(expect)) => {
+                expect.check(run, answer).err().map(|error| error.to_string())
+            }
+            WaitTarget::Met(condition) => Some(format!("still waiting for {condition}")),
+            WaitTarget::End => None,
+        }
     }
 
-    /// The error for a wait that has reached its deadline; `None` for a span of time, which can't
-    /// time out.
-    pub fn timeout_error(&self, run: &mut Run, last: Option<&Answer>) -> Option<WaitTimeout> {
+    /// Returns the error for a wait that has reached its deadline, or `None` for a fixed duration,
+    /// which can't time out.
+    pub fn timeout_error(&self, run: &mut Run, answer: Option<&Answer>) -> Option<WaitTimeout> {
         let (what, instead) = match &self.what {
             WaitTarget::Answer(_) => ("a response".to_string(), None),
-            WaitTarget::Met(condition) => (condition.to_string(), condition.check(run, last).err()),
+            WaitTarget::Met(condition) => {
+                (condition.to_string(), condition.check(run, answer).err())
+            }
             WaitTarget::End => return None,
         };
-        Some(WaitTimeout { limit: self.limit(), what, instead })
+        Some(WaitTimeout { limit: self.timeout(), what, instead })
     }
 }
 
-/// A wait that timed out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WaitTimeout {
     pub limit: Duration,
-    /// The awaited condition, in words.
+    /// What the script was waiting for, such as `a leader`.
     pub what: String,
     /// The state that was observed when the wait timed out.
     pub instead: Option<UnmetExpectation>,
@@ -185,6 +203,9 @@ impl fmt::Display for WaitTimeout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { limit, what, instead } = self;
         write!(f, "timed out after waiting {limit} of cluster time for {what}")?;
-        instead.iter().try_for_each(|instead| write!(f, ": {instead}"))
+        if let Some(actual) = instead {
+            write!(f, ": {actual}")?;
+        }
+        Ok(())
     }
 }
