@@ -1,34 +1,35 @@
-//! The answers of `/keys` and `/dump`.
+//! Builds the responses for `/keys` and `/dump`.
 
 use kvorum_raft::Index;
 use kvorum_raft::store::Store;
 use kvorum_sim::cluster::{Cluster, Server};
 
-use super::{CurlAnswer, json};
+use super::{CurlAnswer, json_string};
 
-/// A request for many keys, in the order of their bytes.
+/// A request to list the store's keys, sorted by their bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Listing {
-    /// At most `limit` keys that begin with `prefix`, and come after the key `after`. The first
-    /// `offset` such keys are skipped.
+    /// Lists the keys that start with `prefix` and sort after `after`. It skips the first `offset`
+    /// of them, and returns at most `limit`.
     Keys { prefix: String, after: String, offset: usize, limit: usize },
-    /// All keys with their values, as one JSON object a line.
+    /// Lists every key with its value, as one JSON object per line.
     Dump,
 }
 
 impl Listing {
-    /// Lists the served store of the built-in Raft.
+    /// Builds the response from the [`served_store`] of a cluster that runs the built-in Raft.
     pub fn of_cluster(&self, cluster: &Cluster) -> CurlAnswer {
-        let first = match self {
+        // No earlier key can be in the response, so don't scan from the start of the store.
+        let first_key = match self {
             Self::Keys { prefix, after, .. } => prefix.max(after),
             Self::Dump => "",
         };
         let entries =
-            served_store(cluster).into_iter().flat_map(|(_, store)| store.entries_from(first));
+            served_store(cluster).into_iter().flat_map(|(_, store)| store.entries_from(first_key));
         self.of(entries.map(|(key, value)| (key.as_str(), value.as_str())))
     }
 
-    /// Lists these keys and values, which are sorted.
+    /// Builds the response from key-value pairs, which must be sorted by key.
     pub fn of<'a>(&self, entries: impl Iterator<Item = (&'a str, &'a str)>) -> CurlAnswer {
         let body = match self {
             Self::Keys { prefix, after, offset, limit } => {
@@ -37,15 +38,18 @@ impl Listing {
                     .skip_while(|key| *key < prefix.as_str() || *key <= after.as_str())
                     .take_while(|key| key.starts_with(prefix))
                     .skip(*offset);
-                let listed: Vec<String> = keys.by_ref().take(*limit).map(json).collect();
+
+                let listed: Vec<String> = keys.by_ref().take(*limit).map(json_string).collect();
                 let more = if keys.next().is_some() { r#","more":true"# } else { "" };
                 format!(r#"{{"keys":[{}]{more}}}"#, listed.join(","))
             }
             Self::Dump => {
-                let line =
-                    |(key, value)| format!("{{\"key\":{},\"value\":{}}}\n", json(key), json(value));
-                let mut lines: String = entries.map(line).collect();
-                // As for every answer, the server adds the last newline.
+                let to_line = |(key, value)| {
+                    format!("{{\"key\":{},\"value\":{}}}\n", json_string(key), json_string(value))
+                };
+                let mut lines: String = entries.map(to_line).collect();
+
+                // The server adds the final newline, as it does for every response.
                 lines.pop();
                 lines
             }
@@ -54,26 +58,38 @@ impl Listing {
     }
 }
 
-/// The store whose values a read gets, and its last index.
+/// Returns the store whose values a read would see, along with its last applied index.
 ///
-/// In Raft, that is the one that has applied the most entries. But once disks were wiped or a rule
-/// was off, the cluster may have lost those entries, and have gone on without them.
+/// In standard Raft, that's the store that has applied the most entries. But if disks were wiped or
+/// a rule was turned off, the cluster may have lost those entries and continued without them.
 pub fn served_store(cluster: &Cluster) -> Option<(Index, &Store)> {
     if !cluster.is_modified() {
         return cluster.latest_store();
     }
+
+    // A leader serves reads from its own store once it has applied an entry from its current term.
     if let Some(leader) = cluster.leader().and_then(|id| cluster.server(id))
-        && let (Some(node), Some((applied, store))) = (leader.node(), applied_store(leader))
-        && node.log().term_at(applied) == Some(node.current_term())
+        && let Some(node) = leader.node()
+        && let Some((last_applied, store)) = applied_store(leader)
+        && node.log().term_at(last_applied) == Some(node.current_term())
     {
-        return Some((applied, store));
+        return Some((last_applied, store));
     }
-    let logs = cluster.servers().map(|server| &server.disk().durable().log);
-    let on_disk = logs.filter_map(|log| log.last_index()).max();
-    let running = || cluster.servers().filter_map(applied_store).max_by_key(|(index, _)| *index);
-    cluster.latest_store().filter(|(index, _)| Some(*index) <= on_disk).or_else(running)
+
+    // Otherwise, trust the latest store only if the log on some disk still reaches that far.
+    let durable_logs = cluster.servers().map(|server| &server.disk().durable().log);
+    let last_durable_index = durable_logs.filter_map(|log| log.last_index()).max();
+    if let Some((last_applied, store)) = cluster.latest_store()
+        && Some(last_applied) <= last_durable_index
+    {
+        return Some((last_applied, store));
+    }
+
+    // Fall back on the most advanced node that's still up.
+    cluster.servers().filter_map(applied_store).max_by_key(|(last_applied, _)| *last_applied)
 }
 
+/// Returns the server's last applied index and its store, if it's up and has applied any entries.
 fn applied_store(server: &Server) -> Option<(Index, &Store)> {
     server.node()?.last_applied().zip(server.store())
 }

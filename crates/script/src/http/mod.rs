@@ -1,9 +1,9 @@
-//! The store's HTTP interface, as lines of `curl`. Its routes and answers are those of the small
-//! store in Go from which Kvorum grew.
+//! The store's HTTP API, which both the server and the `curl` command in scripts use. Its routes
+//! and responses follow those of the small Go store that Kvorum grew out of.
 //!
-//! `curl "http://localhost:8080/set?key=k&value=v"` and `.../get?key=k`. A host named after a node
-//! asks that node. Further parameters are `reads=stale`, and `from=n3` and `via=n3`, which mean
-//! what they mean in the script language.
+//! For example, `curl "http://localhost:8080/set?key=k&value=v"` writes a key, and `/get?key=k`
+//! reads it. To send a request to a specific node, use the node's name as the host. The parameters
+//! `reads=stale`, `from=n3`, and `via=n3` mean the same as they do in the script language.
 
 mod listing;
 mod parameters;
@@ -17,49 +17,56 @@ pub use listing::{Listing, served_store};
 pub use parameters::{parameter_text, parse_form};
 pub use route::{Route, action_of};
 
-/// A request to the store's HTTP interface.
+const SUCCESS_BODY: &str = r#"{"status":"success"}"#;
+
+/// A parsed request to the store's HTTP API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Curl {
-    /// The operation, or the immediate answer to a listing or a bad request.
+    /// The operation to send to the cluster, or the response if it's already known, as it is for a
+    /// listing or a bad request.
     pub call: Result<Operation, CurlAnswer>,
-    /// The node that is to be asked, if the request names one.
+    /// The node to send the operation to, if the request names one.
     pub via: Option<NodeId>,
 }
 
-/// An answer of the store's HTTP interface.
+/// A response from the store's HTTP API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CurlAnswer {
-    /// The HTTP status.
     pub status: u16,
     pub body: String,
 }
 
-/// Reads the URL of a `curl` line; `None` if it is no address of the store.
+/// Parses the URL in a `curl` command. Returns `None` if the URL doesn't point to the store, and an
+/// error response if it does but the request is invalid.
 pub(super) fn parse_url(method: &str, url: &str) -> Option<Result<Route, CurlAnswer>> {
-    let rest = url.strip_prefix("http://").unwrap_or(url);
-    let (host, path) = rest.split_once('/')?;
-    let name = host.split_once(':').map_or(host, |(name, _)| name);
-    let node = route::node(name);
-    if node.is_none() && name != "localhost" && name != "127.0.0.1" {
+    let url = url.strip_prefix("http://").unwrap_or(url);
+    let (authority, path_and_query) = url.split_once('/')?;
+    let host = authority.split_once(':').map_or(authority, |(host, _port)| host);
+    let host_node = route::parse_node_name(host);
+    if host_node.is_none() && host != "localhost" && host != "127.0.0.1" {
         return None;
     }
-    let (path, query) = path.split_once('?').unwrap_or((path, ""));
+
+    let (path, query) = path_and_query.split_once('?').unwrap_or((path_and_query, ""));
     let mut route = Route::check_method(method, path)
         .and_then(|()| Route::parse(path, &parse_form(query.as_bytes())?));
+
+    // A `via` or `from` parameter takes precedence over the host.
     if let Ok(Route::Request(_, via)) = &mut route {
-        *via = via.or(node);
+        *via = via.or(host_node);
     }
     Some(route)
 }
 
 impl Curl {
-    /// Parses an HTTP request: the path without its first slash, and the parameters from the query
-    /// or the body.
+    /// Parses an HTTP request from its path, without the leading slash, and the parameters in its
+    /// query or body.
     pub fn from_request(path: &str, parameters: &[(String, String)]) -> Self {
         Self::of(Route::parse(path, parameters), None)
     }
 
-    /// A listing, and the name of a new node, need a simulated cluster.
+    /// Converts a route to an operation or an immediate response. Adding a node and listing keys
+    /// both need `cluster`. Any route that can't be handled here gets a 404 response.
     pub(super) fn of(route: Result<Route, CurlAnswer>, cluster: Option<&Cluster>) -> Self {
         let call = match (route, cluster) {
             (Ok(Route::Request(operation, via)), _) => return Self { call: Ok(operation), via },
@@ -70,10 +77,9 @@ impl Curl {
                 Err(listing.of_cluster(cluster))
             }
             (Ok(_), _) => {
-                let body =
-                    "only the Kvorum server can handle this request, so send it from a terminal"
-                        .to_string();
-                Err(CurlAnswer { status: 404, body })
+                let reason =
+                    "only the Kvorum server can handle this request, so send it from a terminal";
+                Err(CurlAnswer { status: 404, body: reason.to_string() })
             }
             (Err(answer), _) => Err(answer),
         };
@@ -81,14 +87,15 @@ impl Curl {
     }
 }
 
-/// The HTTP answer to an operation that has ended. A participant of a class gets
-/// [`CurlAnswer::from_answer`] instead.
+/// Builds the HTTP response for a finished operation. Unlike [`CurlAnswer::from_answer`], which is
+/// used for the participants in a class, this handles membership changes and reports conflicts with
+/// status 409.
 pub fn http_answer(operation: &Operation, answer: &Answer) -> CurlAnswer {
     let (status, body) = match (answer, operation) {
         (Answer::Changed, Operation::Change(Change::Add(node))) => {
             (200, format!(r#"{{"status":"success","node":"{node}"}}"#))
         }
-        (Answer::Changed, _) => (200, SUCCESS.to_string()),
+        (Answer::Changed, _) => (200, SUCCESS_BODY.to_string()),
         (Answer::Refused(Refusal::LastServer), _) => {
             (409, format!("{answer}: add another node first"))
         }
@@ -100,42 +107,44 @@ pub fn http_answer(operation: &Operation, answer: &Answer) -> CurlAnswer {
     CurlAnswer { status, body }
 }
 
-const SUCCESS: &str = r#"{"status":"success"}"#;
-
 impl CurlAnswer {
-    /// The answer to a malformed request.
     pub fn bad_request(body: String) -> Self {
         Self { status: 400, body }
     }
 
-    /// The answer where the cluster can't be asked, or does not answer.
+    /// Creates the response for when the cluster can't be reached or doesn't respond.
     pub fn unavailable(body: String) -> Self {
         Self { status: 503, body }
     }
 
-    /// Translates the cluster's answer to an HTTP answer.
+    /// Converts the result of a read or write to an HTTP response. Any other result becomes a 503.
     pub fn from_answer(answer: &Answer) -> Self {
         let (status, body) = match answer {
-            Answer::Outcome(Outcome::Written | Outcome::Deleted) => (200, SUCCESS.to_string()),
-            Answer::Value(Some(value)) => (200, format!("{{\"value\":{}}}", json(value.as_str()))),
+            Answer::Outcome(Outcome::Written | Outcome::Deleted) => (200, SUCCESS_BODY.to_string()),
+            Answer::Value(Some(value)) => {
+                (200, format!("{{\"value\":{}}}", json_string(value.as_str())))
+            }
             Answer::Value(None) | Answer::Outcome(Outcome::NotFound) => {
                 (404, "Key not found".to_string())
             }
-            // The status of a compare and set whose expectation has failed.
+            // A compare-and-set found a different value, so its precondition failed.
             Answer::Outcome(Outcome::Mismatch(_)) => (412, answer.to_string()),
             other => return Self::unavailable(other.to_string()),
         };
         Self { status, body }
     }
 
-    /// The lines that a terminal shows: the body, after the status where that is no success.
+    /// Returns the lines to print for a `curl` command: the status, unless it's 200, and the body.
     pub fn lines(&self) -> Vec<String> {
-        let status = (self.status != 200).then(|| format!("HTTP status {}", self.status));
-        status.into_iter().chain([self.body.clone()]).collect()
+        if self.status == 200 {
+            vec![self.body.clone()]
+        } else {
+            vec![format!("HTTP status {}", self.status), self.body.clone()]
+        }
     }
 }
 
-fn json(text: &str) -> String {
+fn json_string(text: &str) -> String {
     serde_json::to_string(text).unwrap_or_default()
 }
 

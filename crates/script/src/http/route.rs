@@ -1,4 +1,4 @@
-//! The routes of the store's HTTP interface, with their methods and parameters.
+//! The routes of the store's HTTP API, with their methods and parameters.
 
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_raft::{Change, NodeId};
@@ -7,12 +7,15 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use super::{CurlAnswer, Listing};
 use crate::spelling::nearest;
 
-/// The meaning of an HTTP request.
+/// An error response repeats at most this much of an unknown parameter's name.
+const MAX_ECHOED_NAME_CHARS: usize = 40;
+
+/// What an HTTP request asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route {
     /// A client's operation, and the node to send it to if the request names one.
     Request(Operation, Option<NodeId>),
-    /// The cluster chooses the node's name.
+    /// Adds a node, whose name the cluster chooses.
     AddNode,
     List(Listing),
     Cluster,
@@ -22,7 +25,7 @@ pub enum Route {
 }
 
 impl Route {
-    /// The methods that a path accepts. Paths have no first slash.
+    /// Returns the methods that `path` accepts. Paths here have no leading slash.
     pub fn methods(path: &str) -> &'static [&'static str] {
         match path {
             "set" => &["GET", "POST"],
@@ -35,38 +38,47 @@ impl Route {
         }
     }
 
+    /// Checks that `path` accepts `method`. The error response says what to use instead.
     pub fn check_method(method: &str, path: &str) -> Result<(), CurlAnswer> {
-        let body = match method {
-            _ if Self::methods(path).contains(&method) => return Ok(()),
-            _ if path.starts_with("nodes") => {
-                "use POST /nodes to add a node, DELETE /nodes/n3 to remove one, or GET \
-                 /cluster to list them"
-                    .into()
-            }
-            _ if path == "repair" => "/repair requires POST because it changes the cluster".into(),
-            "HEAD" => "a HEAD request can't change the store; use GET or POST".into(),
-            _ => format!("this path doesn't support {method}; use GET or POST"),
+        if Self::methods(path).contains(&method) {
+            return Ok(());
+        }
+
+        let body = if path.starts_with("nodes") {
+            "use POST /nodes to add a node, DELETE /nodes/n3 to remove one, or GET /cluster to \
+             list them"
+                .to_string()
+        } else if path == "repair" {
+            "/repair requires POST because it changes the cluster".to_string()
+        } else if method == "HEAD" {
+            "a HEAD request can't change the store; use GET or POST".to_string()
+        } else {
+            format!("this path doesn't support {method}; use GET or POST")
         };
         Err(CurlAnswer { status: 405, body })
     }
 
-    /// Parses a request. The error is the HTTP answer to a bad one.
+    /// Parses a request's path and parameters. The error is the response to send for a bad request.
     pub fn parse(path: &str, parameters: &[(String, String)]) -> Result<Self, CurlAnswer> {
-        let among = |known| check_names(parameters, known).map(|()| Parameters(parameters));
+        let allow_only = |names| check_names(parameters, names).map(|()| Parameters(parameters));
+
         if let Some(name) = path.strip_prefix("nodes/") {
-            among(&[])?;
-            let why = "the path must end with a node's name, as in /nodes/n3";
-            let node = node(name).ok_or_else(|| CurlAnswer::bad_request(why.to_string()))?;
+            allow_only(&[])?;
+            let Some(node) = parse_node_name(name) else {
+                let problem = "the path must end with a node's name, as in /nodes/n3";
+                return Err(CurlAnswer::bad_request(problem.to_string()));
+            };
             return Ok(Self::Request(Operation::Change(Change::Remove(node)), None));
         }
+
         match path {
-            "set" => set(among(&["key", "value", "expected", "via"])?),
-            "get" => get(among(&["key", "reads", "from"])?),
-            "delete" => delete(among(&["key", "via"])?),
-            "keys" => keys(Parameters(parameters)),
-            "dump" => among(&[]).map(|_| Self::List(Listing::Dump)),
-            "nodes" => among(&[]).map(|_| Self::AddNode),
-            "repair" => among(&[]).map(|_| Self::Repair),
+            "set" => parse_set(allow_only(&["key", "value", "expected", "via"])?),
+            "get" => parse_get(allow_only(&["key", "reads", "from"])?),
+            "delete" => parse_delete(allow_only(&["key", "via"])?),
+            "keys" => parse_keys(Parameters(parameters)),
+            "dump" => allow_only(&[]).map(|_| Self::List(Listing::Dump)),
+            "nodes" => allow_only(&[]).map(|_| Self::AddNode),
+            "repair" => allow_only(&[]).map(|_| Self::Repair),
             "health" => Ok(Self::Health),
             "cluster" => Ok(Self::Cluster),
             _ => Err(CurlAnswer { status: 404, body: "404 page not found".to_string() }),
@@ -74,7 +86,8 @@ impl Route {
     }
 }
 
-/// The action that sends an operation. A node that is added also has to be started.
+/// Returns the simulator action that sends `operation`. Adding a node takes more than a plain
+/// request, because the node also has to be started.
 pub fn action_of(client: ClientId, operation: Operation, via: Option<NodeId>) -> Action {
     match operation {
         Operation::Change(Change::Add(node)) => Action::Add(node),
@@ -83,17 +96,18 @@ pub fn action_of(client: ClientId, operation: Operation, via: Option<NodeId>) ->
     }
 }
 
-fn set(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+/// Parses `/set`, which is a compare-and-set if it has an `expected` parameter.
+fn parse_set(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
     let key = parameters.key()?;
-    let new = value(parameters.required("value")?)?;
+    let new = parse_value(parameters.required("value")?)?;
     let command = match parameters.optional("expected") {
-        Some(old) => Command::Cas { key, old: value(old)?, new },
+        Some(old) => Command::Cas { key, old: parse_value(old)?, new },
         None => Command::Set { key, value: new },
     };
     Ok(Route::Request(Operation::Write(command), parameters.node("via")?))
 }
 
-fn get(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_get(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
     let key = parameters.key()?;
     let mode = parameters.optional("reads").unwrap_or(Consistency::default().name());
     let Some(consistency) = Consistency::ALL.into_iter().find(|known| known.name() == mode) else {
@@ -105,32 +119,34 @@ fn get(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
     Ok(Route::Request(Operation::Read { key, consistency }, parameters.node("from")?))
 }
 
-fn delete(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+fn parse_delete(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
     let command = Command::Delete { key: parameters.key()? };
     Ok(Route::Request(Operation::Write(command), parameters.node("via")?))
 }
 
-fn keys(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
-    // Programs may rely on `/keys` to ignore other parameters, so only a misspelled one is refused.
-    const KNOWN: &[&str] = &["prefix", "after", "offset", "limit"];
-    let is_meant = |name: &str| KNOWN.contains(&name) || nearest(name, KNOWN).is_some();
-    let meant = parameters.0.iter().filter(|(name, _)| is_meant(name));
-    check_names(&meant.cloned().collect::<Vec<_>>(), KNOWN)?;
+fn parse_keys(parameters: Parameters<'_>) -> Result<Route, CurlAnswer> {
+    const NAMES: &[&str] = &["prefix", "after", "offset", "limit"];
+
+    // Programs may rely on `/keys` ignoring other parameters, so reject only typos and duplicates.
+    let resembles_valid_name = |name: &str| NAMES.contains(&name) || nearest(name, NAMES).is_some();
+    let relevant: Vec<(String, String)> =
+        parameters.0.iter().filter(|(name, _)| resembles_valid_name(name)).cloned().collect();
+    check_names(&relevant, NAMES)?;
 
     Ok(Route::List(Listing::Keys {
         prefix: parameters.optional("prefix").unwrap_or_default().to_string(),
         after: parameters.optional("after").unwrap_or_default().to_string(),
-        offset: parameters.count("offset", 0)?.unwrap_or(0),
-        limit: parameters.count("limit", 1)?.unwrap_or(usize::MAX),
+        offset: parameters.whole_number("offset", 0)?.unwrap_or(0),
+        limit: parameters.whole_number("limit", 1)?.unwrap_or(usize::MAX),
     }))
 }
 
-fn value(text: &str) -> Result<Value, CurlAnswer> {
-    Value::new(text).map_err(|why| CurlAnswer { status: 413, body: why.to_string() })
+fn parse_value(text: &str) -> Result<Value, CurlAnswer> {
+    Value::new(text).map_err(|error| CurlAnswer { status: 413, body: error.to_string() })
 }
 
-/// The node of a name such as `n3`.
-pub(super) fn node(name: &str) -> Option<NodeId> {
+/// Parses a name such as `n3`.
+pub(super) fn parse_node_name(name: &str) -> Option<NodeId> {
     name.strip_prefix('n').and_then(|digits| digits.parse().ok()).map(NodeId)
 }
 
@@ -139,7 +155,7 @@ struct Parameters<'a>(&'a [(String, String)]);
 
 impl<'a> Parameters<'a> {
     fn optional(self, name: &str) -> Option<&'a str> {
-        self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+        self.0.iter().find(|(given, _)| given == name).map(|(_, value)| value.as_str())
     }
 
     fn required(self, name: &str) -> Result<&'a str, CurlAnswer> {
@@ -147,12 +163,13 @@ impl<'a> Parameters<'a> {
             .ok_or_else(|| CurlAnswer::bad_request(format!("the parameter `{name}` is missing")))
     }
 
-    fn count(self, name: &str, min: u64) -> Result<Option<usize>, CurlAnswer> {
+    /// Parses the optional parameter `name` as a whole number of at least `min`.
+    fn whole_number(self, name: &str, min: u64) -> Result<Option<usize>, CurlAnswer> {
         let Some(text) = self.optional(name) else { return Ok(None) };
 
         // Parse 64 bits, so that the app's 32-bit build accepts the same numbers as the server.
         match text.parse::<u64>() {
-            Ok(count) if count >= min => Ok(Some(usize::try_from(count).unwrap_or(usize::MAX))),
+            Ok(number) if number >= min => Ok(Some(usize::try_from(number).unwrap_or(usize::MAX))),
             _ => Err(CurlAnswer::bad_request(format!(
                 "`{name}` must be a whole number of at least {min}, not `{text}`"
             ))),
@@ -160,35 +177,44 @@ impl<'a> Parameters<'a> {
     }
 
     fn key(self) -> Result<Key, CurlAnswer> {
-        Key::new(self.required("key")?).map_err(|why| CurlAnswer::bad_request(why.to_string()))
+        Key::new(self.required("key")?).map_err(|error| CurlAnswer::bad_request(error.to_string()))
     }
 
+    /// Parses the optional parameter `name` as a node's name.
     fn node(self, name: &str) -> Result<Option<NodeId>, CurlAnswer> {
         let Some(text) = self.optional(name) else { return Ok(None) };
-        node(text).map(Some).ok_or_else(|| {
+        parse_node_name(text).map(Some).ok_or_else(|| {
             CurlAnswer::bad_request(format!("`{name}` must be a node such as n1, not `{text}`"))
         })
     }
 }
 
-/// Fails with an HTTP answer if a parameter is unknown or occurs twice.
-fn check_names(parameters: &[(String, String)], known: &[&'static str]) -> Result<(), CurlAnswer> {
-    for (place, (name, _)) in parameters.iter().enumerate() {
-        if !known.contains(&name.as_str()) {
-            let meant = match nearest(name, known) {
-                Some(meant) => format!("did you mean `{meant}`?"),
-                None if known.is_empty() => "this path doesn't take any".to_string(),
-                None => format!("the valid ones are {}", known.join(", ")),
-            };
-            let name: String = name.chars().take(40).collect();
-            let body = format!("unknown parameter `{name}`; {meant}");
-            return Err(CurlAnswer::bad_request(body));
+/// Rejects a parameter that isn't one of `valid_names` or that appears more than once.
+fn check_names(
+    parameters: &[(String, String)],
+    valid_names: &[&'static str],
+) -> Result<(), CurlAnswer> {
+    for (index, (name, _)) in parameters.iter().enumerate() {
+        if !valid_names.contains(&name.as_str()) {
+            return Err(unknown_parameter_error(name, valid_names));
         }
-        if parameters[..place].iter().any(|(before, _)| before == name) {
-            return Err(CurlAnswer::bad_request(format!(
-                "the parameter `{name}` was given more than once"
-            )));
+
+        let is_duplicate = parameters[..index].iter().any(|(earlier, _)| earlier == name);
+        if is_duplicate {
+            let problem = format!("the parameter `{name}` was given more than once");
+            return Err(CurlAnswer::bad_request(problem));
         }
     }
     Ok(())
+}
+
+/// Builds an error response that suggests a similar name, or else lists the valid ones.
+fn unknown_parameter_error(name: &str, valid_names: &[&'static str]) -> CurlAnswer {
+    let hint = match nearest(name, valid_names) {
+        Some(suggestion) => format!("did you mean `{suggestion}`?"),
+        None if valid_names.is_empty() => "this path doesn't take any".to_string(),
+        None => format!("the valid ones are {}", valid_names.join(", ")),
+    };
+    let name: String = name.chars().take(MAX_ECHOED_NAME_CHARS).collect();
+    CurlAnswer::bad_request(format!("unknown parameter `{name}`; {hint}"))
 }
